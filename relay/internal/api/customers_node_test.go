@@ -267,7 +267,7 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 		}
 		n.Must(t, 400, "GET", "/api/webhooks?customer=blue", "", green)
 		n.Must(t, 400, "POST", "/api/webhooks", create[:len(create)-1]+`,"customer":"blue"}`, green)
-		n.Must(t, 403, "GET", "/api/events", "", green)
+		n.Must(t, 403, "GET", "/api/events/any", "", green)
 		n.Must(t, 200, "GET", "/api/webhooks/"+hidden.ID, "", blue)
 	})
 }

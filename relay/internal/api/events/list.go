@@ -2,8 +2,10 @@ package events
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -33,7 +35,12 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	f.status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
 	f.WithRow = f.Open && f.status != "pending"
-	f.Type, f.Customer = eventtypes.Param(&p), p.Customer()
+	f.readType(&p)
+	f.Customer = p.Customer()
+	f.ID = p.Get("event_id")
+	if f.ID != "" && !relay.ValidID(f.ID) {
+		p.Err = relay.Invalid("event_id", "must be the id of an event: up to 128 letters, digits, _ and -")
+	}
 	if p.Err == nil {
 		f.Webhook, p.Err = r.WebhookArg()
 	}
@@ -47,7 +54,25 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 		p.Err = reference.CheckValue(value)
 		f.Reference = &partitionstate.Reference{Value: value, Fields: r.Node.Types.References(r.Tenant)}
 	}
+
+	if p.Err == nil && r.Principal.Customer != "" {
+		p.Err = f.limitToCustomer(r)
+	}
 	return f, p.Err
+}
+
+// readType reads the parameter event, which is a type or a pattern such as order.*.
+func (f *eventFilter) readType(p *web.Params) {
+	prefix, isPattern := strings.CutSuffix(p.Get("event"), "*")
+	switch {
+	case !isPattern:
+		f.Type = eventtypes.Param(p)
+	case prefix == "":
+	case relay.ValidTypeName(prefix+"x") && catalogue.IsSeparator(rune(prefix[len(prefix)-1])):
+		f.TypePrefix = prefix
+	default:
+		p.Err = relay.Invalid("event", "must be an event type, or a pattern such as order.*")
+	}
 }
 
 // warnUnindexed warns if a search by reference can't find some older events.
@@ -91,18 +116,26 @@ type listed struct {
 	deliveries []partitionstate.Delivery
 }
 
-// List lists the tenant's events, the last accepted first.
+// List lists the events of the tenant or of a customer, the last accepted first.
 func (h Handler) List() error {
 	f, err := readEventFilter(h.Request)
 	if err != nil {
 		return err
 	}
+
+	isCustomer := h.Principal.Customer != ""
 	lookups := maxCodeLookups
 	list := web.PagedList[listed]{
 		Read: func(reader state.Reader, before uint64, limit int) (rows []listed, rest uint64, err error) {
 			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []partitionstate.Delivery) bool {
 				if len(rows) == limit {
 					return false
+				}
+				if isCustomer {
+					deliveries = h.customerDeliveries(e, deliveries)
+					if len(deliveries) == 0 {
+						return true
+					}
 				}
 				if f.passes(h.Request, deliveries) {
 					rows = append(rows, listed{e, deliveries})
@@ -124,10 +157,13 @@ func (h Handler) List() error {
 			if err != nil {
 				return nil, err
 			}
+			if isCustomer {
+				item.HeadJSON = NewHeadJSON(h.customerEvent(e, l.deliveries), len(l.deliveries))
+			}
 			return item, item.addResponseCodes(reader, l, &lookups)
 		},
 	}
-	if f.Text != "" || f.Reference != nil {
+	if f.Text != "" || f.Reference != nil || isCustomer {
 		list.RestAt = partitionstate.AcceptedBelow
 	}
 	if f.Reference != nil {

@@ -4,11 +4,12 @@ paths:
       operationId: listEvents
       tags: [Events]
       summary: List events
-      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come."
+      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these deliveries. It gets `data` only if one of them passed no plugins, and can't use `text` or `ref`."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
-        - {name: event, in: query, description: Only this event type., schema: {type: string, minLength: 1}, example: order.created}
+        - {name: event, in: query, description: "Only this event type, or the types of a pattern such as `order.*`.", schema: {type: string, minLength: 1}, example: order.created}
+        - {name: event_id, in: query, description: Only the event with this id., schema: {type: string, pattern: '^[A-Za-z0-9_-]{1,128}$'}, example: order-789-created}
         - {$ref: '#/components/parameters/Since'}
         - {$ref: '#/components/parameters/Until'}
         - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the delivery has used up its attempts. Responses have `dead` for `failed`.", schema: {enum: [pending, retrying, succeeded, failed, filtered, cancelled, dead]}}
@@ -21,7 +22,7 @@ paths:
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text` or `ref`: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text`, `ref` or the key of a portal link: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
         "404": {$ref: '#/components/responses/NotFound'}
     post:
       operationId: publishEvent

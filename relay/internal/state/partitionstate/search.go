@@ -2,6 +2,8 @@ package partitionstate
 
 import (
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -12,6 +14,10 @@ type Search struct {
 	Store   uint32
 	Type    string // "": every type
 	Webhook uint32 // 0: every webhook
+	// AnyWebhook selects the events that went to one of these webhooks. nil: every event
+	AnyWebhook []uint32 `json:",omitzero"`
+	TypePrefix string   `json:",omitempty"`
+	ID         string   `json:",omitempty"` // "": every event
 	// Customer selects the events that name it. No index has them, so the others count toward Budget. "": every event
 	Customer string
 	// Since and Until limit the time of acceptance, unix ms, both included.
@@ -73,7 +79,7 @@ func (c *searchCursor) eachBlock(before uint64, fn func([]*relay.Event) (rest ui
 type searchCursor struct {
 	*Search
 	r          state.Reader
-	terms      []indexTerm
+	terms      []anyTerm
 	floor, top uint64 // the sequences to search, both included
 	cursor     uint64 // with Open: up to this event, all wanted deliveries have a row
 	cost       int
@@ -109,16 +115,17 @@ func (c *searchCursor) bounds(before uint64) error {
 		}
 	}
 	c.top = end - 1 // not negative, because sequences begin at 1
-	if c.Type != "" {
-		c.terms = append(c.terms, indexTerm{indexType, c.Store, c.Type})
+
+	if c.ID != "" {
+		sequences, err := FindEvents(c.r, c.Store, c.ID)
+		if err != nil || len(sequences) == 0 {
+			c.top = 0
+			return err
+		}
+		c.floor = max(c.floor, slices.Min(sequences))
+		c.top = min(c.top, slices.Max(sequences))
 	}
-	if c.Webhook != 0 {
-		c.terms = append(c.terms, indexTerm{indexWebhook, c.Webhook, ""})
-	}
-	if c.terms == nil {
-		c.terms = append(c.terms, indexTerm{indexTenant, c.Store, ""})
-	}
-	return nil
+	return c.addTerms()
 }
 
 // searchEventsByTime returns where the events below end begin that were accepted at a time (unix ms) or later. Its
@@ -139,7 +146,7 @@ func (c *searchCursor) nextBlock(block uint64) (uint64, bool, error) {
 	for agreed := false; !agreed && c.cost < c.Budget; {
 		agreed = true
 		for _, x := range c.terms {
-			at, ok, err := lastBlock(c.r, x.key(0), x.key(block+1), block)
+			at, ok, err := c.lastBlockOf(x, block)
 			if err != nil || !ok {
 				return 0, false, err
 			}
@@ -238,5 +245,7 @@ func (c *searchCursor) eventsWithRows(first, last uint64) (events []*relay.Event
 
 func (c *searchCursor) matches(e *relay.Event) bool {
 	return e.Store == c.Store && (c.Type == "" || e.Type == c.Type) && (c.Webhook == 0 || e.HasTarget(c.Webhook)) &&
-		(c.Customer == "" || e.Customer == c.Customer)
+		(c.Customer == "" || e.Customer == c.Customer) && (c.ID == "" || e.ID == c.ID) &&
+		strings.HasPrefix(e.Type, c.TypePrefix) &&
+		(c.AnyWebhook == nil || slices.ContainsFunc(c.AnyWebhook, e.HasTarget))
 }

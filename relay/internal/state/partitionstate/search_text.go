@@ -90,6 +90,9 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 		if err != nil {
 			return 0, err
 		}
+
+		// A node of an older release ignores the conditions that it doesn't know.
+		events = slices.DeleteFunc(events, func(e *relay.Event) bool { return !c.matches(e) })
 		if rest, err = c.visit(events, fn); err != nil || rest != 0 {
 			return rest, err
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -32,7 +33,7 @@ func (s *Search) NewestUnindexed(r state.Reader) (at int64, err error) {
 func (c *searchCursor) unindexedThrough() (through map[string]uint64, err error) {
 	through = map[string]uint64{}
 	for name, fields := range c.Reference.Fields {
-		if len(fields) > 0 && (c.Type == "" || c.Type == name) {
+		if len(fields) > 0 && (c.Type == "" || c.Type == name) && strings.HasPrefix(name, c.TypePrefix) {
 			through[name] = c.top
 		}
 	}

@@ -1,0 +1,65 @@
+package events
+
+import (
+	"math"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// A customer's list has the events that went to its webhooks. Other events that name the customer are left out,
+// because the tenant's filters and channels may have kept them from it.
+
+// limitToCustomer narrows the filter to the webhooks of the customer who has sent the request.
+func (f *eventFilter) limitToCustomer(r *web.Request) error {
+	for _, name := range []string{"text", "ref"} { // a search could confirm a guess of data that a plugin has removed
+		if len(r.QueryArgs().Peek(name)) > 0 {
+			const message = "this key can't search the data of events; use event_id, event, since or until"
+			return &relay.Error{Code: relay.CodeForbidden, Field: name, Message: message}
+		}
+	}
+
+	f.AnyWebhook = []uint32{}
+	for _, w := range r.Node.Registry.OfCustomer(r.Tenant, r.Principal.Customer, 0, math.MaxInt) {
+		f.AnyWebhook = append(f.AnyWebhook, w.Ordinal)
+	}
+	if f.Webhook != 0 && !slices.Contains(f.AnyWebhook, f.Webhook) {
+		return web.ErrNoWebhookID
+	}
+	return nil
+}
+
+// customerDeliveries returns the deliveries of an event that the customer may see.
+func (h Handler) customerDeliveries(e *relay.Event, all []partitionstate.Delivery) []partitionstate.Delivery {
+	return slices.DeleteFunc(all, func(d partitionstate.Delivery) bool {
+		w := h.Node.Registry.Webhook(d.Webhook)
+		own := w != nil && w.Customer == h.Principal.Customer
+		return !own || d.State == relay.Filtered || !h.Node.Registry.Offers(w, e.Type)
+	})
+}
+
+// customerEvent returns an event as the customer may see it. It has data only if one of the customer's deliveries has
+// passed no plugins.
+func (h Handler) customerEvent(e *relay.Event, deliveries []partitionstate.Delivery) *relay.Event {
+	shown := &relay.Event{
+		ID:         e.ID,
+		Type:       e.Type,
+		Customer:   e.Customer,
+		CreatedAt:  e.CreatedAt,
+		AcceptedAt: e.AcceptedAt,
+		ErasedAt:   e.ErasedAt,
+	}
+
+	unchanged := func(d partitionstate.Delivery) bool {
+		w := h.Node.Registry.Webhook(d.Webhook)
+		return w != nil && attempts.SeesPayload(h.Request, w, e)
+	}
+	if slices.ContainsFunc(deliveries, unchanged) {
+		shown.Data = e.Data
+		shown.OrderingKey = e.OrderingKey
+	}
+	return shown
+}
