@@ -154,6 +154,53 @@ test('a customer changes and deletes a webhook', async ({page, node, receiver, g
   await expect(portal.getByText('No webhooks yet')).toBeVisible();
 });
 
+test('a customer finds an event and resends it', async ({page, node, receiver}) => {
+  await addOwnWebhook(node, receiver);
+  const {id} = (await publishOrder(node)).data;
+  await publishOrder(node);
+  await page.goto(site);
+  await portal.getByRole('link', {name: 'Events', exact: true}).click();
+  const rows = portal.getByRole('row', {name: /order.created/});
+  await expect(rows).toHaveCount(2);
+  await portal.getByLabel('Event ID').fill(id);
+  await expect(rows).toHaveCount(1);
+
+  await rows.getByRole('button').click();
+  const delivery = portal.getByRole('group', {name: 'Orders'});
+  await expect(delivery).toContainText('Succeeded');
+  await delivery.getByRole('button', {name: 'Resend'}).click();
+  await expect(delivery).toContainText('Resending');
+  await delivery.getByRole('link').click();
+  await expect(portal.getByRole('row', {name: /Succeeded/})).toHaveCount(2);
+});
+
+test("a customer enters a signature's secret, and can't undo a lock", async ({
+  page,
+  node,
+  receiver,
+  guard,
+  expectMessage,
+}) => {
+  guard.allowErrors('status of 400');
+  const id = await addOwnWebhook(node, receiver);
+  const signature = {preset: 'github', secret: 'the-first-secret'};
+  await node.must(200, 'PATCH', '/api/webhooks/' + id, {signature, is_active: false});
+  await page.goto(site);
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  await expect(portal.getByText('Teahouse has switched off this webhook')).toBeVisible();
+  await expect(portal.getByRole('button', {name: 'Switch on'})).toHaveCount(0);
+
+  await portal.getByRole('link', {name: 'Settings', exact: true}).click();
+  await expect(portal.getByLabel('Switched on')).toBeDisabled();
+  await portal.getByLabel('URL', {exact: true}).fill(company.url);
+  await portal.getByRole('button', {name: 'Save changes'}).click();
+  const secret = portal.getByLabel('Secret of the additional signature');
+  await expect(secret).toBeFocused();
+  await secret.fill('the-second-secret');
+  await portal.getByRole('button', {name: 'Save changes'}).click();
+  await expectMessage(/^Saved$/);
+});
+
 test("a reload needs no key in the address, and shows only the customer's webhooks", async ({
   page,
   node,
@@ -203,6 +250,7 @@ test(
       failures: `/${id}/failures`,
       statistics: `/${id}/statistics`,
       settings: `/${id}/settings`,
+      events: '/events',
       help: '/help',
     };
     for (const [name, path] of Object.entries(paths)) {

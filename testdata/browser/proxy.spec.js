@@ -32,6 +32,16 @@ for (const [name, setup] of Object.entries({
   test.describe('nginx ' + name, () => {
     test.use({setup});
 
+    test('the portal works', async ({page, node, url}) => {
+      await node.addWebhook({name: 'Orders', events: ['order.*'], customer: 'green'});
+      const link = (await node.must(201, 'POST', '/api/portal-links', {customer: 'green'})).data.url;
+      await page.goto(url.replace('//', `//${login}@`) + '/healthz');
+      await page.goto(link);
+      await page.getByRole('link', {name: 'Orders'}).click();
+      await page.getByRole('button', {name: 'Pause', exact: true}).click();
+      await expect(page.getByRole('button', {name: 'Resume', exact: true})).toBeVisible();
+    });
+
     test('the admin UI and the manual work', async ({page, node, url, receiver}) => {
       const open = name => page.getByRole('link', {name, exact: true}).first().click();
       // The browser gets the password once, as from a user. With httpCredentials, it could ask again unnoticed.

@@ -72,3 +72,54 @@ func TestWildcardOfAnOriginIsItsWholeFirstLabel(t *testing.T) {
 		}
 	})
 }
+
+func TestPortalKeyPassesAProxyThatReplacesAuthorization(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		admin, customer := signIn(t, n)
+		key := strings.Replace(customer, "Authorization: Bearer", "Edgerelay-Portal-Key:", 1)
+
+		for _, ofProxy := range []string{"Authorization: Bearer eyJhbGciOi", "Authorization: Basic YTpi", admin} {
+			n.Must(t, 200, "GET", "/api/webhooks", "", key, ofProxy)
+			n.Must(t, 403, "GET", "/api/keys", "", key, ofProxy)
+		}
+	})
+}
+
+func TestCustomerCannotStartWhatTheTenantHasStopped(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, servertest.Respond(t, 410, ""), `,"customer":"green"`).ID
+		admin, customer := signIn(t, n)
+		sendBack := func(key string) {
+			var shown json.RawMessage
+			n.Must(t, 200, "GET", path, "", key).Into(t, &shown)
+			n.Must(t, 200, "PUT", path, string(shown), key)
+		}
+
+		for stop, start := range map[string]string{
+			`{"is_active":false}`: `{"is_active":true}`,
+			`{"paused":true}`:     `{"paused":false}`,
+		} {
+			n.Must(t, 200, "PATCH", path, stop, customer)
+			sendBack(admin)
+			n.Must(t, 200, "PATCH", path, start, customer)
+
+			for _, order := range [][]string{{admin, customer}, {customer, admin}} {
+				n.Must(t, 200, "PATCH", path, stop, order[0])
+				n.Must(t, 200, "PATCH", path, stop, order[1])
+				sendBack(admin)
+				sendBack(customer)
+				n.Must(t, 403, "PATCH", path, start, customer)
+				n.Must(t, 200, "PATCH", path, start, admin)
+			}
+		}
+
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"green"}`, admin)
+		servertest.Eventually(t, "the gateway to switch the webhook off", func() bool {
+			return n.Must(t, 200, "GET", path, "", admin).Object(t)["is_active"] == false
+		})
+		sendBack(admin)
+		n.Must(t, 200, "PATCH", path, `{"is_active":true}`, customer)
+	})
+}

@@ -10,6 +10,7 @@ import {loadedPage} from './frame/page-loader.js';
 import {currentPath} from './frame/base-path.js';
 
 const PortalWebhook = loadedPage('portal/portal-webhook.js', 'PortalWebhook');
+const PortalEvents = loadedPage('portal/portal-events.js', 'PortalEvents');
 const PortalHelp = loadedPage('portal/portal-help.js', 'PortalHelp');
 const PortalTypes = loadedPage('pages/event-types/type-catalogue.js', 'PortalTypes');
 const Create = loadedPage('pages/create-webhook/create.js', 'Create');
@@ -29,6 +30,7 @@ function openLink() {
 function pageAt(address) {
   const [, , first, second] = partsOf(address);
   if (!first) return [html`<${PortalWebhooks}/>`, 'Webhooks'];
+  if (first === 'events') return [html`<${PortalEvents}/>`, 'Events'];
   if (first === 'help') return [html`<${PortalHelp}/>`, 'Help'];
   if (first === 'event-types') return [html`<${PortalTypes}/>`, 'Event types'];
   if (first === 'create') return [html`<${Create}/>`, 'Create Webhook'];
@@ -82,6 +84,7 @@ function Portal() {
   return html`<div class="portal" inert=${state === 'expired'}>
       <div class="portal-top"><${Brand} ...${portal}/>
         <nav aria-label="Portal">
+          <${Link} href="/webhooks/events">Events</>
           <${Link} href="/webhooks/event-types">Event types</>
           <${Link} href="/webhooks/help">Help</>
         </nav></div>

@@ -255,6 +255,7 @@ components:
         pending: {type: integer, minimum: 0, description: "The number of deliveries that wait or are retried."}
         failed_deliveries: {type: integer, minimum: 0, description: "Deliveries that have used up their attempts and were not replayed."}
         secret_rotation_ends_at: {$ref: '#/components/schemas/Seconds', description: "Only during a secret rotation: the end of its grace period."}
+        locked: {type: array, items: {enum: [is_active, paused]}, description: "Only if you have switched off or paused a customer's webhook: the fields that the key of a portal link can't change."}
         switched_on_at: {$ref: '#/components/schemas/Milliseconds', description: "Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off` sends the events that it missed."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         updated_at: {$ref: '#/components/schemas/Seconds'}
@@ -287,5 +288,5 @@ components:
       allOf: [{$ref: '#/components/schemas/Settings'}]
       type: object
       unevaluatedProperties: false
-      properties: {id: true, secret: true, public_key: true, state: true, status: true, status_reason: true, next_attempt_at: true, quarantined: true, pending: true, failed_deliveries: true, secret_rotation_ends_at: true, switched_on_at: true, created_at: true, updated_at: true}
+      properties: {id: true, secret: true, public_key: true, state: true, status: true, status_reason: true, next_attempt_at: true, quarantined: true, pending: true, failed_deliveries: true, secret_rotation_ends_at: true, switched_on_at: true, locked: true, created_at: true, updated_at: true}
       description: "Only the given fields are changed. Read-only fields, such as `id` and `secret`, are ignored."

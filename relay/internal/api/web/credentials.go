@@ -24,6 +24,10 @@ func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) ac
 		Session: string(h.Cookie(SessionCookie)), Token: string(h.Peek("X-CSRF-Token")),
 		Mutating: !h.IsGet() && !h.IsHead() && !h.IsOptions(),
 	}
+	// The portal leaves Authorization to a proxy, which may need it for a password or replace it.
+	if key := h.Peek("Edgerelay-Portal-Key"); len(key) > 0 {
+		a.Authorization = "Bearer " + string(key)
+	}
 	for name := range h.All() {
 		n := len(name)
 		switch {

@@ -37,6 +37,9 @@ func (in *Input) Apply(body []byte) error {
 	if err := decode.Fields(body, in.field); err != nil {
 		return err
 	}
+	if err := in.applyLocks(&was); err != nil {
+		return err
+	}
 	if err := in.setLogin(&was); err != nil {
 		return err
 	}
@@ -127,7 +130,7 @@ func (in *Input) otherField(key string, raw []byte) error {
 // SetByGateway are the fields of a webhook that a request can't set.
 var SetByGateway = []string{
 	"id", "state", "status", "status_reason", "next_attempt_at", "quarantined", "pending", "failed_deliveries", "created_at",
-	"updated_at", "public_key", "secret_rotation_ends_at", "switched_on_at",
+	"updated_at", "public_key", "secret_rotation_ends_at", "switched_on_at", "locked",
 }
 
 // settableFields returns the fields that a request can set, for suggestions.

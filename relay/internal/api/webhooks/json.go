@@ -19,6 +19,7 @@ type JSON struct {
 	NextAttemptAt any                 `json:"next_attempt_at"`
 	Pending       *int                `json:"pending,omitempty"` // not in the audit log
 	Failed        *int                `json:"failed_deliveries,omitempty"`
+	Locked        []string            `json:"locked,omitempty"`
 	RotationEnds  any                 `json:"secret_rotation_ends_at,omitempty"`
 	SwitchedOnAt  any                 `json:"switched_on_at,omitempty"`
 	CreatedAt     string              `json:"created_at"`
@@ -91,6 +92,7 @@ func withOwnCode(w *relay.Webhook) settingsJSON {
 
 // addState adds a webhook's state and the numbers of its deliveries to its JSON.
 func (h Handler) addState(s *JSON, w *relay.Webhook, facts *problems.Facts) {
+	s.Locked = lockedFields(w)
 	n := facts.Counts[w.Ordinal]
 	s.State, s.Pending, s.Failed = problems.NewStateJSON(h.Request, facts.StateOf(w)), &n.Pending, &n.Failed
 }

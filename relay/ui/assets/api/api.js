@@ -87,13 +87,14 @@ export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
   if (method !== 'GET' && session.token) headers['X-CSRF-Token'] = session.token;
   if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
     headers['Edgerelay-Store'] = selectedTenant();
-  if (session.key) headers.Authorization = 'Bearer ' + session.key;
   if (ifMatch) headers['If-Match'] = ifMatch;
+  // A proxy may need Authorization for itself. But during an upgrade, older nodes read only that header.
+  if (session.key) headers['Edgerelay-Portal-Key'] = session.key;
+  if (session.key && isRetry) headers.Authorization = 'Bearer ' + session.key;
   let resp, result;
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
-    const credentials = session.key ? 'omit' : 'same-origin';
-    resp = await fetch(basePath + path, {method, headers, body: payload, credentials});
+    resp = await fetch(basePath + path, {method, headers, body: payload});
     const isScript = resp.ok && resp.headers.get('Content-Type')?.startsWith('text/javascript');
     const text = await resp.text();
     result = isScript ? {success: true, data: text} : parseJSON(text);
@@ -103,6 +104,8 @@ export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
   }
   if (result.data instanceof Object) etags.set(result.data, resp.headers.get('ETag') ?? undefined);
   if (result.success) return result;
+  if (session.key && resp.status === 401 && !isRetry)
+    return apiRequest(method, path, body, {ifMatch, isRetry: true});
   const {error} = result;
   const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
   const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;

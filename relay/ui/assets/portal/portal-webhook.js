@@ -1,5 +1,5 @@
 // The page of a webhook in the portal, with the settings that concern a customer.
-import {html, apiRequest, useApi, useInterval} from '../kit.js';
+import {html, apiRequest, useApi, useInterval, session, Text} from '../kit.js';
 import {ActionButton, Panel, Field, Checkbox} from '../components/parts.js';
 import {WebhookPage} from '../pages/webhook/webhook-page.js';
 import {Overview} from '../pages/webhook/overview.js';
@@ -16,16 +16,30 @@ import {
 import {Authentication} from '../pages/webhook-settings/settings-auth.js';
 import {RetryPlan, RetryPreset} from '../pages/webhook-settings/retries.js';
 
-function General({form}) {
+// SignatureSecret is for a webhook whose additional signature has its own secret, which another host needs again.
+function SignatureSecret({w, form}) {
+  const {signature} = form.values;
+  const enter = e => form.change({signature: {...w.signature, secret: e.target.value || w.signature.secret}});
+  const entered = signature?.secret === w.signature.secret ? '' : (signature?.secret ?? '');
+  return html`<${Field} label="Secret of the additional signature" error=${form.errorOf('signature')}
+      hint="Leave it empty to keep the saved secret. Enter it again if you change the URL’s host or port.">
+      <input type="password" autocomplete="new-password" disabled=${!signature} value=${entered} onInput=${enter}/></>
+    <${Checkbox} checked=${!signature} onChange=${remove => form.change({signature: remove ? null : w.signature})}>
+      Remove the additional signature</>`;
+}
+
+function General({w, form}) {
   const {values, change, input, errorOf} = form;
   return html`<${Panel} id="general" title="General"><div class="stack">
     <div class="two">
       <${Field} label="Name" error=${errorOf('name')}><input ...${input('name')}/></>
       <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
     </div>
+    ${w.signature?.secret && html`<${SignatureSecret} w=${w} form=${form}/>`}
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
     <${Request} form=${form}/>
-    <${Checkbox} checked=${values.is_active} onChange=${is_active => change({is_active})}>
+    <${Checkbox} checked=${values.is_active} disabled=${w.locked?.includes('is_active')}
+      onChange=${is_active => change({is_active})}>
       <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
     <${LinesField} form=${form} name="headers" label="Custom headers"
       hint="One per line, Name: value. Sent with every request."/>
@@ -75,8 +89,17 @@ const tabs = [
   ['settings', 'Settings', Settings],
 ];
 
+function LockNote({locked}) {
+  const [done, undo] = locked.includes('is_active')
+    ? ['switched off', 'switch it on']
+    : ['paused', 'resume it'];
+  return html`<p class="note"><${Text}>${session.portal.name || 'The sender of the events'}</>
+    ${` has ${done} this webhook. Ask them to ${undo}.`}</p>`;
+}
+
 export function PortalWebhook({id, tab}) {
   const webhook = useApi('/api/webhooks/' + encodeURIComponent(id));
   useInterval(5000, webhook.reload);
-  return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${webhook.reload}/>`;
+  return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${webhook.reload}>
+    ${webhook.data?.locked && html`<${LockNote} locked=${webhook.data.locked}/>`}</>`;
 }

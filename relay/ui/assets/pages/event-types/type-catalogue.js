@@ -3,6 +3,7 @@ import {html, useParams, useEventTypes, session, Link, Text} from '../../kit.js'
 import {Panel, ErrorNote, Empty, NoMatches, Modal} from '../../components/parts.js';
 import {Json} from '../../components/code.js';
 import {groupTypes} from '../../components/typepicker.js';
+import {schemaFields} from '../../text/schema-fields.js';
 
 /**
  * @typedef {{name: string, description: string, sample: object | null, schema?: object, custom: boolean,
@@ -75,4 +76,19 @@ const Details = ({t}) => html`${t.description && html`<p><${Text}>${t.descriptio
       ? html`<div><h3>Sample payload</h3><${Json} value=${payloadOf(t)}/></div>`
       : html`<p class="soft">This event type has no sample.</p>`
   }
-  ${t.schema && html`<div><h3>JSON Schema of <code>data</code></h3><${Json} value=${t.schema}/></div>`}`;
+  ${t.schema && html`<${Schema} schema=${t.schema}/>`}`;
+
+const FieldRow = ({field: {path, type, required, description, rules}}) => html`<tr>
+  <td class="mono">${path.split(/(?=\.)/).map(part => html`<wbr/><${Text}>${part}</>`)}</td>
+  <td><${Text}>${type || '–'}</>${required && html`<div class="soft">required</div>`}</td>
+  <td><${Text}>${description}</>${rules.map(rule => html`<div class="soft"><${Text}>${rule}</></div>`)}</td></tr>`;
+
+function Schema({schema}) {
+  const {fields, isCut} = schemaFields(schema);
+  const table = html`<div><h3>Fields</h3><table class="fixed small schema-fields">
+    <thead><tr><th>Field</th><th>Type</th><th>Description</th></tr></thead>
+    <tbody>${fields.map(field => html`<${FieldRow} field=${field}/>`)}</tbody></table></div>`;
+  return html`${fields.length > 0 && table}
+    ${isCut && html`<p class="soft">The schema has more fields.</p>`}
+    <details><summary>JSON Schema of <code>data</code></summary><${Json} value=${schema}/></details>`;
+}

@@ -83,6 +83,8 @@ function PauseButton({w, onChange}) {
     : w.paused
       ? ['Resume', {paused: false}]
       : ['Pause', {paused: true}];
+  if (!hasRole('manage') && w.locked?.some(field => field in change)) return null;
+
   const save = async () => {
     await apiRequest('PATCH', '/api/webhooks/' + w.id, change);
     onChange();
