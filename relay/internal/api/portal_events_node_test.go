@@ -11,8 +11,8 @@ import (
 
 func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		pushScript(t, n, "redact", "export default e => e.data.drop ? null : {...e, data: {}}")
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		pushScript(t, n, "redact", "export default (e, ctx) => e.data.drop ? ctx.drop('no') : {...e, data: {}}")
 		url := servertest.Receive(t, servertest.OK).URL
 		tenants := n.Subscribe(t, url, "").ID
 		blues := n.Subscribe(t, url, `,"customer":"blue"`).ID

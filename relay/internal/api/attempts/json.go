@@ -17,7 +17,7 @@ type Exchange struct {
 	BodyEncoding string            `json:"body_encoding,omitempty"` // base64 if the body is not text
 	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
 	Truncated    bool              `json:"truncated,omitempty"`
-	URLMissing   string            `json:"url_missing,omitempty"`  // the reason, if the settings of that time are not known
+	URLMissing   string            `json:"url_missing,omitempty"`  // the reason, if the past settings are unknown
 	BodyMissing  string            `json:"body_missing,omitempty"` // the reason, if the event's data is gone
 
 	webhook *relay.Webhook // with the settings of the request: see relay.Webhook.AtAttempt

@@ -7,7 +7,7 @@ import "github.com/omnisales/edgerelay/relay"
 func (in *Input) applyLocks(was *relay.Webhook) error {
 	w := in.Webhook
 	switch {
-	case w.Customer == "":
+	case w.Customer == "", in.IsNew: // the tenant may prepare a webhook for its customer to switch on
 	case in.Principal.Customer == "":
 		// The tenant can also lock a webhook that is off already. A response that is sent back doesn't ask for that.
 		asked := func(field string) bool { return in.Given[field] && !in.Given["id"] }

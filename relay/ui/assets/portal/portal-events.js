@@ -101,7 +101,7 @@ function EventDrawer({id, webhooks, onClose}) {
     <div><h3>Payload</h3>${e.data ? html`<${Json} value=${e.data}/>` : html`<p class="soft">${noData}</p>`}</div>`;
 
   return html`<${Modal} drawer title=${e?.event ?? 'Event'} onClose=${onClose}>
-    <${Loaded} of=${found}>${() => (e ? details() : html`<p>This event was not found. It may have expired.</p>`)}</></>`;
+    <${Loaded} of=${found}>${() => (e ? details() : html`<p>This event was not found.</p>`)}</></>`;
 }
 
 function Delivery({e, d, name = 'Webhook', onChange}) {

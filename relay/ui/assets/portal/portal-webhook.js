@@ -17,14 +17,15 @@ import {Authentication} from '../pages/webhook-settings/settings-auth.js';
 import {RetryPlan, RetryPreset} from '../pages/webhook-settings/retries.js';
 
 // SignatureSecret is for a webhook whose additional signature has its own secret, which another host needs again.
-function SignatureSecret({w, form}) {
+function SignatureSecret({form}) {
+  const saved = form.initial.signature;
   const {signature} = form.values;
-  const enter = e => form.change({signature: {...w.signature, secret: e.target.value || w.signature.secret}});
-  const entered = signature?.secret === w.signature.secret ? '' : (signature?.secret ?? '');
+  const enter = e => form.change({signature: {...saved, secret: e.target.value || saved.secret}});
+  const entered = signature?.secret === saved.secret ? '' : (signature?.secret ?? '');
   return html`<${Field} label="Secret of the additional signature" error=${form.errorOf('signature')}
       hint="Leave it empty to keep the saved secret. Enter it again if you change the URL’s host or port.">
       <input type="password" autocomplete="new-password" disabled=${!signature} value=${entered} onInput=${enter}/></>
-    <${Checkbox} checked=${!signature} onChange=${remove => form.change({signature: remove ? null : w.signature})}>
+    <${Checkbox} checked=${!signature} onChange=${remove => form.change({signature: remove ? null : saved})}>
       Remove the additional signature</>`;
 }
 
@@ -35,7 +36,7 @@ function General({w, form}) {
       <${Field} label="Name" error=${errorOf('name')}><input ...${input('name')}/></>
       <${Field} label="URL" error=${errorOf('url')}><input type="url" ...${input('url')}/></>
     </div>
-    ${w.signature?.secret && html`<${SignatureSecret} w=${w} form=${form}/>`}
+    ${form.initial.signature?.secret && html`<${SignatureSecret} form=${form}/>`}
     <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
     <${Request} form=${form}/>
     <${Checkbox} checked=${values.is_active} disabled=${w.locked?.includes('is_active')}
