@@ -33,9 +33,9 @@ import {resendResult} from '../pages/attempts/attempt.js';
 
 const noFilter = {event: '', event_id: '', range: '', since: '', until: ''};
 const heads = [
-  ['Event', 280, 'fluid'],
-  ['Payload', 0, 'hide'],
-  ['Deliveries', 220, 'fluid'],
+  ['Event', 0],
+  ['Payload', 280, 'hide'],
+  ['Deliveries', 190],
   ['Time', 130, 'hide'],
 ];
 
