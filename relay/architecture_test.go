@@ -38,6 +38,8 @@ var wrappers = map[string][]string{
 	},
 	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
+	"github.com/coreos/go-oidc":     {api + "/openid"},
+	"golang.org/x/oauth2":           {api + "/openid"},
 	"github.com/aws":                {internal + "deliver/sender"},
 	"github.com/golang-jwt":         {internal + "deliver/token"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},

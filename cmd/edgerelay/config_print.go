@@ -37,7 +37,9 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 		} else if f.Target.CanInt() && leadingZeros.MatchString(text) { // only a flag is read as an octal number
 			text = strconv.FormatInt(f.Target.Int(), 10)
 		}
-		if f.Tag.Has("secret") {
+		if f.Tag.Get("secret") == "whole" && text != "" {
+			text = "***"
+		} else if f.Tag.Has("secret") {
 			text = userinfo.ReplaceAllString(text, "$1***@")
 		}
 		fmt.Fprintf(&out, "%s # %s\n", yamlLine(f, text), source)

@@ -95,6 +95,8 @@ func (c *configuration) meaning(f *kong.Flag, text string) (string, error) {
 
 	value, err := expand(text)
 	switch {
+	case err != nil && f.Tag.Get("secret") == "whole":
+		return "", errors.New("a variable in the secret is empty or not set; set it, or put the secret in a file")
 	case err != nil && f.Tag.Has("secret") && unusualVariable.MatchString(text): // the name may be part of a password
 		return "", errors.New("a variable in the URL is empty or not set; set it, or percent-encode the password")
 	case value == "" && text != "": // as with ${NAME:-}
@@ -102,16 +104,18 @@ func (c *configuration) meaning(f *kong.Flag, text string) (string, error) {
 	case f.Target.CanInt():
 		value = leadingZeros.ReplaceAllString(value, "$1") // kong would read an octal number
 	case f.IsSlice():
-		items := strings.Split(value, ",")
+		items := kong.SplitEscaped(value, ',')
 		for i, item := range items {
 			items[i] = cli.Unquote(item)
 		}
-		value = strings.Join(items, ",")
+		value = kong.JoinEscaped(items, ',')
 	}
 	return value, err
 }
 
 // needsBraces reports whether $NAME is only text inside a setting, because a password or a name can have a dollar sign.
-func needsBraces(f *kong.Flag) bool { return f.Tag.Has("secret") || f.Name == "smtp-from" }
+func needsBraces(f *kong.Flag) bool {
+	return f.Tag.Has("secret") || f.Name == "smtp-from" || f.Name == "oidc-roles"
+}
 
 func isPath(f *kong.Flag) bool { return f.Tag.Type == "path" || f.Name == dataDirName }

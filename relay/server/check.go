@@ -19,9 +19,10 @@ func (c *Config) Refusals(ctx context.Context) []error {
 	_, adminKey := readAdminKey(c.AdminKeyFile)
 	_, joinToken := readJoinToken(c.JoinTokenFile)
 	_, mailServer := c.mailServer()
+	_, provider := c.openIDProvider()
 	all = append(all, adminKey, joinToken, mailServer, c.checkAPICertificate(), c.checkOwnCertificate(), c.checkDataDir(),
 		checkAddress(ctx, "--http-addr", c.HTTPAddr), checkAddress(ctx, "--cluster-addr", c.ClusterAddr),
-		checkAddress(ctx, "--inbound-addr", c.InboundAddr), checkAddress(ctx, "--debug-addr", c.DebugAddr))
+		checkAddress(ctx, "--inbound-addr", c.InboundAddr), checkAddress(ctx, "--debug-addr", c.DebugAddr), provider)
 	if c.ClusterCA == "" {
 		if ip, _ := c.outboundIP(ctx); ip != nil { // names that can't be resolved yet are no reason: the node waits for them
 			all = append(all, errNeedsCertificates)

@@ -57,6 +57,8 @@ type Config struct {
 	mailFlags         `embed:"" group:"Reaching receivers"`
 	EgressResolves    bool `group:"Reaching receivers" name:"egress-proxy-resolves" help:"Let the egress proxy resolve host names. It must refuse private addresses itself. It gets requests to http:// URLs without CONNECT, which Squid allows for port 443 only."`
 
+	signInFlags `embed:"" group:"Single sign-on"`
+
 	clusterFlags `embed:"" group:"Cluster"`
 
 	pluginLimits `embed:"" group:"Plugins"`
@@ -104,7 +106,7 @@ func (c *Config) wrongFlags() (all []error) {
 		{c.DebugAddr != "" && !loopback(c.DebugAddr), "--debug-addr must be a loopback address with a port: profiles contain secrets"},
 		{hasPort(c.HTTPAddr) && !loopback(c.HTTPAddr) && c.lacksAdminKey(), "--http-addr " + c.HTTPAddr + adminKeyRequired},
 	}, c.egressMistakes(), c.mailFlags.mistakes(), c.pluginLimits.mistakes(), c.clusterFlags.mistakes(),
-		c.loadBalancerFlags.mistakes(), c.inboundFlags.mistakes()) {
+		c.loadBalancerFlags.mistakes(), c.inboundFlags.mistakes(), c.signInMistakes()) {
 		if m.made {
 			all = append(all, userinput.Mistake(m.message))
 		}

@@ -47,6 +47,10 @@ func (n *Node) readKeys(context.Context) (err error) {
 	if n.joinToken, err = readJoinToken(n.config.JoinTokenFile); err != nil {
 		return err
 	}
+	n.openID, err = n.config.openIDProvider()
+	if err != nil {
+		return err
+	}
 	n.certificates, err = n.config.openCertificates(n.log)
 	return err
 }
@@ -166,6 +170,9 @@ func (n *Node) loadSecrets(context.Context) (err error) {
 	n.keys, n.webhooks, n.types = access.NewKeyStore(), registry.New(), catalogue.New()
 	n.webhooks.Types = n.types
 	n.authenticator = access.NewAuthenticator(n.keys, n.adminKey, loopback(n.config.HTTPAddr), n.keyring)
+	if n.openID != nil {
+		n.authenticator.AdmitPeople(n.openID.Digest(), n.config.grants())
+	}
 	n.eventMetrics = newEventMetrics()
 	if n.clock, err = n.config.dir().OpenClock(); err != nil {
 		return err
@@ -415,6 +422,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		KeyStore:       n.keys,
 		Keyring:        n.keyring,
 		Authenticator:  n.authenticator,
+		OpenID:         n.openID,
 		Inbound:        n.inboundOptions(),
 		UIFiles:        pages,
 		Manual:         docs.New(),

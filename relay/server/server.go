@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
+	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
@@ -65,6 +66,7 @@ type Node struct {
 	savingFault sync.Once
 
 	adminKey, joinToken string
+	openID              *openid.Provider // nil without --oidc-issuer
 	certificates        certificates
 	watched             []*certreload.File
 	memory              memoryShares

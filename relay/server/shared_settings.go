@@ -18,7 +18,7 @@ const notSet = "not set"
 // sharedSettings returns the settings in use that must be the same on all nodes.
 func (n *Node) sharedSettings() map[string]string { return n.live.Load().sharedSettings() }
 
-// sharedSettings returns the settings that decide what happens to an event, by flag. Equal settings have equal texts,
+// sharedSettings returns the settings that must be the same on all nodes, by flag. Equal settings have equal texts,
 // however they were written. The texts must not change between releases, because doctor compares them.
 func (c *Config) sharedSettings() map[string]string {
 	retentionBytes := notSet
@@ -45,6 +45,12 @@ func (c *Config) sharedSettings() map[string]string {
 		"plugin-module-bytes":   strconv.Itoa(c.PluginModuleBytes),
 		"plugin-memory-bytes":   strconv.FormatInt(c.PluginMemoryBytes, 10),
 		"plugin-fuel":           strconv.FormatInt(c.PluginFuel, 10),
+
+		"oidc-issuer":       publicURLText(c.issuer()),
+		"oidc-client-id":    cmp.Or(c.OIDCClientID, notSet),
+		"oidc-roles":        c.grantsText(),
+		"oidc-groups-claim": c.OIDCGroupsClaim,
+		"oidc-scopes":       cmp.Or(strings.Join(slices.Sorted(slices.Values(c.OIDCScopes)), ","), notSet),
 
 		// These URLs may contain passwords, and each zone may have its own server.
 		"egress-proxy": whetherSet(c.EgressProxy),

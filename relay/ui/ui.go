@@ -137,7 +137,7 @@ func (u *UI) File(name string) (text []byte, mediaType, tag string, immutable bo
 	if strings.HasPrefix(name, Portal) {
 		return u.portal, mediaTypes[".html"], u.tag, false
 	}
-	if name == root || strings.HasPrefix(name, root+"/") && name != root+"/session" {
+	if name == root || strings.HasPrefix(name, root+"/") && !strings.HasPrefix(name+"/", root+"/session/") {
 		return u.page, mediaTypes[".html"], u.tag, false
 	}
 	return nil, "", "", false

@@ -22,6 +22,7 @@ type Authenticator struct {
 	fileKey  atomic.Pointer[[sha256.Size]byte] // hash of the key in --admin-key-file; nil if there is none
 	loopback bool                              // only this machine can connect
 	keyring  *Keyring                          // encrypts sessions
+	people   *people                           // nil without an OpenID provider
 }
 
 // NewAuthenticator returns the Authenticator of a node's API. adminKey is the key in the operator's file, or "" if
@@ -42,9 +43,10 @@ func (a *Authenticator) SetAdminKey(key string) (changed bool) {
 	return before == nil || *before != sum
 }
 
-// IsOpen reports whether requests need no key: the API listens on loopback only, and no key has ever been created.
+// IsOpen reports whether requests need no key: the API listens on loopback only, has no OpenID provider, and no
+// key has ever been created.
 func (a *Authenticator) IsOpen() bool {
-	return a.loopback && a.fileKey.Load() == nil && !a.keys.HasEverHadKeys()
+	return a.loopback && a.people == nil && a.fileKey.Load() == nil && !a.keys.HasEverHadKeys()
 }
 
 // Request has the properties of a request that matter for authentication.
@@ -64,14 +66,18 @@ type Request struct {
 
 // Principal is the authenticated sender of a request.
 type Principal struct {
-	Actor  string // id of the key, or one of the constants below
-	Name   string // of the key or person, for the audit log
+	Actor  string // id of the key or person, or one of the constants below
+	Name   string // of the key or person
 	Role   relay.Role
 	Tenant relay.Tenant // the tenant that the request is about
 	// Customer is the only customer whose webhooks the sender may see. It is set with the role customer only.
 	Customer string
 	// Deleted has the other tenants that had the name of Tenant. It is set with Request.OrDeleted only.
 	Deleted []relay.Tenant
+	// Session is the id of the request's session, if it has one.
+	Session string
+	// Roles is set for a person, who can have roles in several tenants.
+	Roles TenantRoles
 }
 
 // Actors without a key in the cluster's state. Both are admins.
@@ -89,11 +95,23 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 		return a.inTenant(Principal{Actor: ActorOpen, Role: relay.RoleAdmin}, r)
 	}
 
-	text, err := a.presentedKey(r)
-	if err != nil {
-		return Principal{}, err
+	var bearer string
+	if scheme, text, _ := strings.Cut(r.Authorization, " "); strings.EqualFold(scheme, "Bearer") {
+		bearer = strings.TrimSpace(text)
 	}
 
+	// A proxy may use the header for its own password or token, so only a key of edgerelay overrides the session.
+	if r.Session != "" && !strings.HasPrefix(bearer, KeyPrefix) && !a.isFileKey(sha256.Sum256([]byte(bearer))) {
+		return a.bySession(r)
+	}
+	if bearer == "" {
+		return Principal{}, unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
+	}
+	return a.byKey(bearer, r)
+}
+
+// byKey returns the principal of an API key.
+func (a *Authenticator) byKey(text string, r Request) (Principal, error) {
 	sum := sha256.Sum256([]byte(text))
 	if a.isFileKey(sum) {
 		return a.inTenant(Principal{Actor: ActorFile, Role: relay.RoleAdmin}, r)
@@ -119,23 +137,6 @@ func (a *Authenticator) Authenticate(r Request) (Principal, error) {
 
 // KeyPrefix starts every key that the cluster creates.
 const KeyPrefix = "erk_"
-
-// presentedKey returns the key in the Authorization header or in the session. A proxy may use that header for its own
-// password or token, so only a key of edgerelay takes precedence over the session.
-func (a *Authenticator) presentedKey(r Request) (string, error) {
-	var bearer string
-	if scheme, text, _ := strings.Cut(r.Authorization, " "); strings.EqualFold(scheme, "Bearer") {
-		bearer = strings.TrimSpace(text)
-	}
-
-	if r.Session != "" && !strings.HasPrefix(bearer, KeyPrefix) && !a.isFileKey(sha256.Sum256([]byte(bearer))) {
-		return a.keyOf(r)
-	}
-	if bearer == "" {
-		return "", unauthorized("an API key is required; send it in the header Authorization: Bearer YOUR_KEY")
-	}
-	return bearer, nil
-}
 
 func (a *Authenticator) isFileKey(sum [sha256.Size]byte) bool {
 	key := a.fileKey.Load()

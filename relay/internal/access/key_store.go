@@ -23,6 +23,8 @@ type KeyStore struct {
 	lists       map[keyList][]*relay.Key
 	revoked     []*relay.Key // oldest first
 	everHadKeys bool
+	// endedSessions has the ids of the sessions whose users have signed out. Reset keeps them.
+	endedSessions map[string]bool
 	// used has the time when each key was last used on this node, in unix seconds, by key id.
 	used      map[string]int64
 	oneTenant atomic.Bool // read without mu, before every attempt
@@ -30,12 +32,12 @@ type KeyStore struct {
 
 // NewKeyStore returns a KeyStore with only the default tenant.
 func NewKeyStore() *KeyStore {
-	d := &KeyStore{used: map[string]int64{}}
+	d := &KeyStore{used: map[string]int64{}, endedSessions: map[string]bool{}}
 	d.Reset(nil, nil, false)
 	return d
 }
 
-// Reset replaces all data. keyed says whether a key has ever been created.
+// Reset replaces all tenants and keys. keyed says whether a key has ever been created.
 func (ks *KeyStore) Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()

@@ -45,7 +45,7 @@ func TestValuesOpenWhileTheirKeyIsKept(t *testing.T) {
 			default:
 				v := value{key: keys[0], cursor: string(ring.CursorCodec().Append(nil, 1, "list", uint64(step), 7))}
 				if v.sealed, err = ring.Seal(random, []byte{byte(step)}, aad); err == nil {
-					v.session, err = guard.SignIn(random, "erk_1", 1000)
+					v.session, _, err = guard.SignIn(random, "erk_1", 1000)
 				}
 				if v.sealed.KeyID != KeyID(keys[0]) {
 					t.Fatalf("seed %d: the first key does not encrypt", seed)

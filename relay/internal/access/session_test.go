@@ -18,14 +18,14 @@ func TestSessionActsAsItsKey(t *testing.T) {
 	d.PutTenant(relay.Tenant{Ordinal: 7, Name: "blue"})
 	d.PutKey(&relay.Key{ID: "key_1", Role: relay.RoleManage, Store: 7, Hash: sha256.Sum256([]byte("erk_blue"))})
 	g := NewAuthenticator(d, "0123456789abcdef", true, ring)
-	if _, err := g.SignIn(rand.Reader, "erk_red", 1000); err == nil {
+	if _, _, err := g.SignIn(rand.Reader, "erk_red", 1000); err == nil {
 		t.Error("an unknown key signs in")
 	}
-	session, err := g.SignIn(rand.Reader, " erk_blue\n", 1000)
+	session, _, err := g.SignIn(rand.Reader, " erk_blue\n", 1000)
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := g.SignIn(rand.Reader, "0123456789abcdef", 1000)
+	other, _, err := g.SignIn(rand.Reader, "0123456789abcdef", 1000)
 	if err != nil {
 		t.Fatal(err)
 	}

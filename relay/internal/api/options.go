@@ -22,10 +22,12 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/keys"
 	"github.com/omnisales/edgerelay/relay/internal/api/live"
+	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/plugins"
 	"github.com/omnisales/edgerelay/relay/internal/api/probes"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
+	"github.com/omnisales/edgerelay/relay/internal/api/sessions"
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
 	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
@@ -87,6 +89,8 @@ type Options struct {
 	Inbound inbounds.Options
 	// TrustedProxies has the networks whose X-Forwarded-For header counts. It may be empty.
 	TrustedProxies []netip.Prefix
+	// OpenID is the provider at which people sign in, or nil.
+	OpenID *openid.Provider
 }
 
 // Intake publishes events. intake.Intake implements it.
@@ -132,6 +136,7 @@ type Keys interface {
 	tenants.Writer
 	settings.Writer
 	keys.Writer
+	sessions.Writer
 	web.AuditRecorder
 	audit.Log
 }

@@ -82,7 +82,6 @@ func TestSessionHasRoleOfItsKey(t *testing.T) {
 			{"GET", "/api/keys", "", []string{cookie}, 403},
 			{"GET", "/api/webhooks?store=default", "", []string{cookie}, 403},
 			{"DELETE", "/webhooks/session", "", []string{cookie}, 403},
-			{"DELETE", "/webhooks/session", "", []string{cookie, "X-CSRF-Token: " + token}, 200},
 		} {
 			if resp, text := n.Fetch(t, c.method, c.path, c.body, c.headers...); resp.StatusCode != c.status {
 				t.Errorf("%s %s: %d %s", c.method, c.path, resp.StatusCode, text)

@@ -106,6 +106,10 @@ var mayBeEmpty = []string{"cursor", "last_event_id", "ordering_key", "q"}
 // checkQuery rejects unknown, repeated and empty parameters. If a misspelled filter were ignored, the response would
 // contain everything.
 func (r *call) checkQuery() error {
+	if r.route.anyQuery {
+		return nil
+	}
+
 	var seen []string
 	for name, value := range r.QueryArgs().All() {
 		n := string(name)

@@ -156,7 +156,13 @@ func newResources(opt *Options) *resources {
 	s.keys = &keys.Service{Keys: opt.Keys, Policy: opt.Policy}
 	s.portal = &portal.Service{Keys: opt.Keys}
 	s.customers = &customers.Service{Problems: s.problems}
-	s.sessions = &sessions.Service{Authenticator: opt.Authenticator, BasePath: basePath}
+	s.sessions = &sessions.Service{
+		Authenticator: opt.Authenticator,
+		Provider:      opt.OpenID,
+		Meta:          opt.Keys,
+		Logger:        opt.Logger,
+		BasePath:      basePath,
+	}
 	s.audit = &audit.Service{Log: opt.Keys}
 
 	// The node and its cluster.

@@ -45,6 +45,7 @@ type route struct {
 	keyIsEventID bool   // the Idempotency-Key is the id of an event
 	personal     bool   // the body has personal data, so not even its digest is stored for an Idempotency-Key
 	allowStale   bool   // also works while the node has no metadata lease
+	anyQuery     bool   // an OpenID provider may add any parameter
 	ofDeleted    bool   // an admin may name a tenant that was deleted
 	ofPattern    bool   // the path is fixed, but the route is that of a pattern that matches it
 }
@@ -344,5 +345,11 @@ func sessionRoutes(s *resources) []route {
 			public: true, body: web.SmallBody, types: asJSON, keyIsEventID: true},
 		{method: "DELETE", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.SignOut),
 			role: everyone},
+		{method: "GET", path: "/webhooks/session/methods", handler: on(s.sessions, sessions.Handler.Methods),
+			public: true},
+		{method: "GET", path: sessions.StartPath, handler: on(s.sessions, sessions.Handler.Start),
+			public: true, anyQuery: true},
+		{method: "GET", path: sessions.CallbackPath, handler: on(s.sessions, sessions.Handler.Callback),
+			public: true, anyQuery: true},
 	}
 }

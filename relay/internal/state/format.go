@@ -44,7 +44,7 @@ const (
 	// method and rules, and metastate.ConfirmBackup.
 	Format8 = 8
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
-	// replicas, references, the positions of webhooks, and inbound endpoints.
+	// replicas, references, the positions of webhooks, ended sessions, and inbound endpoints.
 	Format9 = 9
 )
 

@@ -3,21 +3,38 @@ package sessions
 
 import (
 	"cmp"
+	"context"
+	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/portal"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
 	Authenticator *access.Authenticator
+	Provider      *openid.Provider // nil: people sign in with keys only
+	Meta          Writer
+	Logger        *slog.Logger
 	BasePath      string // of the public URL, such as /hooks, or ""
+
+	signIns ratelimit.ByOwner
+	// Strangers have their own limit, so that they can't hide the refusals of people whom the provider knows.
+	anonymousRefusals, knownRefusals refusalLimit
+}
+
+// Writer ends sessions. metadata.Changes implements it.
+type Writer interface {
+	EndSession(ctx context.Context, id, expiredBelow string) (ended bool, err error)
 }
 
 // Handler serves the sessions of the admin UI and the portal.
@@ -39,7 +56,15 @@ type sessionJSON struct {
 	// HeaderPrefix is for customers, who can't read the settings.
 	HeaderPrefix string `json:"header_prefix,omitempty"`
 	Token        string `json:"token"` // for X-CSRF-Token
+
+	Name string `json:"name,omitempty"` // of the person or key
+	// Roles and Tenants are for people. Tenants has the names for the tenant switch.
+	Roles   access.TenantRoles `json:"roles,omitempty"`
+	Tenants []string           `json:"tenants,omitempty"`
 }
+
+// maxOfferedTenants limits the tenant switch of a person who has a role in every tenant.
+const maxOfferedTenants = 1000
 
 // Get serves GET /webhooks/session.
 func (h Handler) Get() error {
@@ -48,6 +73,10 @@ func (h Handler) Get() error {
 	if s.Customer != "" {
 		settings := h.Node.KeyStore.SettingsOf(h.Tenant)
 		s.Portal, s.HeaderPrefix = portal.NewJSON(settings), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
+	} else {
+		s.Name = h.Principal.Name
+		s.Roles = h.Principal.Roles
+		s.Tenants = h.Node.KeyStore.TenantsWith(s.Roles, maxOfferedTenants)
 	}
 
 	if !s.Open {
@@ -65,37 +94,75 @@ func (h Handler) SignIn() error {
 	if h.Authenticator.IsOpen() {
 		return relay.Invalid("", "no API key is needed yet, because none has been created")
 	}
-	session, err := h.Authenticator.SignIn(h.Node.Random, key, h.Node.Now().Unix())
+
+	session, principal, err := h.Authenticator.SignIn(h.Node.Random, key, h.Node.Now().Unix())
+	h.Principal = principal
+	if err == nil {
+		err = h.begin(session, h.origin(), detail("role", string(principal.Role)))
+	}
 	if err != nil {
+		h.recordRefusal(err)
 		return err
 	}
-	h.setCookie(session, access.SessionSeconds)
 	return h.Succeed(200, map[string]string{"token": access.SessionToken(session)})
 }
 
+// signInRate limits the sign-ins of each key or person on a node, because each is a write to the metadata group.
+var signInRate = relay.RateLimit{PerSecond: 1, Burst: 100}
+
+// begin records the sign-in of the request's principal, and gives the browser its session.
+func (h Handler) begin(session, origin string, details ...relay.Change) error {
+	wait := h.signIns.Take(relay.Owner{Customer: h.Principal.Actor}, signInRate, h.Node.Now())
+	if wait > 0 {
+		return &relay.Error{Code: relay.CodeOverloaded, Message: "you have signed in too often", RetryAfter: 1}
+	}
+
+	h.record("session.sign_in", details...)
+	h.Response.Header.SetCookie(newCookie(web.SessionCookie, session, h.BasePath+"/", access.SessionSeconds, origin))
+	return nil
+}
+
+// clockMargin is how long an ended session is remembered after its expiry, for nodes whose clocks are behind.
+const clockMargin = 24 * time.Hour
+
 // SignOut serves DELETE /webhooks/session.
 func (h Handler) SignOut() error {
-	h.setCookie("", -1)
+	if h.Principal.Session != "" {
+		expiredBelow := access.FirstTicketID(h.Node.Now().Add(-clockMargin).Unix())
+		ended, err := h.Meta.EndSession(h.audited("session.sign_out"), h.Principal.Session, expiredBelow)
+		if err != nil {
+			return err
+		}
+		if !ended {
+			h.Logger.Warn("until all nodes are upgraded, signing out only removes the browser's cookie",
+				"actor", h.Principal.Actor)
+		}
+	}
+
+	h.Response.Header.SetCookie(newCookie(web.SessionCookie, "", h.BasePath+"/", 0, h.origin()))
 	if h.BasePath != "" { // the session may be older than the base path
 		h.Response.Header.Add("Set-Cookie", web.SessionCookie+"=; Max-Age=0; Path=/")
 	}
 	return h.Succeed(200, struct{}{})
 }
 
-// setCookie sets the session cookie, which scripts cannot read. The Origin header reveals whether the browser uses
-// HTTPS, also behind a proxy that terminates TLS.
-func (h Handler) setCookie(session string, seconds int) {
-	var c fasthttp.Cookie
-	c.SetKey(web.SessionCookie)
-	c.SetValue(session)
-	c.SetPath(h.BasePath + "/")
+func (h Handler) origin() string { return string(h.Header().Peek("Origin")) }
+
+// newCookie returns a cookie that scripts cannot read. With 0 seconds, it deletes the cookie. origin reveals whether
+// the browser uses HTTPS, also behind a proxy that terminates TLS.
+func newCookie(name, value, path string, seconds int, origin string) *fasthttp.Cookie {
+	c := &fasthttp.Cookie{}
+	c.SetKey(name)
+	c.SetValue(value)
+	c.SetPath(path)
 	c.SetHTTPOnly(true)
 	c.SetSameSite(fasthttp.CookieSameSiteStrictMode)
-	c.SetSecure(strings.HasPrefix(string(h.Header().Peek("Origin")), "https:"))
+	c.SetSecure(strings.HasPrefix(strings.ToLower(origin), "https:"))
+
 	if seconds > 0 {
 		c.SetMaxAge(seconds)
 	} else {
 		c.SetExpire(fasthttp.CookieExpireDelete)
 	}
-	h.Response.Header.SetCookie(&c)
+	return c
 }

@@ -87,6 +87,9 @@ func (m *machine) updateCaches(r *metastate.Result) {
 		m.opt.Types.PutTenant(r.Tenant)
 		m.opt.KeyStore.PutTenant(*r.Tenant)
 	}
+	if r.EndedSession != "" {
+		m.opt.KeyStore.EndSessions([]string{r.EndedSession}, r.ExpiredSessions)
+	}
 	for _, id := range r.ExpiredLinks {
 		m.opt.KeyStore.DeleteKey(id)
 	}

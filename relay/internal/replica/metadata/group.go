@@ -175,6 +175,11 @@ func (g *Group) loadState() error {
 	if err != nil {
 		return fmt.Errorf("read tenants and keys: %w", err)
 	}
+	ended, err := metastate.EndedSessions(view)
+	if err != nil {
+		return fmt.Errorf("read ended sessions: %w", err)
+	}
+	g.opt.KeyStore.EndSessions(ended, nil)
 	g.opt.KeyStore.Reset(tenants, keys, keyed)
 	var types []*relay.EventType
 	if err := metastate.EventTypes(view, func(t *relay.EventType) { types = append(types, t) }); err != nil {

@@ -42,6 +42,7 @@ type KeyStore interface {
 	PutTenant(s relay.Tenant)
 	PutKey(k *relay.Key)
 	DeleteKey(id string)
+	EndSessions(ended, expired []string)
 	// TenantName returns the name of a tenant, for the log.
 	TenantName(ordinal uint32) string
 	// NameFreeUpTo is for metastate.FSM.

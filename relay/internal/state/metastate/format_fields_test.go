@@ -166,7 +166,7 @@ func stored() []any {
 		NoteRefusedEvents{}, relay.RefusedEvents{},
 		PutOutageReport{}, OutageReport{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{},
 		relay.DeletedFailures{}, DrainNode{}, PutRetention{}, PutSecretKeys{}, SecretKeys{},
-		ClaimRefresh{}, FinishRefresh{}, loginRow{}, PutInbound{}, DeleteInbound{},
+		ClaimRefresh{}, FinishRefresh{}, loginRow{}, PutInbound{}, DeleteInbound{}, EndSession{},
 	}
 }
 

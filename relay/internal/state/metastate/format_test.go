@@ -110,6 +110,7 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 		{"note refused events", "refused events", keyRefusedEvents(1, "schema"), &NoteRefusedEvents{
 			Add: []relay.RefusedEvents{{Tenant: 1, Reason: "schema", Count: 2, Since: 7, Last: 8, Ends: 9}},
 		}},
+		{"end session", "", nil, &EndSession{ID: "2a", ExpiredBelow: "1"}},
 		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
 		{"put retention", "", nil, &PutRetention{"n-1", relay.NodeRetention{AgeMS: 7, Bytes: 8, Capacity: 9}}},
 		{"put secret keys", "secret keys", rowSecretKeys, &PutSecretKeys{IDs: []string{"k"}, Force: true}},

@@ -55,6 +55,8 @@ type Result struct {
 	Tenant           *relay.Tenant  `json:"Store"`
 	Keys             []*relay.Key
 	ExpiredLinks     []string // ids of portal links that were deleted
+	EndedSession     string
+	ExpiredSessions  []string // ids of ended sessions that were deleted
 	Job              *relay.ReplayJob
 	Node             *relay.Node
 	SoleNode         string `json:"Only"` // the only node left, after all rows of nodes were deleted
@@ -76,7 +78,7 @@ type Result struct {
 func (r *Result) AffectsRegistry() bool {
 	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Tenant != nil || len(r.Keys) > 0 ||
 		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil || r.Comparison != nil ||
-		len(r.Refreshed) > 0 || r.Inbound != nil
+		len(r.Refreshed) > 0 || r.Inbound != nil || r.EndedSession != ""
 }
 
 // Encode writes the command.
@@ -134,6 +136,8 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 		return applyJSON(w, body, func(c *PutKey) (*Result, error) { return putKey(w, c) })
 	case kindDeleteKey:
 		return applyJSON(w, body, func(c *DeleteKey) (*Result, error) { return deleteKey(w, c) })
+	case kindEndSession:
+		return applyJSON(w, body, func(c *EndSession) (*Result, error) { return endSession(w, c) })
 	case kindTouchKeys:
 		return applyJSON(w, body, func(c *TouchKeys) (*Result, error) { return touchKeys(w, c) })
 	case kindClaimIdempotencyKey:

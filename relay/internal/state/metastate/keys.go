@@ -28,6 +28,8 @@ const (
 
 	tableLogin byte = 'l' // id -> loginRow
 
+	tableEndedSession byte = 'q' // id -> nothing
+
 	tableNode byte = 'd' // id -> node
 
 	tableOutageReport    byte = 'r' // webhook -> OutageReport

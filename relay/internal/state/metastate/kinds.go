@@ -55,6 +55,7 @@ const (
 	kindPutInbound
 	kindDeleteInbound
 	kindNoteRefusedEvents
+	kindEndSession
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -79,6 +80,7 @@ var introducedIn = map[byte]int{
 	kindFinishRefresh:        state.Format9,
 	kindPutInbound:           state.Format9,
 	kindDeleteInbound:        state.Format9,
+	kindEndSession:           state.Format9,
 }
 
 // Check returns a command of the metadata group as nodes of a format can apply it: without newer fields that the
