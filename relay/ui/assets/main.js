@@ -18,6 +18,7 @@ import {
 } from './kit.js';
 import {Toasts, ErrorNote, ActionButton, logo, useScrollToCurrent} from './components/parts.js';
 import {SignIn} from './frame/signin.js';
+import {SignedInAs} from './frame/signed-in-as.js';
 import {Webhooks} from './pages/webhooks/webhooks.js';
 import {Webhook} from './pages/webhook/webhook.js';
 import {PausedNotice} from './frame/paused.js';
@@ -122,7 +123,7 @@ function pageAt(path) {
 }
 
 const AdminsOnly = ({title}) => html`<div class="page"><h1>${title}</h1>
-  <p class="note">This page needs a key with the role Admin.</p></div>`;
+  <p class="note">This page needs ${!session.roles && 'a key with '}the role Admin.</p></div>`;
 
 // ProblemCount is the number of webhooks that need attention.
 function ProblemCount() {
@@ -175,6 +176,7 @@ function App() {
         <${Link} class="brand" href="/webhooks/overview" aria-label="edgerelay">${logo}<span>edgerelay</span></>
         <${TenantSwitch} section=${section}/>
         <nav aria-label="Main" ref=${bar}>${links}</nav>
+        <${SignedInAs}/>
         <div class="foot">
           <a href=${basePath + '/docs'}>Manual</a>
           <a class="hide" href=${basePath + '/api/docs'}>API reference</a>
@@ -187,7 +189,7 @@ function App() {
           ${hasRole(needs) ? page : html`<${AdminsOnly} title=${title}/>`}</main>
       </div>
     </div>
-    ${state === 'expired' && html`<div class="cover"><${SignIn} onSignIn=${start}/></div>`}
+    ${state === 'expired' && html`<div class="cover"><${SignIn} coversPage onSignIn=${start}/></div>`}
     <${Toasts}/>`;
 }
 

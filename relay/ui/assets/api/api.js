@@ -7,6 +7,7 @@ import {basePath} from '../frame/base-path.js';
 /**
  * session describes who is signed in. frame.js fills it from the API. portal.js sets key and root.
  * @type {{open: boolean, role: string, store: string, token: string, root: string, key?: string, customer?: string,
+ *   name?: string, roles?: Record<string, string>, tenants?: string[],
  *   header_prefix?: string, portal?: {name: string | null, logo: string | null, color: string | null}}}
  */
 export const session = {open: true, role: 'read', store: 'default', token: '', root: '/webhooks'};
@@ -17,7 +18,7 @@ export const session = {open: true, role: 'read', store: 'default', token: '', r
  * jobs: a customer may do both with its own. With resend, it may send any event again, which a customer may not.
  * @param {string} role
  */
-export const hasRole = role => (permitted[session.role] || []).includes(role);
+export const hasRole = role => (permitted[currentRole()] || []).includes(role);
 
 const permitted = {
   customer: ['customer', 'replay'],
@@ -33,15 +34,24 @@ export function tenantIn(address = globalThis.location?.search || '') {
   return params.get('tenant') || params.get('store') || '';
 }
 
-/** currentTenant returns the tenant of the page: that of the key, or for an admin the one in the address. */
-export const currentTenant = () => (session.role === 'admin' && tenantIn()) || session.store;
+// roleIn returns the role that the session has in a tenant as an admin, or through a person's groups.
+function roleIn(tenant) {
+  const {role, roles = {}} = session;
+  return role === 'admin' ? role : roles[Object.hasOwn(roles, tenant) ? tenant : '*'];
+}
+
+/** currentTenant returns the tenant in the address if the session may open it, or else the session's own. */
+export const currentTenant = () => (roleIn(tenantIn()) && tenantIn()) || session.store;
+
+/** currentRole returns the session's role in the current tenant. */
+export const currentRole = () => (session.roles && roleIn(currentTenant())) || session.role;
 
 /** selectedTenant returns the tenant for addresses, requests and commands: '' for the default, and in the portal. */
 export const selectedTenant = () => (session.portal || currentTenant() === 'default' ? '' : currentTenant());
 
 /** tenantHint is for things that aren't found: a link of the default tenant names none, so it opens in the key's. */
 export const tenantHint = () =>
-  session.role !== 'admin' && selectedTenant()
+  session.role !== 'admin' && !session.roles && selectedTenant()
     ? `Your key belongs to the tenant ${session.store}. A link of another tenant needs a key of that tenant.`
     : '';
 
@@ -122,7 +132,7 @@ export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
 async function renewToken() {
   const {data} = await apiRequest('GET', '/webhooks/session');
   const isNew = data.token !== session.token && data.role === session.role && data.store === session.store;
-  if (isNew) session.token = data.token;
+  if (isNew) Object.assign(session, data);
   return isNew;
 }
 

@@ -4,7 +4,7 @@ import {apiRequest, session, useRetry, mayGoBack, wasReachedByBack} from '../kit
 import {addressOf, currentTenant, tenantIn} from '../kit.js';
 import {currentPath} from './base-path.js';
 
-/** isOtherTenant reports whether the address names a tenant that the key can't open. */
+/** isOtherTenant reports whether the address names a tenant that the session can't open. */
 export const isOtherTenant = () => !!tenantIn() && tenantIn() !== currentTenant();
 
 /**
@@ -16,7 +16,8 @@ export function useSession() {
     [error, setError] = useState();
   const start = async () => {
     try {
-      Object.assign(session, (await apiRequest('GET', '/webhooks/session')).data);
+      const {data} = await apiRequest('GET', '/webhooks/session');
+      Object.assign(session, {name: undefined, roles: undefined, tenants: undefined}, data);
       if (!session.portal && !isOtherTenant())
         history.replaceState(history.state, '', addressOf(currentAddress() + location.hash));
       setState('signedIn');

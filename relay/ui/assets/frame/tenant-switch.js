@@ -6,7 +6,7 @@ import {isOtherTenant} from './frame.js';
 import {basePath} from './base-path.js';
 
 /**
- * TenantSwitch names the tenant. If there are several, an admin selects one, and gets the same section in it. The first
+ * TenantSwitch names the tenant. If there are several, the user selects one, and gets the same section in it. The first
  * 200 are offered; the tenants page finds the others.
  * @param {{section: string}} props the address of the current section
  */
@@ -17,8 +17,9 @@ export function TenantSwitch({section}) {
     addEventListener('tenantschanged', reload);
     return () => removeEventListener('tenantschanged', reload);
   }, [reload]);
-  if (data.length < 2) return html`<p class="tenant">Tenant <b class="clip">${currentTenant()}</b></p>`;
-  const names = new Set(['default', currentTenant(), ...data.map(tenant => tenant.name)]);
+  const offered = hasRole('admin') ? ['default', ...data.map(tenant => tenant.name)] : session.tenants || [];
+  const names = new Set([currentTenant(), ...offered]);
+  if (names.size < 2) return html`<p class="tenant">Tenant <b class="clip">${currentTenant()}</b></p>`;
   const options = [...names].sort().map(name => [name, name]);
   if (next_cursor) options.unshift(['', 'Search all tenants …']);
   const open = tenant => {
@@ -39,14 +40,13 @@ export function useTenantNotice(signOut) {
   const isOther = isOtherTenant();
   if (!isOther && !isMissing) return null;
   const name = html`<b><${Text}>${tenantIn()}</></b>`;
+  const noAccess = session.roles
+    ? html`The link is for the tenant ${name}, in which your groups have no role. Ask an admin for one.`
+    : html`The link is for the tenant ${name}, and your key belongs to <b>${session.store}</b>. To open it,
+      sign in with a key of that tenant or with an admin key.`;
   return html`<main class="sign"><div class="panel">
     <h1>${isOther ? 'This link is for another tenant' : 'Tenant not found'}</h1>
-    ${
-      isOther
-        ? html`<p>The link is for the tenant ${name}, and your key belongs to <b>${session.store}</b>. To open it,
-          sign in with a key of that tenant or with an admin key.</p>`
-        : html`<p>There is no tenant ${name}. It was deleted, or the link is mistyped.</p>`
-    }
+    <p>${isOther ? noAccess : html`There is no tenant ${name}. It was deleted, or the link is mistyped.`}</p>
     <div class="row"><a class="button main" href=${basePath + '/webhooks'}>Open ${session.store}</a>
-      ${isOther && html`<${ActionButton} action=${signOut}>Use another key</>`}</div></div></main>`;
+      ${isOther && !session.roles && html`<${ActionButton} action=${signOut}>Use another key</>`}</div></div></main>`;
 }
