@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -119,99 +118,6 @@ func defaultOf(f *kong.Flag) string {
 	return "`" + f.Default + "`"
 }
 
-// commandPage returns the page with all commands and their help.
-func commandPage(root *kong.Node) string {
-	hideAliases(root)
-
-	var b strings.Builder
-	b.WriteString(generated + `
-# CLI reference
-
-` + "`edgerelay serve`" + ` runs a node. The other commands are clients of a running node, unless they say otherwise.
-` + "`edgerelay COMMAND --help`" + ` shows the same text as this page.
-
-Exit codes: 0 is success, 1 a failure, 2 a mistake in the command line. ` + "`serve`" + ` exits with 3 if the node was removed
-from its cluster. ` + "`apply --dry-run`" + ` exits with 4 if the tenant differs from the files.
-
-A duration has a unit, as in ` + "`500ms`, `10s`, `5m` or `12h`" + `.
-
-## Flags of every client command
-
-`)
-	flagTable(&b, remoteFlags(root))
-	for _, command := range root.Children {
-		if !command.Hidden {
-			commandSection(&b, command, "##")
-		}
-	}
-	return b.String()
-}
-
-// remoteFlags returns the flags with which a command finds its node.
-func remoteFlags(root *kong.Node) []*kong.Flag {
-	for _, command := range root.Children {
-		if flags := slices.DeleteFunc(slices.Clone(command.Flags), func(f *kong.Flag) bool { return !isRemote(f) }); len(flags) > 0 {
-			return flags
-		}
-	}
-	return nil
-}
-
-func isRemote(f *kong.Flag) bool { return f.Group != nil && f.Group.Key == "connection" }
-
-func commandSection(b *strings.Builder, n *kong.Node, heading string) {
-	fmt.Fprintf(b, "\n%s %s\n\n%s\n", heading, n.Path(), wrap(escaped(n.Help), 120))
-	if n.Leaf() {
-		fmt.Fprintf(b, "\n```\nedgerelay %s\n```\n", n.Summary())
-	}
-	if n.Detail != "" {
-		b.WriteString("\n" + detailText(n.Detail) + "\n")
-	}
-	if n.Name == "serve" {
-		b.WriteString("\nIts flags are in the [configuration reference](configuration.md).\n")
-		return
-	}
-	if len(n.Positional) > 0 {
-		b.WriteString("\n| Argument | Description |\n| --- | --- |\n")
-		for _, p := range n.Positional {
-			fmt.Fprintf(b, "| `%s` | %s |\n", p.Summary(), cell(p.Help))
-		}
-	}
-	if own := slices.DeleteFunc(slices.Clone(n.Flags), func(f *kong.Flag) bool { return f.Hidden || isRemote(f) }); len(own) > 0 {
-		b.WriteString("\n")
-		flagTable(b, own)
-	}
-	for _, child := range n.Children {
-		if !child.Hidden {
-			commandSection(b, child, heading+"#")
-		}
-	}
-}
-
-func flagTable(b *strings.Builder, flags []*kong.Flag) {
-	b.WriteString("| Flag | Description |\n| --- | --- |\n")
-	for _, f := range flags {
-		name := "--" + f.Name
-		if f.Tag.Negatable != "" {
-			name = "--[no-]" + f.Name
-		}
-		if f.Short != 0 {
-			name = fmt.Sprintf("-%c, %s", f.Short, name)
-		}
-		if f.PlaceHolder != "" {
-			name += " " + f.PlaceHolder
-		}
-		help := cell(f.Help)
-		if f.Default != "" && !strings.Contains(f.Help, f.Default) && !strings.Contains(f.Help, "Default:") {
-			help += " Default: `" + f.Default + "`."
-		}
-		if len(f.Envs) > 0 {
-			help += " Environment variable: `" + f.Envs[0] + "`."
-		}
-		fmt.Fprintf(b, "| `%s` | %s |\n", strings.ReplaceAll(name, "|", `\|`), help)
-	}
-}
-
 // literal matches the words of a help text that users type.
 var literal = regexp.MustCompile(`--[a-z][a-z0-9-]*|EDGERELAY_[A-Z_]+|[a-z.]*\*`)
 
@@ -221,17 +127,3 @@ func escaped(help string) string {
 }
 
 func cell(help string) string { return strings.ReplaceAll(escaped(help), "|", `\|`) }
-
-// detailText returns the longer help of a command as Markdown. Indented lines are examples.
-func detailText(detail string) string {
-	var blocks []string
-	for block := range strings.SplitSeq(strings.TrimSpace(detail), "\n\n") {
-		if strings.HasPrefix(block, "    ") {
-			block = "```\n" + strings.ReplaceAll(block[4:], "\n    ", "\n") + "\n```"
-		} else {
-			block = wrap(escaped(strings.Join(strings.Fields(block), " ")), 120)
-		}
-		blocks = append(blocks, block)
-	}
-	return strings.Join(blocks, "\n\n")
-}
