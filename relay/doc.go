@@ -1,7 +1,7 @@
 // Package relay defines the types, states and errors that all other packages share. It does no I/O and starts no
 // goroutines.
 //
-// relay/docs/architecture.md has the glossary, the packages, and the path of an event through them.
+// relay/DESIGN.md has the glossary, the packages, and the path of an event through them.
 //
 // The states of a delivery, and what leads from one to the next. A probe of an open circuit breaker uses up no attempt,
 // so it never leads to Dead. If a webhook has AutoReplay, some deliveries stay Retrying after their last attempt until an

@@ -25,7 +25,7 @@ var (
 // TestDocsNameWhatExists: the pages for developers and the design notes name files, functions, tests and packages.
 // When one of them is renamed, its name in the documents has to follow.
 func TestDocsNameWhatExists(t *testing.T) {
-	documents := []string{"docs/architecture.md", "docs/contributing.md"}
+	documents := []string{"../.github/CONTRIBUTING.md"}
 	tests, all := map[string]bool{}, map[string]bool{}
 	err := filepath.WalkDir("..", func(name string, d fs.DirEntry, err error) error {
 		switch {

@@ -68,9 +68,9 @@ func fromFile(name string) func(t *testing.T, port, secret string) string {
 }
 
 // fromManual returns the source of a program in the manual. Only its port is changed.
-func fromManual(heading, language string) func(t *testing.T, port, secret string) string {
+func fromManual(page, heading, language string) func(t *testing.T, port, secret string) string {
 	return func(t *testing.T, port, _ string) string {
-		program := servertest.CodeBlock(t, "relay/docs/receiving.md", heading, language, 0)
+		program := servertest.CodeBlock(t, "relay/docs/"+page+".md", heading, language, 0)
 		return strings.ReplaceAll(program, "3000", port)
 	}
 }
@@ -89,12 +89,18 @@ var samples = []sample{
 	{"standard webhooks for JavaScript", "sample-standard.js", "/webhooks", fromFile("standard.js"), node, 204},
 	{"standard webhooks for Python", "sample_standard.py", "/webhooks", fromFile("standard.py"), flask, 204},
 
-	{"manual for Node.js", "sample.js", "/webhooks", fromManual("### Node.js", "javascript"), node, 204},
-	{"manual for Python", "sample.py", "/webhooks", fromManual("### Python", "python"), python("FILE"), 204},
-	{"manual for Express", "sample.js", "/webhooks", fromManual("### Node.js with Express", "javascript"), node, 204},
-	{"manual for Flask", "sample.py", "/webhooks", fromManual("### Python with Flask", "python"), python("FILE"), 204},
-	{"manual for FastAPI", "sample.py", "/webhooks", fromManual("### Python with FastAPI", "python"), uvicorn, 204},
-	{"manual for Go", "sample.go", "/webhooks", fromManual("### Go", "go"), goProgram("../.."), 200},
+	{"manual for Node.js", "sample.js", "/webhooks",
+		fromManual("receiving", "### Node.js", "javascript"), node, 204},
+	{"manual for Python", "sample.py", "/webhooks",
+		fromManual("receiving", "### Python", "python"), python("FILE"), 204},
+	{"manual for Express", "sample.js", "/webhooks",
+		fromManual("verifying", "## Node.js with Express", "javascript"), node, 204},
+	{"manual for Flask", "sample.py", "/webhooks",
+		fromManual("verifying", "## Python with Flask", "python"), python("FILE"), 204},
+	{"manual for FastAPI", "sample.py", "/webhooks",
+		fromManual("verifying", "## Python with FastAPI", "python"), uvicorn, 204},
+	{"manual for Go", "sample.go", "/webhooks",
+		fromManual("receiving", "### Go", "go"), goProgram("../.."), 200},
 }
 
 // start runs the program until the test ends. Its output goes to the log of the test.

@@ -13,7 +13,11 @@ var manual = New()
 
 // Every Markdown file is a page, and every page is in the index.
 func TestEveryPageIsServed(t *testing.T) {
-	contents, _, _, _ := manual.File("/docs")
+	contents, err := source.ReadFile(index)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	names, err := fs.Glob(source, "*.md")
 	if err != nil || len(names) < 5 {
 		t.Fatalf("%d pages: %v", len(names), err)
@@ -23,7 +27,7 @@ func TestEveryPageIsServed(t *testing.T) {
 		if !found || mediaType != "text/html; charset=utf-8" || tag == "" || !strings.Contains(string(text), "<h1") {
 			t.Errorf("%s: found %v, %s %s", name, found, mediaType, tag)
 		}
-		if !strings.Contains(string(contents), `<td><a href="`+pagePath(name)+`">`) && name != index {
+		if !strings.Contains(string(contents), "]("+name+")") && name != index {
 			t.Errorf("%s is missing in relay/docs/README.md", name)
 		}
 	}

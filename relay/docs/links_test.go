@@ -32,7 +32,9 @@ func readRepository(t *testing.T) map[string]document {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (name == "bin" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".") && name != "."):
+		case name == "." || name == ".github":
+			return nil
+		case d.IsDir() && (name == "bin" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
 		case path.Ext(name) != ".md":
 			return nil

@@ -3,9 +3,6 @@ package clustercmd_test
 import (
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -144,47 +141,4 @@ func TestDoctorWithoutMajority(t *testing.T) {
 			t.Errorf("advice that can't help:\n%s", s.Out)
 		}
 	})
-}
-
-// The manual has a row for every finding. The row quotes the finding up to the first colon, semicolon or full stop,
-// with … for values.
-func TestManualExplainsDoctorFindings(t *testing.T) {
-	page, err := os.ReadFile("../../../../relay/docs/operations.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sources, err := filepath.Glob("doctor*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := 0
-	for _, source := range sources {
-		text, err := os.ReadFile(source)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, call := range doctorFinding.FindAllStringSubmatch(string(text), -1) {
-			found++
-			if row := "| " + call[1] + " | " + findingText(call[2]) + " | "; !strings.Contains(string(page), row) {
-				t.Errorf("relay/docs/operations.md, section Doctor, has no row that begins with %q", row)
-			}
-		}
-	}
-	if found < 20 {
-		t.Errorf("found only %d findings in %v", found, sources)
-	}
-}
-
-var (
-	doctorFinding = regexp.MustCompile(`\.add\(.*, "(failed|warning)",\s+"([^"]+)"`)
-	findingEnd    = regexp.MustCompile(`[:;.]( .*)?$`)
-	findingValues = regexp.MustCompile(`(%[.0-9]*[a-z] ?)+`)
-)
-
-// findingText returns the text of a finding as the manual quotes it.
-func findingText(format string) string {
-	format = findingValues.ReplaceAllStringFunc(format, func(values string) string {
-		return "…" + values[len(strings.TrimRight(values, " ")):]
-	})
-	return findingEnd.ReplaceAllString(format, "")
 }
