@@ -144,6 +144,35 @@ data-dir: /var/lib/edgerelay
 #egress-proxy-resolves: false
 
 
+### Single sign-on
+
+# OpenID provider at which people sign in to the admin UI. Its redirect URI is public-url followed by
+# /webhooks/session/oidc/callback.
+#oidc-issuer:
+
+# Client id of edgerelay at the provider.
+#oidc-client-id:
+
+# Client secret. Use the environment variable, or oidc-client-secret-file.
+#oidc-client-secret:
+
+# File with the client secret.
+#oidc-client-secret-file:
+
+# Roles of the provider's groups, such as admin=platform,support:eu=helpdesk. People in none of these groups can't sign
+# in.
+#oidc-roles:
+
+# Claim with a person's groups, in the ID token or in userinfo.
+#oidc-groups-claim: groups
+
+# Scopes to request besides openid. Default: profile, email, and groups if the provider offers it.
+#oidc-scopes:
+
+# CA certificates (PEM) to verify the provider with, instead of the system's.
+#oidc-ca:
+
+
 ### Cluster
 
 # Addresses of the cluster's nodes. A DNS name stands for all its addresses. Omit it for a single node.

@@ -92,6 +92,8 @@ type Webhook struct {
 	UpdatedAt    time.Time `json:"updated_at"`
 	// SwitchedOnAt is when the webhook was last switched on again, or zero.
 	SwitchedOnAt time.Time `json:"switched_on_at"`
+	// Locked has the fields that the customer can't change, because the tenant has set them: is_active, paused.
+	Locked []string `json:"locked"`
 }
 
 // WebhookFields are the settings to create a webhook with, or to change. A field with its zero value is omitted. To

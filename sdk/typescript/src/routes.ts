@@ -91,17 +91,26 @@ export interface AttemptPhases {
 export interface Audit {
   id: string;
   at: string;
-  /** The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed. */
+  /**
+   * The id of the API key, portal link or person, `admin-key-file` for the key from that file, `anonymous` for a
+   * refused sign-in, or `open` if no key was needed.
+   */
   actor: string;
+  /**
+   * The name that the key or person had at that time, or `portal of CUSTOMER`. Null for actors without an id, and in
+   * entries of older versions whose key was revoked.
+   */
+  actor_name?: string | null;
   action: string;
   /** The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant. */
   store: string;
   /** The id or name of what was changed. */
   target: string | null;
-  /** The name that the webhook or key had at that time. */
+  /** The name that the webhook or key had at that time. For a portal link it is the customer. */
   target_name: string | null;
   /**
-   * The changed fields. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
+   * The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with
+   * their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
    * query, a token in its path, signing secrets and private keys.
    */
   changes: AuditChange[];
@@ -270,6 +279,8 @@ export interface Cluster {
    * with tenants first.
    */
   exceeded_shares: ExceededShare[];
+  /** The id of the key in secret.key that encrypts secrets. It is not secret. */
+  secret_key_id?: string;
   /** When the last confirmed backup began; null if there is none. */
   last_backup_at: string | null;
 }
@@ -338,6 +349,8 @@ export interface Delivery {
   id: string;
   webhook_id: string;
   status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
+  /** Present if the delivery has failed and was dismissed. */
+  dismissed?: true;
   attempts: number;
   next_attempt_at: string | null;
   /** The HTTP status of the last attempt; null if there was no response. */
@@ -371,6 +384,51 @@ export interface Difference {
   event: string;
   before: PreviewOutcome;
   after: PreviewOutcome;
+}
+
+export interface DismissAllFailuresRequest {
+  /** Deliveries that failed from this time on. You can leave out `since` or `until`. */
+  since?: string | Date | number;
+  until?: string | Date | number;
+  /** True for all failed deliveries. */
+  all?: boolean;
+  /** Only events of this type, or of all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Only deliveries whose last attempt got this response status. */
+  response_code?: number;
+  /** Only deliveries whose last attempt had this error, such as `timeout`. */
+  error?: string;
+  /** If true, only counts the deliveries. */
+  dry_run?: boolean;
+}
+
+export interface DismissFailuresRequest {
+  /** The id of one failed delivery. */
+  failure_id?: string;
+  /** The ids of several failed deliveries. Unknown ids are ignored. */
+  failure_ids?: string[];
+  /** Deliveries that failed from this time on. You can leave out `since` or `until`. */
+  since?: string | Date | number;
+  until?: string | Date | number;
+  /** True for all failed deliveries. */
+  all?: boolean;
+  /** Only events of this type, or of all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Only deliveries whose last attempt got this response status. */
+  response_code?: number;
+  /** Only deliveries whose last attempt had this error, such as `timeout`. */
+  error?: string;
+  /** If true, only counts the deliveries. */
+  dry_run?: boolean;
+}
+
+export interface Dismissed {
+  /** The number of deliveries that were dismissed, or with `dry_run` would be. */
+  count: number;
+}
+
+export interface DismissedEvents {
+  dismissed: number;
 }
 
 export interface DryRun {
@@ -513,6 +571,22 @@ export interface ExceededShare {
   at: string;
 }
 
+export interface Expiry {
+  kind: 'api_key' | 'client_certificate' | 'ca_certificate';
+  /** Null for a key that belongs to no tenant. */
+  tenant: string | null;
+  /** The id of the key or the webhook. */
+  id: string;
+  /** The name of the key or the webhook. */
+  name: string;
+  expires_at: string;
+  expired: boolean;
+  /** Names the key or the certificate, for people. */
+  label: string;
+  /** What to do, for people. */
+  advice: string;
+}
+
 /** A failed delivery. It has used up its attempts. */
 export interface Failure {
   id: string;
@@ -525,7 +599,7 @@ export interface Failure {
   attempts: number;
   last_response_code: number | null;
   last_error: string | null;
-  status: 'dead' | 'replaying' | 'replayed';
+  status: 'dead' | 'replaying' | 'replayed' | 'dismissed';
   /** The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins. */
   payload: Payload | null;
   created_at: string;
@@ -542,6 +616,8 @@ export interface FailureCause {
   count: number;
   /** The number of webhooks that have such deliveries. */
   webhook_count: number;
+  /** Present if only one webhook has such deliveries. */
+  webhook_name?: string;
   first_failed_at: string;
   last_failed_at: string;
 }
@@ -703,7 +779,7 @@ export interface Job {
   id: string;
   /** Null if the job is for all webhooks. */
   webhook_id: string | null;
-  /** `replay`: failed deliveries. `resend`: events that the webhook missed. */
+  /** `replay`: failed deliveries. `resend`: the events of a time range. */
   kind: 'replay' | 'resend';
   status: 'running' | 'finished' | 'cancelled';
   /** The number of deliveries when the job started; null until they are counted. */
@@ -728,6 +804,10 @@ export interface Job {
   /** The error, if the request had one. */
   error?: string;
   as_accepted: boolean;
+  /** Present if a resend includes the events that the webhook already got. */
+  delivered?: true;
+  /** Present if a replay selects dismissed deliveries. */
+  dismissed?: true;
   /** If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`. */
   automatic: boolean;
   per_second: number | null;
@@ -818,9 +898,10 @@ export interface LeftOutWebhook {
 
 export interface ListAllFailureCausesQuery {
   /**
-   * Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.
+   * Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have
+   * `dead` for `failed`.
    */
-  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
+  status?: 'failed' | 'replaying' | 'replayed' | 'dismissed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -840,7 +921,7 @@ export interface ListAllFailuresQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
   /** Only failed deliveries with this status. Responses have `dead` for `failed`. */
-  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
+  status?: 'failed' | 'replaying' | 'replayed' | 'dismissed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -880,6 +961,17 @@ export interface ListAttemptsQuery {
   plugin_bodies?: boolean;
 }
 
+export interface ListAuditQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Only entries with this `actor`, or with this text in `actor_name`, ignoring case. */
+  actor?: string;
+  /** Only rows from this time on, as RFC 3339 or Unix seconds. */
+  since?: string | Date | number;
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  until?: string | Date | number;
+}
+
 export interface ListCustomersQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
@@ -892,8 +984,10 @@ export interface ListCustomersQuery {
 export interface ListEventsQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
-  /** Only this event type. */
+  /** Only this event type, or the types of a pattern such as `order.*`. */
   event?: string;
+  /** Only the event with this id. */
+  event_id?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
   /** Only rows up to this time, as RFC 3339 or Unix seconds. */
@@ -919,11 +1013,19 @@ export interface ListEventsQuery {
   text?: string;
 }
 
+export interface ListExpiriesQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Lists those of all tenants. Only for admin keys. */
+  all_tenants?: boolean;
+}
+
 export interface ListFailureCausesQuery {
   /**
-   * Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for `failed`.
+   * Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have
+   * `dead` for `failed`.
    */
-  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
+  status?: 'failed' | 'replaying' | 'replayed' | 'dismissed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -943,7 +1045,7 @@ export interface ListFailuresQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
   /** Only failed deliveries with this status. Responses have `dead` for `failed`. */
-  status?: 'failed' | 'replaying' | 'replayed' | 'dead';
+  status?: 'failed' | 'replaying' | 'replayed' | 'dismissed' | 'dead';
   /** Only this event type, or all types that match a pattern such as `order.*`. */
   event?: string;
   /** Only deliveries whose last attempt got this response status. */
@@ -1006,8 +1108,11 @@ export interface ListWebhooksQuery {
   limit?: number;
   /** Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes. */
   text?: string;
-  /** Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. */
-  status?: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open' | 'problem';
+  /**
+   * Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. `switched_off` means
+   * `disabled`, and `on_hold` means `breaker_open`.
+   */
+  status?: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open' | 'problem' | 'switched_off' | 'on_hold';
   /** Only webhooks whose `state` has this name. */
   state?: StateName;
   /** Only webhooks of this customer. */
@@ -1031,10 +1136,14 @@ export interface Message {
   /** Of a request. A mail has none. */
   method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /**
-   * Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for
-   * keys that can't read them, and in the event stream.
+   * Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys
+   * that can't read them, in the event stream, and once the webhook has another URL.
    */
   url?: string;
+  /** Why the settings with which a request was made are not known. It then has no `url`. */
+  url_missing?: string;
+  /** Why the data of a request's event is gone, for example because it was erased. */
+  body_missing?: string;
   headers: Record<string, string>;
   body: string | null;
   /** The exact bytes of a request's body. Present if they are not UTF-8. */
@@ -1413,6 +1522,8 @@ export interface PlanStep {
   id?: string;
   /** The part of the request that causes the step, such as `webhooks[2]`. */
   field?: string;
+  /** The ETag of the object that was compared, for `If-Match`. */
+  etag?: string;
   /** The body of the request, which may contain secrets. */
   body?: Record<string, any>;
   /** The changed fields with their values in JSON. `***` replaces secrets. */
@@ -1699,6 +1810,23 @@ export interface Preview {
   differences: Difference[];
 }
 
+export interface PreviewEventTypeRequest {
+  /** The event type's name. */
+  name: string;
+  description?: string | null;
+  sample?: Record<string, any> | null;
+  /** Without this field, the stored schema is checked. */
+  schema?: Record<string, any> | null;
+  hidden?: boolean | null;
+  references?: string[] | null;
+  /** Ignored. */
+  built_in?: unknown;
+  /** Ignored. */
+  automatic?: unknown;
+  /** Ignored. */
+  custom?: unknown;
+}
+
 /** What a version of a webhook does with an event. */
 export interface PreviewOutcome {
   outcome: 'delivered' | 'dropped' | 'failed';
@@ -1726,9 +1854,10 @@ export interface Problem {
    * and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps failing.
    * `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails. `limited`, only
    * with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or more.
-   * `failed_deliveries`: deliveries have used up their attempts.
+   * `failed_deliveries`, `unsent_events` and `late`: see the fields with these names.
    */
-  problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'key_blocked' | 'limited' | 'failed_deliveries';
+  problem: 'on_hold' | 'disabled' | 'plugin_stopped' | 'failing' | 'key_blocked' | 'limited' | 'failed_deliveries' |
+  'unsent_events' | 'late';
   state: WebhookState;
   /** The cause. */
   message: string;
@@ -1745,6 +1874,13 @@ export interface Problem {
   oldest_pending_at: string | null;
   /** Deliveries that have used up their attempts and were not replayed. */
   failed_deliveries: number;
+  /** The count of `GET /api/webhooks/{id}/unsent`. */
+  unsent_events?: number;
+  /**
+   * A delivery has waited for 8 minutes, deliveries wait while the webhook is paused or switched off, or its rate limit
+   * needs over an hour for them.
+   */
+  late?: boolean;
   /** Only with `key_blocked`: the event that fails. Resend it or give it up. */
   event_id?: string;
   /** Only with `key_blocked`: the key that has been blocked longest. */
@@ -1813,13 +1949,32 @@ export interface Receipt {
   created_at: string;
   /** The number of webhooks that receive the event. */
   matched: number;
-  /** True if the event was already accepted before. `matched` is then the number from the first time. */
+  /**
+   * True if the event was already accepted before. `matched` is then the number from the first time. So is
+   * `created_at`, except that a key with the role `send` gets the current time.
+   */
   duplicate: boolean;
   /**
    * Likely mistakes in the request. `partition_unavailable` means that this response lacks data because too many nodes
    * are down. Absent if there are no warnings.
    */
   warnings?: Warning[];
+}
+
+export interface RefusedEvents {
+  count: number;
+  /** The most frequent first. */
+  reasons: RefusedEventsReason[];
+}
+
+export interface RefusedEventsReason {
+  reason: 'data' | 'event_type' | 'invalid' | 'too_large' | 'id_conflict' | 'key' | 'signature' | 'not_stored' |
+  'unknown_key' | 'overloaded' | 'unavailable';
+  /** The reason in words, with the key or inbound endpoint of the last event. */
+  message: string;
+  count: number;
+  since: string;
+  last_at: string;
 }
 
 export interface RemoveNodeQuery {
@@ -1858,9 +2013,11 @@ export interface ReplayAllFailuresRequest {
    */
   error?: string;
   /**
-   * Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
-   * deliver it.
+   * Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either
+   * case.
    */
+  dismissed?: boolean;
+  /** Use the plugins that the webhook had when the event was published, not its current ones. */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
   per_second?: number;
@@ -1888,8 +2045,13 @@ export interface ReplayFailuresRequest {
    */
   error?: string;
   /**
-   * Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
-   * deliver it. A customer's replay always uses the current ones.
+   * Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either
+   * case.
+   */
+  dismissed?: boolean;
+  /**
+   * Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay always
+   * uses the current ones.
    */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
@@ -1927,24 +2089,31 @@ export interface ResendEventsRequest {
    * Empty for the event without a key.
    */
   ordering_key?: string;
-  /** Resend missed events that were published from this time on. */
+  /** Resend events that were published from this time on. */
   since?: string | Date | number;
   /** By default the current time. */
   until?: string | Date | number;
-  /** Must be true with `since` and `while_switched_off`. */
+  /** Only the events that the webhook never got. Must be true with `while_switched_off`. */
   missing?: boolean;
   /** Only the events that the webhook missed because it was switched off. `since` is optional then. */
   while_switched_off?: boolean;
   /** Only events of this type, or of all types that match a pattern such as `order.*`. */
   event?: string;
   /**
-   * Use the webhook's settings from when the event was published. If the event didn't match the webhook then, its
-   * current settings are used.
+   * Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its
+   * current plugins are used.
    */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
   per_second?: number;
   /** If true, only counts the deliveries and sends nothing. */
+  dry_run?: boolean;
+}
+
+export interface ResendUnsentEventsRequest {
+  /** The most deliveries that are queued in a second. */
+  per_second?: number;
+  /** Only count the events that would be sent. */
   dry_run?: boolean;
 }
 
@@ -2000,7 +2169,7 @@ export interface RetryPreset {
 }
 
 /** What the key may do; see Authorization. */
-export type Role = 'admin' | 'manage' | 'support' | 'publish' | 'read' | 'monitor';
+export type Role = 'admin' | 'manage' | 'support' | 'publish' | 'read' | 'monitor' | 'send';
 
 export interface RotateSecretKeyRequest {
   /** Only remove the old keys. This is possible a day after the rotation. */
@@ -2012,6 +2181,26 @@ export interface RotateSecretRequest {
   grace_seconds?: number;
   /** Ends the grace period now. */
   finish?: boolean;
+}
+
+export interface SchemaPreview {
+  /** Events that were checked. */
+  checked: number;
+  /** Checked events that the schema would refuse. */
+  refused: number;
+  /** Events whose data is not stored. */
+  skipped: number;
+  /** The time ran out, so older events were left out. */
+  timed_out: boolean;
+  /** The most frequent reasons. Each event counts for its first fault. */
+  reasons: SchemaPreviewReason[];
+}
+
+export interface SchemaPreviewReason {
+  message: string;
+  events: number;
+  /** The newest of these events. */
+  event_id: string;
 }
 
 export interface SecretKeys {
@@ -2346,9 +2535,19 @@ export interface TotalsAttention {
   webhooks: number;
   /** Failed deliveries that were not replayed. */
   failed_deliveries: number;
+  /** Whether anything here needs attention. */
+  needed?: boolean;
+  /** The count of `GET /api/refused-events`. */
+  refused_events?: number;
+  /** The sum of the unsent events of all webhooks. */
+  unsent_events?: number;
+  /** The webhooks that `GET /api/problems` lists with `late`. */
+  late_webhooks?: number;
+  /** When the event of the oldest waiting delivery was published, if that is over 8 minutes ago. */
+  late_since?: string | null;
   /** When all deliveries of the cluster were paused. Null if they are not. */
   deliveries_paused_since: string | null;
-  /** The tenants with such webhooks, those with the most first. */
+  /** The tenants that need attention, the worst first. */
   stores: TotalsAttentionStore[];
 }
 
@@ -2356,6 +2555,10 @@ export interface TotalsAttentionStore {
   store: string;
   webhooks: number;
   failed_deliveries: number;
+  refused_events?: number;
+  unsent_events?: number;
+  late_webhooks?: number;
+  late_since?: string | null;
 }
 
 export interface TotalsBacklog {
@@ -2392,6 +2595,19 @@ export interface TotalsSeries {
 export interface TransferPartitionRequest {
   /** The new leader: a node that holds a replica of the partition. */
   to: string;
+}
+
+export interface Tried {
+  /** The number of deliveries that were waiting. */
+  pending: number;
+}
+
+export interface UnsentEvents {
+  count: number;
+  /** When the first was published. */
+  since: string | null;
+  /** The reasons in words. */
+  message: string;
 }
 
 export interface UseCurrentPluginsRequest {
@@ -2482,12 +2698,13 @@ export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
-  'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
-  'delivery_waits' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
-  'plugin_config_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept'
-  | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' |
-  'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' | 'same_for_all_items' | 'not_pruned' | 'url_in_use' |
-  'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing';
+  'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'schema_refuses_events' | 'schema_not_previewed' |
+  'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'past_retention' | 'large_body' |
+  'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'older_plugins' |
+  'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
+  'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' |
+  'nested_array' | 'same_for_all_items' | 'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample'
+  | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing';
   message: string;
   field?: string;
 }
@@ -2638,6 +2855,11 @@ export interface Webhook {
   failed_deliveries?: number;
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
+  /**
+   * Only if you have switched off or paused a customer's webhook: the fields that the key of a portal link can't
+   * change.
+   */
+  locked?: ('is_active' | 'paused')[];
   /**
    * Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
    * sends the events that it missed.
@@ -2951,6 +3173,11 @@ export interface WebhookWithSecret {
   /** Only during a secret rotation: the end of its grace period. */
   secret_rotation_ends_at?: string;
   /**
+   * Only if you have switched off or paused a customer's webhook: the fields that the key of a portal link can't
+   * change.
+   */
+  locked?: ('is_active' | 'paused')[];
+  /**
    * Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
    * sends the events that it missed.
    */
@@ -3087,9 +3314,10 @@ export class Routes extends Caller {
   /**
    * List the audit log.
    *
-   * Lists who changed what, newest first: in all tenants, or in the one that the request names.
+   * Lists who changed what, newest first: in all tenants, or in the one that the request names. A filtered page may be
+   * short or empty, so continue until `next_cursor` is null.
    */
-  listAudit(query?: ListQuery, options?: CallOptions): AsyncGenerator<Audit> {
+  listAudit(query?: ListAuditQuery, options?: CallOptions): AsyncGenerator<Audit> {
     return this.list('/api/audit', query, options);
   }
 
@@ -3391,10 +3619,9 @@ export class Routes extends Caller {
   /**
    * List webhooks that need attention.
    *
-   * Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A
-   * webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap
-   * however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the
-   * number of problems in `total`.
+   * Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries, unsent events or late
+   * deliveries. The worst come first. The request is cheap however many healthy webhooks there are, so you can repeat
+   * it every few seconds; with `limit=1` it returns the number of problems in `total`.
    */
   listProblems(query?: ListProblemsQuery, options?: CallOptions): AsyncGenerator<Problem> {
     return this.list('/api/problems', query, options);
@@ -3443,20 +3670,57 @@ export class Routes extends Caller {
    * Resend events.
    *
    * Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event
-   * (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
-   * but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
-   * deliveries failed.
-   * The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
-   * With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
-   * something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on,
-   * unless `as_accepted` is true. Other pending deliveries are left alone and not counted. Events that are past their
-   * retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off,
-   * the events wait until it is active, and the response has the warning `webhook_held`.
+   * (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`)
+   * that match the webhook, including those that it already got. `missing` leaves those out. A time range skips
+   * dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+   * The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a
+   * plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook.
+   * With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, as
+   * its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses
+   * the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone and not
+   * counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the
+   * webhook is paused or switched off, the events wait until it is active, and the response has the warning
+   * `webhook_held`.
    *
-   * Use either `event_id`, or `missing` with `since` or `while_switched_off`.
+   * Use either `event_id`, `since`, or `missing` with `while_switched_off`.
    */
   resendEvents(id: string, body: ResendEventsRequest, options?: CallOptions): Promise<Replayed> {
     return this.one('POST', path`/api/webhooks/${id}/resend`, {body}, options);
+  }
+
+  /**
+   * Attempt waiting deliveries now.
+   *
+   * Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the
+   * receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is
+   * paused or switched off, the response has the warning `webhook_held`.
+   */
+  tryNow(id: string, body?: , options?: CallOptions): Promise<Tried> {
+    return this.one('POST', path`/api/webhooks/${id}/try-now`, {body}, options);
+  }
+
+  /**
+   * Dismiss failed deliveries.
+   *
+   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in
+   * the list with the status `dismissed`, and can still be replayed. Safe to repeat.
+   *
+   * Selects the deliveries in the same way as a replay.
+   */
+  dismissFailures(id: string, body: DismissFailuresRequest, options?: CallOptions): Promise<Dismissed> {
+    return this.one('POST', path`/api/webhooks/${id}/dismiss`, {body}, options);
+  }
+
+  /**
+   * Dismiss failed deliveries of all webhooks.
+   *
+   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in
+   * the list with the status `dismissed`, and can still be replayed. Safe to repeat.
+   *
+   * Selects the deliveries in the same way as a replay.
+   */
+  dismissAllFailures(body: DismissAllFailuresRequest, options?: CallOptions): Promise<Dismissed> {
+    return this.one('POST', '/api/failures/dismiss', {body}, options);
   }
 
   /**
@@ -3486,7 +3750,8 @@ export class Routes extends Caller {
    *
    * Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is
    * null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
-   * search has come.
+   * search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
+   * deliveries. It gets `data` only if one of them passed no plugins, and can't use `text` or `ref`.
    */
   listEvents(query?: ListEventsQuery, options?: CallOptions): AsyncGenerator<Event> {
     return this.list('/api/events', query, options);
@@ -3495,7 +3760,8 @@ export class Routes extends Caller {
   /**
    * Get an event.
    *
-   * Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
+   * Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the role
+   * `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
    */
   getEvent(id: string, query?: GetEventQuery, options?: CallOptions): Promise<Event> {
     return this.one('GET', path`/api/events/${id}`, {query}, options);
@@ -3542,6 +3808,65 @@ export class Routes extends Caller {
    */
   getRetention(options?: CallOptions): Promise<Retention> {
     return this.one('GET', '/api/retention', {}, options);
+  }
+
+  /**
+   * List keys and certificates that expire.
+   *
+   * Lists the API keys in use and the certificates of active webhooks that expire soon or have expired, the earliest
+   * first. An admin also gets the keys that belong to no tenant. `GET /api/cluster` has the certificates of the nodes.
+   */
+  listExpiries(query?: ListExpiriesQuery, options?: CallOptions): AsyncGenerator<Expiry> {
+    return this.list('/api/expiries', query, options);
+  }
+
+  /**
+   * Count refused events.
+   *
+   * Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as one.
+   * A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and `unavailable`.
+   */
+  getRefusedEvents(options?: CallOptions): Promise<RefusedEvents> {
+    return this.one('GET', '/api/refused-events', {}, options);
+  }
+
+  /**
+   * Dismiss refused events.
+   *
+   * The events that were refused until now no longer need attention.
+   */
+  dismissRefusedEvents(options?: CallOptions): Promise<DismissedEvents> {
+    return this.one('DELETE', '/api/refused-events', {}, options);
+  }
+
+  /**
+   * Count unsent events.
+   *
+   * Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed, or
+   * it was switched off. Events that its current settings don't select are left out. The count follows changes within
+   * seconds.
+   */
+  getUnsentEvents(id: string, options?: CallOptions): Promise<UnsentEvents> {
+    return this.one('GET', path`/api/webhooks/${id}/unsent`, {}, options);
+  }
+
+  /**
+   * Dismiss unsent events.
+   *
+   * The events that were published until now no longer count as unsent. They can still be resent by id or time.
+   */
+  dismissUnsentEvents(id: string, options?: CallOptions): Promise<DismissedEvents> {
+    return this.one('DELETE', path`/api/webhooks/${id}/unsent`, {}, options);
+  }
+
+  /**
+   * Send unsent events.
+   *
+   * Starts a job that sends the unsent events with the current filter and plugins. Events on which the filter still
+   * fails stay unsent. Safe to repeat.
+   */
+  resendUnsentEvents(id: string, body?: ResendUnsentEventsRequest, options?: CallOptions): Promise<Replayed> {
+    return this.one('POST', path`/api/webhooks/${id}/unsent/resend`, {body}, options);
   }
 
   /**
@@ -3757,6 +4082,18 @@ export class Routes extends Caller {
     return this.list('/api/event-types', query, options);
   }
 
+  /**
+   * Preview a schema.
+   *
+   * Checks the newest 1,000 stored events of a type against the schema that it would have after a `PUT` with these
+   * fields. It stops after 5 seconds, and stores nothing.
+   *
+   * At most 4 MiB.
+   */
+  previewEventType(body: PreviewEventTypeRequest, options?: CallOptions): Promise<SchemaPreview> {
+    return this.one('POST', '/api/event-types/preview', {body}, options);
+  }
+
   /** Get an event type. */
   getEventType(id: string, options?: CallOptions): Promise<EventType> {
     return this.one('GET', path`/api/event-types/${id}`, {}, options);
@@ -3769,6 +4106,7 @@ export class Routes extends Caller {
    * field. The name has 1 to 128 characters: words of `A-Za-z0-9_:-` joined by dots or slashes, such as `invoice.paid`
    * or `orders/create`. Case matters. It must not start with `webhook.` or `delivery.`. Events that are published after
    * this response must match the schema. The warning `pattern_not_checked` names each pattern that checks leave out.
+   * The warning `schema_refuses_events` says that a new schema does not fit recent events.
    *
    * At most 4 MiB.
    */

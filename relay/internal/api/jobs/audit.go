@@ -21,6 +21,7 @@ func (h Handler) AuditDetails(j *relay.ReplayJob) []relay.Change {
 		web.Detail("response_code", j.ResponseCode),
 		web.Detail("error", relay.WithoutQuotes(j.Error)),
 		web.Detail("missing", j.Kind == relay.JobResend && !j.Delivered),
+		web.Detail("unsent", j.Unsent),
 		web.Detail("dismissed", j.Dismissed),
 		web.Detail("while_switched_off", j.WhileOff),
 		web.Detail("as_accepted", j.AsAccepted),

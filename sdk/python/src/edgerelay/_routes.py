@@ -19,34 +19,36 @@ elif TYPE_CHECKING:
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
 "BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ConfirmBackupRequest", "CreateKeyRequest",
 "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary", "DeletedFailures",
-"Delivery", "Difference", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
-"EventType", "ExceededShare", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
-"GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt",
-"Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
-"ListAttemptsQuery", "ListCustomersQuery", "ListEventsQuery", "ListFailureCausesQuery", "ListFailuresQuery",
+"Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed", "DismissedEvents",
+"DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError", "EventType",
+"ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GetTotalsQuery",
+"GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt", "Key", "KeyWithKey",
+"LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery",
+"ListCustomersQuery", "ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery",
 "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery",
 "ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2",
 "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
 "PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
 "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
-"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery",
-"PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RemoveNodeQuery", "Repair",
-"RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
-"ResendEventsRequest", "Retention", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest",
-"RotateSecretRequest", "SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats", "StatsBacklog",
-"StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal",
-"TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals",
-"TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest",
-"UseCurrentPluginsRequest", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup",
-"VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined",
-"WebhookState", "WebhookWithSecret"]
+"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
+"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
+"RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
+"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "ResendUnsentEventsRequest",
+"Retention", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
+"SchemaPreview", "SchemaPreviewReason", "SecretKeys", "SetReplicasRequest", "Signature", "StateName", "Stats",
+"StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
+"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
+"TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
+"TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest", "Verification", "VerificationStatus",
+"VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook",
+"WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
 delivered. `error`: the plugin failed.
 """
 
-Role = Literal["admin", "manage", "support", "publish", "read", "monitor"]
+Role = Literal["admin", "manage", "support", "publish", "read", "monitor", "send"]
 """What the key may do; see Authorization."""
 
 StateName = Literal["active", "switched_off", "plugin_stopped", "login_needed", "paused", "all_paused", "on_hold",
@@ -146,16 +148,23 @@ class Audit(TypedDict):
     id: str
     at: str
     actor: str
-    """The API key's id, `admin-key-file` for the key from that file, or `open` if no key was needed."""
+    """The id of the API key, portal link or person, `admin-key-file` for the key from that file, `anonymous` for a
+    refused sign-in, or `open` if no key was needed.
+    """
+    actor_name: NotRequired[str | None]
+    """The name that the key or person had at that time, or `portal of CUSTOMER`. Null for actors without an id, and in
+    entries of older versions whose key was revoked.
+    """
     action: str
     store: str
     """The tenant in which something was changed. Empty for admin keys and the cluster, which belong to no tenant."""
     target: str | None
     """The id or name of what was changed."""
     target_name: str | None
-    """The name that the webhook or key had at that time."""
+    """The name that the webhook or key had at that time. For a portal link it is the customer."""
     changes: list[AuditChange]
-    """The changed fields. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
+    """The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with
+    their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
     query, a token in its path, signing secrets and private keys.
     """
     address: str
@@ -314,6 +323,8 @@ class Cluster(TypedDict):
     """The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
     with tenants first.
     """
+    secret_key_id: NotRequired[str]
+    """The id of the key in secret.key that encrypts secrets. It is not secret."""
     last_backup_at: str | None
     """When the last confirmed backup began; null if there is none."""
 
@@ -382,6 +393,8 @@ class Delivery(TypedDict):
     """Sent as the header `X-Webhook-Delivery`."""
     webhook_id: str
     status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled"]
+    dismissed: NotRequired[Literal[True]]
+    """Present if the delivery has failed and was dismissed."""
     attempts: int
     next_attempt_at: str | None
     response_code: int | None
@@ -413,6 +426,51 @@ class Difference(TypedDict):
     """The event type."""
     before: PreviewOutcome
     after: PreviewOutcome
+
+
+class DismissAllFailuresRequest(TypedDict):
+    since: NotRequired[str | datetime | int]
+    """Deliveries that failed from this time on. You can leave out `since` or `until`."""
+    until: NotRequired[str | datetime | int]
+    all: NotRequired[bool]
+    """True for all failed deliveries."""
+    event: NotRequired[str]
+    """Only events of this type, or of all types that match a pattern such as `order.*`."""
+    response_code: NotRequired[int]
+    """Only deliveries whose last attempt got this response status."""
+    error: NotRequired[str]
+    """Only deliveries whose last attempt had this error, such as `timeout`."""
+    dry_run: NotRequired[bool]
+    """If true, only counts the deliveries."""
+
+
+class DismissFailuresRequest(TypedDict):
+    failure_id: NotRequired[str]
+    """The id of one failed delivery."""
+    failure_ids: NotRequired[list[str]]
+    """The ids of several failed deliveries. Unknown ids are ignored."""
+    since: NotRequired[str | datetime | int]
+    """Deliveries that failed from this time on. You can leave out `since` or `until`."""
+    until: NotRequired[str | datetime | int]
+    all: NotRequired[bool]
+    """True for all failed deliveries."""
+    event: NotRequired[str]
+    """Only events of this type, or of all types that match a pattern such as `order.*`."""
+    response_code: NotRequired[int]
+    """Only deliveries whose last attempt got this response status."""
+    error: NotRequired[str]
+    """Only deliveries whose last attempt had this error, such as `timeout`."""
+    dry_run: NotRequired[bool]
+    """If true, only counts the deliveries."""
+
+
+class Dismissed(TypedDict):
+    count: int
+    """The number of deliveries that were dismissed, or with `dry_run` would be."""
+
+
+class DismissedEvents(TypedDict):
+    dismissed: int
 
 
 class DryRun(TypedDict):
@@ -548,6 +606,22 @@ class ExceededShare(TypedDict):
     """The last time."""
 
 
+class Expiry(TypedDict):
+    kind: Literal["api_key", "client_certificate", "ca_certificate"]
+    tenant: str | None
+    """Null for a key that belongs to no tenant."""
+    id: str
+    """The id of the key or the webhook."""
+    name: str
+    """The name of the key or the webhook."""
+    expires_at: str
+    expired: bool
+    label: str
+    """Names the key or the certificate, for people."""
+    advice: str
+    """What to do, for people."""
+
+
 class Failure(TypedDict):
     """A failed delivery. It has used up its attempts."""
 
@@ -561,7 +635,7 @@ class Failure(TypedDict):
     attempts: int
     last_response_code: int | None
     last_error: str | None
-    status: Literal["dead", "replaying", "replayed"]
+    status: Literal["dead", "replaying", "replayed", "dismissed"]
     payload: Payload | None
     """The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."""
     created_at: str
@@ -578,6 +652,8 @@ class FailureCause(TypedDict):
     count: int
     webhook_count: int
     """The number of webhooks that have such deliveries."""
+    webhook_name: NotRequired[str]
+    """Present if only one webhook has such deliveries."""
     first_failed_at: str
     last_failed_at: str
 
@@ -735,7 +811,7 @@ class Job(TypedDict):
     webhook_id: str | None
     """Null if the job is for all webhooks."""
     kind: Literal["replay", "resend"]
-    """`replay`: failed deliveries. `resend`: events that the webhook missed."""
+    """`replay`: failed deliveries. `resend`: the events of a time range."""
     status: Literal["running", "finished", "cancelled"]
     count: int | None
     """The number of deliveries when the job started; null until they are counted."""
@@ -758,6 +834,10 @@ class Job(TypedDict):
     error: NotRequired[str]
     """The error, if the request had one."""
     as_accepted: bool
+    delivered: NotRequired[Literal[True]]
+    """Present if a resend includes the events that the webhook already got."""
+    dismissed: NotRequired[Literal[True]]
+    """Present if a replay selects dismissed deliveries."""
     automatic: bool
     """If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`."""
     per_second: int | None
@@ -847,9 +927,9 @@ class LeftOutWebhook(TypedDict):
 
 
 class ListAllFailureCausesQuery(TypedDict):
-    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
-    """Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for
-    `failed`.
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dismissed", "dead"]]
+    """Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have
+    `dead` for `failed`.
     """
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
@@ -868,7 +948,7 @@ class ListAllFailureCausesQuery(TypedDict):
 class ListAllFailuresQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
-    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dismissed", "dead"]]
     """Only failed deliveries with this status. Responses have `dead` for `failed`."""
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
@@ -907,6 +987,17 @@ class ListAttemptsQuery(TypedDict):
     """
 
 
+class ListAuditQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    actor: NotRequired[str]
+    """Only entries with this `actor`, or with this text in `actor_name`, ignoring case."""
+    since: NotRequired[str | datetime | int]
+    """Only rows from this time on, as RFC 3339 or Unix seconds."""
+    until: NotRequired[str | datetime | int]
+    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+
+
 class ListCustomersQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
@@ -920,7 +1011,9 @@ class ListEventsQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
     event: NotRequired[str]
-    """Only this event type."""
+    """Only this event type, or the types of a pattern such as `order.*`."""
+    event_id: NotRequired[str]
+    """Only the event with this id."""
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
@@ -944,10 +1037,17 @@ class ListEventsQuery(TypedDict):
     """
 
 
+class ListExpiriesQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    all_tenants: NotRequired[bool]
+    """Lists those of all tenants. Only for admin keys."""
+
+
 class ListFailureCausesQuery(TypedDict):
-    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
-    """Only failed deliveries with this status. By default those that can be replayed. Responses have `dead` for
-    `failed`.
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dismissed", "dead"]]
+    """Only failed deliveries with this status. By default those that are neither replayed nor dismissed. Responses have
+    `dead` for `failed`.
     """
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
@@ -966,7 +1066,7 @@ class ListFailureCausesQuery(TypedDict):
 class ListFailuresQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
-    status: NotRequired[Literal["failed", "replaying", "replayed", "dead"]]
+    status: NotRequired[Literal["failed", "replaying", "replayed", "dismissed", "dead"]]
     """Only failed deliveries with this status. Responses have `dead` for `failed`."""
     event: NotRequired[str]
     """Only this event type, or all types that match a pattern such as `order.*`."""
@@ -1029,8 +1129,11 @@ class ListWebhooksQuery(TypedDict):
     """Maximum number of results. By default all."""
     text: NotRequired[str]
     """Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes."""
-    status: NotRequired[Literal["active", "paused", "disabled", "failing", "breaker_open", "problem"]]
-    """Only webhooks with this status; `problem` selects those that `GET /api/problems` lists."""
+    status: NotRequired[Literal["active", "paused", "disabled", "failing", "breaker_open", "problem", "switched_off",
+    "on_hold"]]
+    """Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. `switched_off` means
+    `disabled`, and `on_hold` means `breaker_open`.
+    """
     state: NotRequired[StateName]
     """Only webhooks whose `state` has this name."""
     customer: NotRequired[str]
@@ -1053,9 +1156,13 @@ class Message(TypedDict):
     method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE"]]
     """Of a request. A mail has none."""
     url: NotRequired[str]
-    """Of a request: the webhook's current URL, with the path and query that plugins added. Secrets in it are `***` for
-    keys that can't read them, and in the event stream.
+    """Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for
+    keys that can't read them, in the event stream, and once the webhook has another URL.
     """
+    url_missing: NotRequired[str]
+    """Why the settings with which a request was made are not known. It then has no `url`."""
+    body_missing: NotRequired[str]
+    """Why the data of a request's event is gone, for example because it was erased."""
     headers: dict[str, str]
     body: str | None
     body_base64: NotRequired[str]
@@ -1403,6 +1510,8 @@ class PlanStep(TypedDict):
     """The id of a stored webhook."""
     field: NotRequired[str]
     """The part of the request that causes the step, such as `webhooks[2]`."""
+    etag: NotRequired[str]
+    """The ETag of the object that was compared, for `If-Match`."""
     body: NotRequired[dict[str, Any]]
     """The body of the request, which may contain secrets."""
     changes: NotRequired[list[PlanStepChange]]
@@ -1677,6 +1786,23 @@ class Preview(TypedDict):
     """Up to three examples of each kind, newest first. There are fewer if their bodies are large."""
 
 
+class PreviewEventTypeRequest(TypedDict):
+    name: str
+    """The event type's name."""
+    description: NotRequired[str | None]
+    sample: NotRequired[dict[str, Any] | None]
+    schema: NotRequired[dict[str, Any] | None]
+    """Without this field, the stored schema is checked."""
+    hidden: NotRequired[bool | None]
+    references: NotRequired[list[str] | None]
+    built_in: NotRequired[Any]
+    """Ignored."""
+    automatic: NotRequired[Any]
+    """Ignored."""
+    custom: NotRequired[Any]
+    """Ignored."""
+
+
 class PreviewOutcome(TypedDict):
     """What a version of a webhook does with an event."""
 
@@ -1700,13 +1826,14 @@ class Problem(TypedDict):
     webhook_id: str
     webhook_name: str
     url: str
-    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries"]
+    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries",
+    "unsent_events", "late"]
     """A coarser kind than `state`. `on_hold`: the receiver fails constantly, has asked to wait or needs a new login,
     and its deliveries wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept
     failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps
     failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
     `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
-    more. `failed_deliveries`: deliveries have used up their attempts.
+    more. `failed_deliveries`, `unsent_events` and `late`: see the fields with these names.
     """
     state: WebhookState
     message: str
@@ -1723,6 +1850,12 @@ class Problem(TypedDict):
     """When the oldest pending event was published."""
     failed_deliveries: int
     """Deliveries that have used up their attempts and were not replayed."""
+    unsent_events: NotRequired[int]
+    """The count of `GET /api/webhooks/{id}/unsent`."""
+    late: NotRequired[bool]
+    """A delivery has waited for 8 minutes, deliveries wait while the webhook is paused or switched off, or its rate
+    limit needs over an hour for them.
+    """
     event_id: NotRequired[str]
     """Only with `key_blocked`: the event that fails. Resend it or give it up."""
     ordering_key: NotRequired[str]
@@ -1789,11 +1922,29 @@ class Receipt(TypedDict):
     matched: int
     """The number of webhooks that receive the event."""
     duplicate: bool
-    """True if the event was already accepted before. `matched` is then the number from the first time."""
+    """True if the event was already accepted before. `matched` is then the number from the first time. So is
+    `created_at`, except that a key with the role `send` gets the current time.
+    """
     warnings: NotRequired[list[Warning]]
     """Likely mistakes in the request. `partition_unavailable` means that this response lacks data because too many
     nodes are down. Absent if there are no warnings.
     """
+
+
+class RefusedEvents(TypedDict):
+    count: int
+    reasons: list[RefusedEventsReason]
+    """The most frequent first."""
+
+
+class RefusedEventsReason(TypedDict):
+    reason: Literal["data", "event_type", "invalid", "too_large", "id_conflict", "key", "signature", "not_stored",
+    "unknown_key", "overloaded", "unavailable"]
+    message: str
+    """The reason in words, with the key or inbound endpoint of the last event."""
+    count: int
+    since: str
+    last_at: str
 
 
 class RemoveNodeQuery(TypedDict):
@@ -1830,10 +1981,12 @@ class ReplayAllFailuresRequest(TypedDict):
     """Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
     differ. `GET /api/failures/causes` lists the errors.
     """
-    as_accepted: NotRequired[bool]
-    """Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
-    deliver it.
+    dismissed: NotRequired[bool]
+    """Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either
+    case.
     """
+    as_accepted: NotRequired[bool]
+    """Use the plugins that the webhook had when the event was published, not its current ones."""
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
     """
@@ -1859,9 +2012,13 @@ class ReplayFailuresRequest(TypedDict):
     """Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may
     differ. `GET …/replay/causes` lists the errors.
     """
+    dismissed: NotRequired[bool]
+    """Select the dismissed deliveries instead of the others. A delivery that is named by its id is replayed in either
+    case.
+    """
     as_accepted: NotRequired[bool]
-    """Use the webhook's settings from when the event was published, not its current ones, to decide whether and how to
-    deliver it. A customer's replay always uses the current ones.
+    """Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay
+    always uses the current ones.
     """
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
@@ -1897,24 +2054,31 @@ class ResendEventsRequest(TypedDict):
     Empty for the event without a key.
     """
     since: NotRequired[str | datetime | int]
-    """Resend missed events that were published from this time on."""
+    """Resend events that were published from this time on."""
     until: NotRequired[str | datetime | int]
     """By default the current time."""
     missing: NotRequired[bool]
-    """Must be true with `since` and `while_switched_off`."""
+    """Only the events that the webhook never got. Must be true with `while_switched_off`."""
     while_switched_off: NotRequired[bool]
     """Only the events that the webhook missed because it was switched off. `since` is optional then."""
     event: NotRequired[str]
     """Only events of this type, or of all types that match a pattern such as `order.*`."""
     as_accepted: NotRequired[bool]
-    """Use the webhook's settings from when the event was published. If the event didn't match the webhook then, its
-    current settings are used.
+    """Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then,
+    its current plugins are used.
     """
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
     """
     dry_run: NotRequired[bool]
     """If true, only counts the deliveries and sends nothing."""
+
+
+class ResendUnsentEventsRequest(TypedDict):
+    per_second: NotRequired[int]
+    """The most deliveries that are queued in a second."""
+    dry_run: NotRequired[bool]
+    """Only count the events that would be sent."""
 
 
 class Retention(TypedDict):
@@ -1977,6 +2141,26 @@ class RotateSecretRequest(TypedDict):
     """Length of the grace period, in which both secrets are valid."""
     finish: NotRequired[bool]
     """Ends the grace period now."""
+
+
+class SchemaPreview(TypedDict):
+    checked: int
+    """Events that were checked."""
+    refused: int
+    """Checked events that the schema would refuse."""
+    skipped: int
+    """Events whose data is not stored."""
+    timed_out: bool
+    """The time ran out, so older events were left out."""
+    reasons: list[SchemaPreviewReason]
+    """The most frequent reasons. Each event counts for its first fault."""
+
+
+class SchemaPreviewReason(TypedDict):
+    message: str
+    events: int
+    event_id: str
+    """The newest of these events."""
 
 
 class SecretKeys(TypedDict):
@@ -2287,16 +2471,30 @@ class TotalsAttention(TypedDict):
     """The number of webhooks that `GET /api/problems` lists."""
     failed_deliveries: int
     """Failed deliveries that were not replayed."""
+    needed: NotRequired[bool]
+    """Whether anything here needs attention."""
+    refused_events: NotRequired[int]
+    """The count of `GET /api/refused-events`."""
+    unsent_events: NotRequired[int]
+    """The sum of the unsent events of all webhooks."""
+    late_webhooks: NotRequired[int]
+    """The webhooks that `GET /api/problems` lists with `late`."""
+    late_since: NotRequired[str | None]
+    """When the event of the oldest waiting delivery was published, if that is over 8 minutes ago."""
     deliveries_paused_since: str | None
     """When all deliveries of the cluster were paused. Null if they are not."""
     stores: list[TotalsAttentionStore]
-    """The tenants with such webhooks, those with the most first."""
+    """The tenants that need attention, the worst first."""
 
 
 class TotalsAttentionStore(TypedDict):
     store: str
     webhooks: int
     failed_deliveries: int
+    refused_events: NotRequired[int]
+    unsent_events: NotRequired[int]
+    late_webhooks: NotRequired[int]
+    late_since: NotRequired[str | None]
 
 
 class TotalsBacklog(TypedDict):
@@ -2333,6 +2531,19 @@ class TotalsSeries(TypedDict):
 class TransferPartitionRequest(TypedDict):
     to: str
     """The new leader: a node that holds a replica of the partition."""
+
+
+class Tried(TypedDict):
+    pending: int
+    """The number of deliveries that were waiting."""
+
+
+class UnsentEvents(TypedDict):
+    count: int
+    since: str | None
+    """When the first was published."""
+    message: str
+    """The reasons in words."""
 
 
 class UseCurrentPluginsRequest(TypedDict):
@@ -2413,12 +2624,13 @@ class WaitingDeliveries(TypedDict):
 class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
-    "type_visible", "pattern_not_checked", "sample_removed", "type_unknown", "api_closed", "webhook_held",
-    "delivery_waits", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete",
-    "plugin_config_removed", "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept",
-    "refresh_token_in_use", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
-    "rules_not_previewed", "batch_not_previewed", "nested_array", "same_for_all_items", "not_pruned", "url_in_use",
-    "references_missing", "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing"]
+    "type_visible", "pattern_not_checked", "sample_removed", "schema_refuses_events", "schema_not_previewed",
+    "type_unknown", "api_closed", "webhook_held", "delivery_waits", "past_retention", "large_body", "plugin_unpinned",
+    "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "older_plugins", "filter_fails",
+    "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use", "tls_unused", "certificate_expires",
+    "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed", "nested_array",
+    "same_for_all_items", "not_pruned", "url_in_use", "references_missing", "reference_not_in_sample",
+    "erasure_incomplete", "secret_missing", "event_id_missing"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -2550,6 +2762,10 @@ class Webhook(TypedDict):
     """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
+    locked: NotRequired[list[Literal["is_active", "paused"]]]
+    """Only if you have switched off or paused a customer's webhook: the fields that the key of a portal link can't
+    change.
+    """
     switched_on_at: NotRequired[str]
     """Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
     sends the events that it missed.
@@ -2823,6 +3039,10 @@ class WebhookWithSecret(TypedDict):
     """Deliveries that have used up their attempts and were not replayed."""
     secret_rotation_ends_at: NotRequired[str]
     """Only during a secret rotation: the end of its grace period."""
+    locked: NotRequired[list[Literal["is_active", "paused"]]]
+    """Only if you have switched off or paused a customer's webhook: the fields that the key of a portal link can't
+    change.
+    """
     switched_on_at: NotRequired[str]
     """Only if the webhook has been switched off: when it was last switched on again. A resend with `while_switched_off`
     sends the events that it missed.
@@ -2932,10 +3152,11 @@ class Routes(Runner):
         """
         self._run(self._delete(path("/api/keys/{id}", id)))
 
-    def list_audit(self, **query: Unpack[ListQuery]) -> Iterator[Audit]:
+    def list_audit(self, **query: Unpack[ListAuditQuery]) -> Iterator[Audit]:
         """List the audit log.
 
-        Lists who changed what, newest first: in all tenants, or in the one that the request names.
+        Lists who changed what, newest first: in all tenants, or in the one that the request names. A filtered page may
+        be short or empty, so continue until `next_cursor` is null.
         """
         return self._each(self._pages("/api/audit", query=query))
 
@@ -3187,10 +3408,9 @@ class Routes(Runner):
     def list_problems(self, **query: Unpack[ListProblemsQuery]) -> Iterator[Problem]:
         """List webhooks that need attention.
 
-        Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries. The worst come first. A
-        webhook that you have paused or switched off is listed only if it has failed deliveries. The request is cheap
-        however many healthy webhooks there are, so you can repeat it every few seconds; with `limit=1` it returns the
-        number of problems in `total`.
+        Lists webhooks whose `state` has the severity `problem`, or that have failed deliveries, unsent events or late
+        deliveries. The worst come first. The request is cheap however many healthy webhooks there are, so you can
+        repeat it every few seconds; with `limit=1` it returns the number of problems in `total`.
         """
         return self._each(self._pages("/api/problems", query=query))
 
@@ -3229,19 +3449,50 @@ class Routes(Runner):
         """Resend events.
 
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event
-        (`event_id`), whatever its state and even if it never matched this webhook, or all events that match the webhook
-        but were never delivered to it (`since` and `missing`), for example because the webhook was created later or the
-        deliveries failed.
-        The key of a portal link can only use `missing`, and gets no events from before the webhook was created.
-        With `event_id`, a delivery that waits for its retry is attempted now, as its next attempt. If it waits for
-        something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now
-        on, unless `as_accepted` is true. Other pending deliveries are left alone and not counted. Events that are past
-        their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or
-        switched off, the events wait until it is active, and the response has the warning `webhook_held`.
+        (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range
+        (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range
+        skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+        The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter
+        or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook.
+        With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now,
+        as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases
+        it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone
+        and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns
+        409. If the webhook is paused or switched off, the events wait until it is active, and the response has the
+        warning `webhook_held`.
 
-        Use either `event_id`, or `missing` with `since` or `while_switched_off`.
+        Use either `event_id`, `since`, or `missing` with `while_switched_off`.
         """
         return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
+
+    def try_now(self, id: str, /, **body: Unpack[]) -> Tried:
+        """Attempt waiting deliveries now.
+
+        Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the
+        receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook
+        is paused or switched off, the response has the warning `webhook_held`.
+        """
+        return cast("Tried", self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id), body=body)))
+
+    def dismiss_failures(self, id: str, /, **body: Unpack[DismissFailuresRequest]) -> Dismissed:
+        """Dismiss failed deliveries.
+
+        Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay
+        in the list with the status `dismissed`, and can still be replayed. Safe to repeat.
+
+        Selects the deliveries in the same way as a replay.
+        """
+        return cast("Dismissed", self._run(self._one("POST", path("/api/webhooks/{id}/dismiss", id), body=body)))
+
+    def dismiss_all_failures(self, **body: Unpack[DismissAllFailuresRequest]) -> Dismissed:
+        """Dismiss failed deliveries of all webhooks.
+
+        Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay
+        in the list with the status `dismissed`, and can still be replayed. Safe to repeat.
+
+        Selects the deliveries in the same way as a replay.
+        """
+        return cast("Dismissed", self._run(self._one("POST", "/api/failures/dismiss", body=body)))
 
     def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
         """Give up a delivery.
@@ -3266,14 +3517,16 @@ class Routes(Runner):
 
         Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
         is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
-        search has come.
+        search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
+        deliveries. It gets `data` only if one of them passed no plugins, and can't use `text` or `ref`.
         """
         return self._each(self._pages("/api/events", query=query))
 
     def get_event(self, id: str, /, **query: Unpack[GetEventQuery]) -> Event:
         """Get an event.
 
-        Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
+        Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the
+        role `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
         """
         return cast("Event", self._run(self._one("GET", path("/api/events/{id}", id), query=query)))
 
@@ -3313,6 +3566,55 @@ class Routes(Runner):
         has the problem `short_retention`.
         """
         return cast("Retention", self._run(self._one("GET", "/api/retention")))
+
+    def list_expiries(self, **query: Unpack[ListExpiriesQuery]) -> Iterator[Expiry]:
+        """List keys and certificates that expire.
+
+        Lists the API keys in use and the certificates of active webhooks that expire soon or have expired, the earliest
+        first. An admin also gets the keys that belong to no tenant. `GET /api/cluster` has the certificates of the
+        nodes.
+        """
+        return self._each(self._pages("/api/expiries", query=query))
+
+    def get_refused_events(self) -> RefusedEvents:
+        """Count refused events.
+
+        Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as
+        one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and
+        `unavailable`.
+        """
+        return cast("RefusedEvents", self._run(self._one("GET", "/api/refused-events")))
+
+    def dismiss_refused_events(self) -> DismissedEvents:
+        """Dismiss refused events.
+
+        The events that were refused until now no longer need attention.
+        """
+        return cast("DismissedEvents", self._run(self._one("DELETE", "/api/refused-events")))
+
+    def get_unsent_events(self, id: str, /) -> UnsentEvents:
+        """Count unsent events.
+
+        Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed,
+        or it was switched off. Events that its current settings don't select are left out. The count follows changes
+        within seconds.
+        """
+        return cast("UnsentEvents", self._run(self._one("GET", path("/api/webhooks/{id}/unsent", id))))
+
+    def dismiss_unsent_events(self, id: str, /) -> DismissedEvents:
+        """Dismiss unsent events.
+
+        The events that were published until now no longer count as unsent. They can still be resent by id or time.
+        """
+        return cast("DismissedEvents", self._run(self._one("DELETE", path("/api/webhooks/{id}/unsent", id))))
+
+    def resend_unsent_events(self, id: str, /, **body: Unpack[ResendUnsentEventsRequest]) -> Replayed:
+        """Send unsent events.
+
+        Starts a job that sends the unsent events with the current filter and plugins. Events on which the filter still
+        fails stay unsent. Safe to repeat.
+        """
+        return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/unsent/resend", id), body=body)))
 
     def list_inbound(self, **query: Unpack[ListQuery]) -> Iterator[Inbound]:
         """List inbound endpoints.
@@ -3490,6 +3792,16 @@ class Routes(Runner):
         """
         return self._each(self._pages("/api/event-types", query=query))
 
+    def preview_event_type(self, **body: Unpack[PreviewEventTypeRequest]) -> SchemaPreview:
+        """Preview a schema.
+
+        Checks the newest 1,000 stored events of a type against the schema that it would have after a `PUT` with these
+        fields. It stops after 5 seconds, and stores nothing.
+
+        At most 4 MiB.
+        """
+        return cast("SchemaPreview", self._run(self._one("POST", "/api/event-types/preview", body=body)))
+
     def get_event_type(self, id: str, /) -> EventType:
         """Get an event type."""
         return cast("EventType", self._run(self._one("GET", path("/api/event-types/{id}", id))))
@@ -3501,7 +3813,7 @@ class Routes(Runner):
         field. The name has 1 to 128 characters: words of `A-Za-z0-9_:-` joined by dots or slashes, such as
         `invoice.paid` or `orders/create`. Case matters. It must not start with `webhook.` or `delivery.`. Events that
         are published after this response must match the schema. The warning `pattern_not_checked` names each pattern
-        that checks leave out.
+        that checks leave out. The warning `schema_refuses_events` says that a new schema does not fit recent events.
 
         At most 4 MiB.
         """
@@ -3650,7 +3962,7 @@ class AsyncRoutes(AsyncRunner):
     async def delete_key(self, id: str, /) -> None:
         await self._run(self._delete(path("/api/keys/{id}", id)))
 
-    def list_audit(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Audit, None]:
+    def list_audit(self, **query: Unpack[ListAuditQuery]) -> AsyncGenerator[Audit, None]:
         return self._each(self._pages("/api/audit", query=query))
 
     async def get_cluster(self) -> Cluster:
@@ -3749,6 +4061,15 @@ class AsyncRoutes(AsyncRunner):
     async def resend_events(self, id: str, /, **body: Unpack[ResendEventsRequest]) -> Replayed:
         return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
 
+    async def try_now(self, id: str, /, **body: Unpack[]) -> Tried:
+        return cast("Tried", await self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id), body=body)))
+
+    async def dismiss_failures(self, id: str, /, **body: Unpack[DismissFailuresRequest]) -> Dismissed:
+        return cast("Dismissed", await self._run(self._one("POST", path("/api/webhooks/{id}/dismiss", id), body=body)))
+
+    async def dismiss_all_failures(self, **body: Unpack[DismissAllFailuresRequest]) -> Dismissed:
+        return cast("Dismissed", await self._run(self._one("POST", "/api/failures/dismiss", body=body)))
+
     async def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
         return cast("Delivery", await self._run(self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body)))
 
@@ -3769,6 +4090,24 @@ class AsyncRoutes(AsyncRunner):
 
     async def get_retention(self) -> Retention:
         return cast("Retention", await self._run(self._one("GET", "/api/retention")))
+
+    def list_expiries(self, **query: Unpack[ListExpiriesQuery]) -> AsyncGenerator[Expiry, None]:
+        return self._each(self._pages("/api/expiries", query=query))
+
+    async def get_refused_events(self) -> RefusedEvents:
+        return cast("RefusedEvents", await self._run(self._one("GET", "/api/refused-events")))
+
+    async def dismiss_refused_events(self) -> DismissedEvents:
+        return cast("DismissedEvents", await self._run(self._one("DELETE", "/api/refused-events")))
+
+    async def get_unsent_events(self, id: str, /) -> UnsentEvents:
+        return cast("UnsentEvents", await self._run(self._one("GET", path("/api/webhooks/{id}/unsent", id))))
+
+    async def dismiss_unsent_events(self, id: str, /) -> DismissedEvents:
+        return cast("DismissedEvents", await self._run(self._one("DELETE", path("/api/webhooks/{id}/unsent", id))))
+
+    async def resend_unsent_events(self, id: str, /, **body: Unpack[ResendUnsentEventsRequest]) -> Replayed:
+        return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/unsent/resend", id), body=body)))
 
     def list_inbound(self, **query: Unpack[ListQuery]) -> AsyncGenerator[Inbound, None]:
         return self._each(self._pages("/api/inbound", query=query))
@@ -3829,6 +4168,9 @@ class AsyncRoutes(AsyncRunner):
 
     def list_event_types(self, **query: Unpack[ListQuery]) -> AsyncGenerator[EventType, None]:
         return self._each(self._pages("/api/event-types", query=query))
+
+    async def preview_event_type(self, **body: Unpack[PreviewEventTypeRequest]) -> SchemaPreview:
+        return cast("SchemaPreview", await self._run(self._one("POST", "/api/event-types/preview", body=body)))
 
     async def get_event_type(self, id: str, /) -> EventType:
         return cast("EventType", await self._run(self._one("GET", path("/api/event-types/{id}", id))))

@@ -168,7 +168,7 @@ function Editor({reference, openedSource}) {
               Error in line ${shownError.line}</button>`
             }
             <span class="hint">Ctrl+Enter runs the script. Tab indents; press Esc first to leave the editor.
-              ${' '}<a href=${basePath + '/docs/plugins#javascript'}>What scripts can use</a></span>
+              ${' '}<a href=${basePath + '/docs/scripts#javascript'}>What scripts can use</a></span>
           </div></div>
       </form>
       <div class="stack">
