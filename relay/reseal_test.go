@@ -45,6 +45,8 @@ func sealedFields(of reflect.Type) (n int) {
 	switch {
 	case of == reflect.TypeFor[relay.Sealed]():
 		return 1
+	case of == reflect.TypeFor[relay.RequestHistory]():
+		return 0 // it keeps signatures without their secrets
 	case of.Kind() == reflect.Pointer || of.Kind() == reflect.Map || of.Kind() == reflect.Slice:
 		return sealedFields(of.Elem())
 	case of.Kind() == reflect.Struct:
