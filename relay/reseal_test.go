@@ -40,6 +40,16 @@ func TestResealReplacesEveryValue(t *testing.T) {
 	}
 }
 
+func TestRequestHistoryHasNothingToReseal(t *testing.T) {
+	was := &relay.Webhook{Signature: &relay.Signature{Preset: "github", Secret: &relay.Sealed{KeyID: "a"}}}
+
+	history := new(relay.Webhook).NextRequestHistory(was, 1, func(url string) string { return url })
+
+	if kept := history.Earlier[0].Signature; kept.Preset != "github" || kept.Secret != nil {
+		t.Errorf("the history has the signature %+v", kept)
+	}
+}
+
 // sealedFields counts the fields of a type that have encrypted values.
 func sealedFields(of reflect.Type) (n int) {
 	switch {
