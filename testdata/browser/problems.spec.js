@@ -46,7 +46,7 @@ test('a webhook on hold is listed first, explained and released', async ({
 
   await test.step('the list leads to the problems', async () => {
     await page.goto('/webhooks');
-    await expect(page.getByRole('row', {name: /ERP orders.*Invalid signature/})).toBeVisible();
+    await expect(page.getByRole('row', {name: /ERP orders.*The receiver has failed since/})).toBeVisible();
     await expect(problems).toHaveCount(0);
     await page.getByRole('link', {name: '2 webhooks need attention'}).click();
     await expect(problems.getByRole('heading')).toHaveText(

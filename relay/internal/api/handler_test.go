@@ -53,8 +53,10 @@ func TestLogHasTheNameOfTheTenant(t *testing.T) {
 
 // bareOptions returns the options of a server without resources. It accepts local requests without a key.
 func bareOptions() Options {
+	keys := access.NewKeyStore()
 	return Options{
-		Authenticator: access.NewAuthenticator(access.NewKeyStore(), "", true, nil),
+		KeyStore:      keys,
+		Authenticator: access.NewAuthenticator(keys, "", true, nil),
 		UIFiles:       noPages{},
 		Logger:        slog.New(slog.DiscardHandler),
 		Now:           time.Now,

@@ -16,7 +16,9 @@ class Node {
   constructor(t) {
     t.mock.method(globalThis, 'fetch', path => {
       const body = JSON.stringify(this.page(new URL(path, 'http://node').searchParams));
-      return new Promise(done => this.responses.push(() => done({status: 200, text: async () => body})));
+      return new Promise(done =>
+        this.responses.push(() => done({status: 200, headers: new Headers(), text: async () => body})),
+      );
     });
   }
 

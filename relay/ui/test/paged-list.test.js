@@ -9,7 +9,7 @@ function answer(t) {
   t.mock.method(globalThis, 'fetch', () => new Promise(done => waiting.push(done)));
   return (rows, next = null, warnings = []) => {
     const body = {success: true, data: rows, next_cursor: next, warnings};
-    waiting.shift()({status: 200, text: async () => JSON.stringify(body)});
+    waiting.shift()({status: 200, headers: new Headers(), text: async () => JSON.stringify(body)});
   };
 }
 
