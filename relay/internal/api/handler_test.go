@@ -9,7 +9,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 )
 
 // starting is the health of a node that has not finished its start.
@@ -51,11 +53,18 @@ func TestLogHasTheNameOfTheTenant(t *testing.T) {
 	}
 }
 
+// noRefusals forgets refused events.
+type noRefusals struct{ problems.RefusedStore }
+
+func (noRefusals) Add(relay.RefusedEvents)                         {}
+func (noRefusals) List(_, _ uint32) ([]relay.RefusedEvents, error) { return nil, nil }
+
 // bareOptions returns the options of a server without resources. It accepts local requests without a key.
 func bareOptions() Options {
 	keys := access.NewKeyStore()
 	return Options{
 		KeyStore:      keys,
+		Refused:       noRefusals{},
 		Authenticator: access.NewAuthenticator(keys, "", true, nil),
 		UIFiles:       noPages{},
 		Logger:        slog.New(slog.DiscardHandler),
