@@ -224,6 +224,7 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 				return got.Status
 			}
 			for _, operation := range operations {
+				<-time.After(10 * time.Second) // stays below the customers' rate of changes
 				method, pattern, _ := strings.Cut(operation, " ")
 				at := func(id string) string { return strings.NewReplacer("{id}", id, "{name}", id).Replace(pattern) }
 				sent := []string{""}

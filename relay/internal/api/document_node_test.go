@@ -208,7 +208,7 @@ func TestManual(t *testing.T) {
 			{"GET", "/docs/configuration", 200, "EDGERELAY_DATA_DIR"},
 			{"GET", "/docs/configuration.md", 200, "EDGERELAY_DATA_DIR"},
 			{"GET", "/docs?q=--RETENTION", 200, "<mark>--retention</mark>"},
-			{"GET", "/docs?q=", 200, "<table>"},
+			{"GET", "/docs?q=", 200, "First steps</h2>"},
 			{"GET", "/docs/manual.css", 200, "--accent"},
 			{"GET", "/docs/nothing", 404, `<a href="/docs">See all pages.</a>`},
 			{"HEAD", "/docs/nothing", 404, ""},

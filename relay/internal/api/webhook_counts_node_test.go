@@ -35,7 +35,7 @@ func TestWebhooksHaveDeliveryCounts(t *testing.T) {
 		if rows := problems(t, n, "?webhook_id="+dead.ID); len(rows) != 1 || rows[0].Failed != 2 {
 			t.Errorf("the problem of one webhook: %+v", rows)
 		}
-		if rows := problems(t, n, "?webhook_id="+paused.ID); len(rows) != 0 {
+		if rows := problems(t, n, "?webhook_id="+well.ID); len(rows) != 0 {
 			t.Errorf("a webhook without a problem: %+v", rows)
 		}
 	})
