@@ -69,6 +69,7 @@ func TestRecoveryOfADisabledWebhookIsReported(t *testing.T) {
 		servertest.Eventually(t, "the webhook to be disabled", func() bool {
 			return n.Must(t, 200, "GET", path, "").Object(t)["status"] == "disabled"
 		})
+		<-time.After(time.Millisecond) // in virtual time, the recovery could have the same time as the failure
 		status.Store(http.StatusOK)
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 		n.Must(t, 202, "POST", "/api/events", servertest.Order)
