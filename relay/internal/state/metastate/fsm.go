@@ -55,8 +55,8 @@ type Result struct {
 	Tenant           *relay.Tenant  `json:"Store"`
 	Keys             []*relay.Key
 	ExpiredLinks     []string // ids of portal links that were deleted
-	EndedSession     string
-	ExpiredSessions  []string // ids of ended sessions that were deleted
+	EndedSession     string   `json:",omitempty"`
+	ExpiredSessions  []string `json:",omitempty"` // ids of ended sessions that were deleted
 	Job              *relay.ReplayJob
 	Node             *relay.Node
 	SoleNode         string `json:"Only"` // the only node left, after all rows of nodes were deleted
