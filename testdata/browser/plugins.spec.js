@@ -67,7 +67,7 @@ test("plugin changes are shown even if the attempt's details were not stored", a
   await page.goto(`/webhooks/${hook}/attempts?attempt=${attempt.id}&of=${attempt.event_id}`);
   const compare = page.getByRole('button', {name: 'Compare before and after'});
   const removed = page.locator('.diff .del', {hasText: 'ada@shop.example'});
-  const notAvailable = page.getByText('Not available: ');
+  const notAvailable = page.getByText(/^\s*Not available: /);
   // A busy node refuses to run the plugin again, and asks the user to try later.
   for (let clicks = 0; clicks < 10 && !(await removed.isVisible()); clicks++) {
     await compare.click();

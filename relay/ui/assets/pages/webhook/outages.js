@@ -37,6 +37,7 @@ export function OutageActions({outage: o, onReplay}) {
   const result = (/** @type {{job_id?: string, replayed: number}} */ r) =>
     r.job_id ? 'Replaying in the background' : 'Replaying ' + plural(r.replayed, 'delivery', 'deliveries');
   const canImprove = hasRole('manage') && (o.longer_retry || !o.auto_replay);
-  return html`${canImprove && html`<${Link} class="button mini" href=${base + '/settings'}>Change retries</>`}
+  const retries = base + '/settings#retries';
+  return html`${canImprove && html`<${Link} class="button mini" href=${retries}>Change retries</>`}
     <${ActionButton} class="mini" action=${replay} success=${result}>Replay</>`;
 }
