@@ -3,7 +3,10 @@
 package main
 
 import (
+	"encoding/pem"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -25,7 +28,7 @@ func TestPagesThatLeadToGoingLiveAreShort(t *testing.T) {
 	}
 }
 
-// The directories 1, 2 and 3 stand for the machines of the manual.
+// The directories 1, 2 and 3 stand for the machines of the manual. Sign-in is skipped, because it needs a browser.
 func TestManualLeadsToAClusterThatPassesGoingLive(t *testing.T) {
 	t.Parallel()
 	skipWithout(t, "bash", "curl", "openssl")
@@ -85,10 +88,19 @@ func newWalkthrough(t *testing.T) *walkthrough {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	slack := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(slack.Close)
+	slackCA := filepath.Join(t.TempDir(), "slack.pem")
+	put(t, slackCA, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: slack.Certificate().Raw})))
+
 	onLoopback := strings.NewReplacer(
 		"10.0.0.1:8080", free[0], "10.0.0.2:8080", free[1], "10.0.0.3:8080", free[2],
 		"10.0.0.1:7070", free[3], "10.0.0.2:7070", free[4], "10.0.0.3:7070", free[5],
-		"webhooks.example.com:8080", free[0], "login.example.com", free[6], "hooks.slack.com", free[6],
+		"webhooks.example.com:8080", free[0], "login.example.com", free[6],
+		"--url https://hooks.slack.com", "--ca "+slackCA+" --url "+slack.URL,
+		"allow-destinations: []", "allow-destinations: [127.0.0.1]",
+		"--going-live --secret-key", "--going-live --skip sign-in --secret-key",
 		"scp 10.0.0.1:", "cp 1/")
 
 	dir := t.TempDir()

@@ -17,6 +17,9 @@ import (
 // minRetrySpan is how long a retry schedule must last to cover a deploy of the receiver that goes wrong.
 const minRetrySpan = 30 * time.Minute
 
+// signInDays is how long a sign-in shows that the provider works.
+const signInDays = 7
+
 // outageEvents are the system events that somebody must get.
 var outageEvents = []string{"webhook.failing", "webhook.disabled", "delivery.needs_attention"}
 
@@ -29,11 +32,14 @@ type installation struct {
 	servers      []string      // the URLs with which doctor connects
 	copiedKeyIDs []string      // of --secret-key
 	keys         []*client.Key // that have not expired
+	others       findings      // of the usual checks
+
+	keyIsInDataDir, personSignedIn bool
 
 	// Names of tenants.
 	withShortRetries, withNodeRetries, withCustomers, withoutAlerts []string
 
-	shortRetries, plainHTTP []webhookRef
+	shortRetries, plainHTTP, untestedAlerts []webhookRef
 }
 
 type webhookRef struct{ id, name, tenant string }
@@ -47,15 +53,18 @@ func describeTenants(all []string) string { return "the tenant " + all[0] + andM
 
 func andMore(total int) string { return cli.Unless(total == 1, fmt.Sprintf(" and %d more", total-1)) }
 
-// load reads the keys and the webhooks of all tenants, or of the one that --tenant names.
+// load reads the sign-ins, and the keys and webhooks of all tenants.
 func (in *installation) load(ctx context.Context, s *cli.Session, r *cli.Connection) error {
+	if err := in.loadSignIns(ctx, s.Client); err != nil {
+		return err
+	}
+
 	for k, err := range s.ListKeys(ctx) {
 		if err != nil {
 			return err
 		}
 
-		isValid := k.ExpiresAt.IsZero() || k.ExpiresAt.After(in.cluster.Date)
-		if isValid && (r.Tenant == "" || k.Store == cli.Unquote(r.Tenant)) {
+		if k.ExpiresAt.IsZero() || k.ExpiresAt.After(in.cluster.Date) {
 			in.keys = append(in.keys, k)
 		}
 	}
@@ -84,6 +93,19 @@ func (in *installation) load(ctx context.Context, s *cli.Session, r *cli.Connect
 	return nil
 }
 
+func (in *installation) loadSignIns(ctx context.Context, c *client.Client) error {
+	for entry, err := range c.FindAudit(ctx, client.AuditFilter{Since: time.Now().AddDate(0, 0, -signInDays)}) {
+		if err != nil {
+			return err
+		}
+		if entry.Action == "session.sign_in" && strings.HasPrefix(entry.Actor, "person_") {
+			in.personSignedIn = true
+			break
+		}
+	}
+	return nil
+}
+
 func (in *installation) loadSettings(ctx context.Context, t *tenantCheck) error {
 	settings, err := t.GetSettings(ctx)
 	switch {
@@ -103,7 +125,7 @@ func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWe
 		return false, err
 	}
 
-	hasAlerts := false
+	var alerts []*client.Webhook
 	for w, err := range t.ListWebhooks(ctx) {
 		if err != nil {
 			return false, err
@@ -114,7 +136,9 @@ func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWe
 		}
 
 		hasWebhooks = true
-		hasAlerts = hasAlerts || reportsOutages(w)
+		if reportsOutages(w) {
+			alerts = append(alerts, w)
+		}
 
 		ref := webhookRef{w.ID, w.Name, t.name}
 		if !w.AutoReplay && isShort(w.MaxRetries, w.Retry) {
@@ -128,10 +152,33 @@ func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWe
 	if hasCustomers {
 		in.withCustomers = append(in.withCustomers, t.name)
 	}
-	if hasWebhooks && !hasAlerts {
-		in.withoutAlerts = append(in.withoutAlerts, t.name)
+	if !hasWebhooks {
+		return false, nil
 	}
-	return hasWebhooks, nil
+	return true, in.loadAlerts(ctx, t, alerts)
+}
+
+// loadAlerts notes the tenant unless one of its alerts has arrived. That must be the webhook's last attempt, and later
+// than its last change.
+func (in *installation) loadAlerts(ctx context.Context, t *tenantCheck, alerts []*client.Webhook) error {
+	if len(alerts) == 0 {
+		in.withoutAlerts = append(in.withoutAlerts, t.name)
+		return nil
+	}
+
+	for _, w := range alerts {
+		for last, err := range t.ListAttempts(ctx, w.ID, client.AttemptFilter{Since: w.UpdatedAt, Limit: 1}) {
+			if err != nil {
+				return err
+			}
+			if last.Status == "succeeded" {
+				return nil
+			}
+		}
+	}
+
+	in.untestedAlerts = append(in.untestedAlerts, webhookRef{alerts[0].ID, alerts[0].Name, t.name})
+	return nil
 }
 
 func hasPortalLinks(ctx context.Context, c *client.Client) (bool, error) {
@@ -146,7 +193,7 @@ func hasPortalLinks(ctx context.Context, c *client.Client) (bool, error) {
 func reportsOutages(w *client.Webhook) bool {
 	works := w.Status == "active" && w.State.Severity != "problem"
 	missesSome := slices.ContainsFunc(outageEvents, func(name string) bool { return !registry.Covers(w.Events, name) })
-	hearsOfAll := !missesSome && w.Customer == "" && len(w.Channels) == 0
+	hearsOfAll := !missesSome && w.Customer == "" && len(w.Channels) == 0 && w.Filter == ""
 	getsOrdinaryEvents := slices.ContainsFunc(w.Events, func(pattern string) bool { return !relay.Reserved(pattern) })
 	return works && hearsOfAll && !getsOrdinaryEvents
 }

@@ -66,6 +66,10 @@ func (in *installation) checkSignIn() string {
 		return "people sign in with API keys: set --oidc-issuer and its related flags on " + nodes + ". " +
 			"Without a provider, give each person a key and add --skip sign-in"
 	}
+	if !in.personSignedIn {
+		return fmt.Sprintf("nobody has signed in at the provider in the last %d days: "+
+			"open the admin UI and choose Continue with single sign-on", signInDays)
+	}
 	return ""
 }
 
@@ -127,6 +131,12 @@ func (in *installation) checkKeys() string {
 }
 
 func (in *installation) checkAlerts() string {
+	if len(in.untestedAlerts) > 0 {
+		first := in.untestedAlerts[0]
+		return "alerts to " + describeWebhooks(in.untestedAlerts) + " need a successful test: " +
+			"run edgerelay webhooks test " + first.id + " --tenant " + first.tenant
+	}
+
 	if len(in.withoutAlerts) == 0 {
 		return ""
 	}
@@ -148,10 +158,27 @@ func (in *installation) checkSecretKey() string {
 	case len(in.copiedKeyIDs) == 0:
 		return "a backup can't be restored without secret.key: copy it from a node's data directory to a safe place, " +
 			"and name the copy with --secret-key"
+	case in.keyIsInDataDir:
+		return "the file is in a node's data directory, and would be lost with it: name a copy in a safe place"
 	case in.cluster.SecretKeyID == "":
 		return "the node's version doesn't report its key: finish the upgrade"
 	case !slices.Contains(in.copiedKeyIDs, in.cluster.SecretKeyID):
 		return "the copy is outdated or belongs to another cluster: copy secret.key from a node's data directory again"
+	}
+	return ""
+}
+
+// checkWarnings covers what doctor otherwise only warns of, such as paused deliveries or settings that differ.
+func (in *installation) checkWarnings() string {
+	var checks []string
+	for _, f := range in.others {
+		if f.Status == "warning" {
+			checks = append(checks, f.Check)
+		}
+	}
+
+	if len(checks) > 0 {
+		return "follow the advice above for " + checks[0] + andMore(len(checks))
 	}
 	return ""
 }

@@ -27,3 +27,14 @@ func TestChecklistAcceptsHTTPSAtTheNodesOrAtAProxy(t *testing.T) {
 		}
 	}
 }
+
+func TestChecklistWantsASignInAtTheProvider(t *testing.T) {
+	node := client.Node{ID: "a", Settings: map[string]string{"oidc-issuer": "https://login.example.com"}}
+
+	for _, signedIn := range []bool{false, true} {
+		in := installation{cluster: &client.Cluster{Nodes: []client.Node{node}}, personSignedIn: signedIn}
+		if missing := in.checkSignIn(); (missing == "") != signedIn {
+			t.Errorf("signed in %v: %q", signedIn, missing)
+		}
+	}
+}

@@ -38,7 +38,7 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t))
 		for _, row := range goingLive(t, n) {
 			checks = append(checks, row.Check)
-			if (row.Status == "ok") != (row.Check == "private-addresses") {
+			if (row.Status == "ok") != (row.Check == "private-addresses" || row.Check == "no-warnings") {
 				t.Errorf("with the defaults: %v", row)
 			}
 		}
@@ -50,6 +50,13 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 		clitest.Run(t, n.URL, "doctor", key).Want(t, 0, "--going-live")
 		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--skip", strings.Join(checks, ",")).Want(t, 0, "skipped")
 		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--skip", "sso").Want(t, 2, "sign-in")
+		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--tenant", "default").Want(t, 2, "all tenants")
+
+		clitest.Run(t, n.URL, "cluster", "pause", key).Want(t, 0)
+		rows := goingLive(t, n)
+		if last := rows[len(rows)-1]; last.Status != "failed" || !strings.Contains(last.Message, "deliveries") {
+			t.Errorf("with paused deliveries: %v", last)
+		}
 	})
 }
 
@@ -85,13 +92,24 @@ func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"green"}`, theirs)
 		expect("private-addresses", "failed", "tenant theirs")
 
-		const alerts = `"url":"https://example.com","events":["webhook.*","delivery.*"`
-		create(theirs, alerts+`]`)
-		for _, flaw := range []string{`,"*"]`, `],"paused":true`, `],"channels":["eu"]`, `],"customer":"green"`} {
+		n = n.Restart("--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8")
+		test := func(tenant string, w servertest.Created) {
+			n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", `{}`, tenant)
+		}
+		const events = `","events":["webhook.*","delivery.*"`
+		alerts := `"url":"` + servertest.Respond(t, 200, "") + events
+		test(theirs, create(theirs, alerts+`]`))
+		for _, flaw := range []string{
+			`,"*"]`, `],"paused":true`, `],"channels":["eu"]`, `],"customer":"green"`, `],"filter":"has(data.x)"`,
+		} {
 			create(mine, alerts+flaw)
 		}
 		expect("outage-alerts", "failed", "tenant mine:")
-		create(mine, alerts+`]`)
+		broken := create(mine, `"url":"`+servertest.Respond(t, 404, "")+events+`]`)
+		expect("outage-alerts", "failed", "webhooks test "+broken.ID)
+		test(mine, broken)
+		expect("outage-alerts", "failed", "webhooks test "+broken.ID)
+		test(mine, create(mine, alerts+`]`))
 		expect("outage-alerts", "ok", "")
 
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"checkout","role":"publish"}`, admin)
@@ -102,5 +120,10 @@ func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect("secret-key", "failed", "another cluster", "--secret-key", foreign)
+
+		if err := os.WriteFile(filepath.Join(filepath.Dir(foreign), "cluster.json"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		expect("secret-key", "failed", "would be lost", "--secret-key", foreign)
 	})
 }

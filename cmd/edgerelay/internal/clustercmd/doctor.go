@@ -77,7 +77,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	f.expiries(ctx, s, seesCluster && d.Remote.Tenant == "")
 
 	if d.GoingLive {
-		items, err := d.runChecklist(ctx, s, c)
+		items, err := d.runChecklist(ctx, s, c, f)
 		if err != nil {
 			items = findings{{"going live", "failed", fmt.Sprint("not checked: ", cli.Explain(err))}}
 		}
