@@ -171,7 +171,7 @@ func (n *Node) loadSecrets(context.Context) (err error) {
 	n.webhooks.Types = n.types
 	n.authenticator = access.NewAuthenticator(n.keys, n.adminKey, loopback(n.config.HTTPAddr), n.keyring)
 	if n.openID != nil {
-		n.authenticator.AdmitPeople(n.openID.Digest(), n.config.grants())
+		n.authenticator.AdmitPeople(n.cluster.ClusterID(), n.openID.Digest(), n.config.grants())
 	}
 	n.eventMetrics = newEventMetrics()
 	if n.clock, err = n.config.dir().OpenClock(); err != nil {

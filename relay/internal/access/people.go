@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -23,7 +24,7 @@ type Person struct {
 // people has the settings for the sessions of people.
 type people struct {
 	grants Grants
-	// purpose binds the sessions to the provider and the grants. So a change of either ends them all.
+	// purpose binds the sessions to the cluster, the provider and the grants. So a change of any ends them all.
 	purpose string
 }
 
@@ -36,9 +37,18 @@ type personSession struct {
 }
 
 // AdmitPeople lets people sign in, and closes an open API. provider is any text that identifies the provider and the
-// client. It must be called before the first request.
-func (a *Authenticator) AdmitPeople(provider string, grants Grants) {
-	a.people = &people{grants: grants, purpose: "edgerelay person\x00" + provider + "\x00" + grants.Digest()}
+// client. Sessions work only in this cluster, because a restored one has the same secret key, but doesn't know who has
+// signed out since the backup. AdmitPeople must be called before the first request.
+func (a *Authenticator) AdmitPeople(clusterID, provider string, grants Grants) {
+	purpose := strings.Join([]string{"edgerelay person", clusterID, provider, grants.Digest()}, "\x00")
+	a.people = &people{grants: grants, purpose: purpose}
+}
+
+// openPersonSession accepts only the current secret key. A session of a person has no other proof than its encryption,
+// so a key that was rotated because it has leaked must not give access.
+func (a *Authenticator) openPersonSession(r Request) (Ticket, bool) {
+	ticket, ok := a.keyring.OpenTicket(r.Session, a.people.purpose, r.Now)
+	return ticket, ok && ticket.keyID == a.keyring.ID()
 }
 
 // ErrNoRole means that a person gets no session.

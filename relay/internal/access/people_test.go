@@ -28,7 +28,7 @@ func admitting(t *testing.T, entries ...string) *Authenticator {
 	keys.PutTenant(relay.Tenant{Ordinal: 2, Name: "eu"})
 	keys.PutTenant(relay.Tenant{Ordinal: 3, Name: "us"})
 	a := NewAuthenticator(keys, "", true, ring)
-	a.AdmitPeople("provider", grants)
+	a.AdmitPeople("cluster", "provider", grants)
 	return a
 }
 
@@ -80,6 +80,31 @@ func TestSessionOfPersonEndsWithTimeOrSettings(t *testing.T) {
 	}
 	if _, err := a.Authenticate(Request{Session: session, Now: SessionSeconds}); err == nil {
 		t.Error("the session doesn't expire")
+	}
+}
+
+func TestRestoredClusterRefusesSessionsOfPeople(t *testing.T) {
+	a := admitting(t, "admin=a")
+	session := sessionOf(t, a, "a")
+
+	a.AdmitPeople("restored", "provider", a.people.grants)
+	if _, err := a.Authenticate(Request{Session: session}); err == nil {
+		t.Error("the session works in another cluster")
+	}
+}
+
+func TestRotatedSecretKeySignsNobodyIn(t *testing.T) {
+	a := admitting(t, "admin=a")
+	old := sessionOf(t, a, "a")
+	if err := a.keyring.Replace([KeySize]byte{2}, a.keyring.Keys()[0]); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := a.Authenticate(Request{Session: old}); err == nil {
+		t.Error("a session with the old key works")
+	}
+	if _, err := a.Authenticate(Request{Session: sessionOf(t, a, "a")}); err != nil {
+		t.Errorf("a session with the new key: %v", err)
 	}
 }
 

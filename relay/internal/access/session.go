@@ -43,7 +43,7 @@ func (a *Authenticator) bySession(r Request) (Principal, error) {
 	ticket, ok := a.keyring.OpenTicket(r.Session, keySession, r.Now)
 	if !ok && a.people != nil {
 		identify = a.byPerson
-		ticket, ok = a.keyring.OpenTicket(r.Session, a.people.purpose, r.Now)
+		ticket, ok = a.openPersonSession(r)
 	}
 	if !ok || a.keys.hasEnded(ticket.ID) {
 		return Principal{}, unauthorized("the session has ended; sign in again")

@@ -16,6 +16,7 @@ type Ticket struct {
 	// ID is the same for all spellings of the ticket that base64 allows. Ids sort by expiry.
 	ID      string
 	Content []byte
+	keyID   string // of the secret key that has sealed it
 }
 
 // FirstTicketID returns a text that sorts after the ids of the tickets that expire before a time, in unix seconds.
@@ -49,5 +50,5 @@ func (k *Keyring) OpenTicket(text, purpose string, now int64) (Ticket, bool) {
 	if now >= expiresAt {
 		return Ticket{}, false
 	}
-	return Ticket{ID: FirstTicketID(expiresAt) + hex.EncodeToString(sealed[:n]), Content: plain[8:]}, true
+	return Ticket{ID: FirstTicketID(expiresAt) + hex.EncodeToString(sealed[:n]), Content: plain[8:], keyID: keyID}, true
 }
