@@ -103,6 +103,26 @@ test('groups decide the role in each tenant', async ({page, node}) => {
   await page.goto('/webhooks?tenant=asia');
   await expect(page.getByText('your groups have no role')).toBeVisible();
   expect((await page.request.get('/api/webhooks?tenant=asia')).status()).toBe(403);
+  expect(await (await page.request.get('/api/keys')).text()).toContain('your groups have the role manage');
+});
+
+test('a person revokes the last admin key', async ({page, node}) => {
+  await node.must(201, 'POST', '/api/keys', {name: 'leaked', role: 'admin'});
+  const [{id}] = await node.get('/api/keys');
+  await page.goto(startPath);
+  await logIn(page, 'ada');
+  await expect(page.getByText('ada@shop.example admin')).toBeVisible();
+
+  const {data} = await (await page.request.get('/webhooks/session')).json();
+  await expect(
+    await page.request.delete('/api/keys/' + id, {headers: {'X-CSRF-Token': data.token}}),
+  ).toBeOK();
+});
+
+test('a damaged portal link does not get the rights of a session', async ({page}) => {
+  await expect(await page.request.post('/webhooks/session', {data: {key: adminKey}})).toBeOK();
+  const headers = {'Edgerelay-Portal-Key': 'damaged'};
+  expect((await page.request.get('/api/webhooks', {headers})).status()).toBe(401);
 });
 
 test('wrong responses of the provider are refused', async ({page, request, node, url, provider}) => {

@@ -80,6 +80,9 @@ type Principal struct {
 	Roles TenantRoles
 }
 
+// IsPerson reports whether the sender has signed in at the OpenID provider.
+func (p *Principal) IsPerson() bool { return p.Roles != nil }
+
 // Actors without a key in the cluster's state. Both are admins.
 const (
 	ActorOpen = "open"

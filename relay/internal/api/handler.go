@@ -122,11 +122,7 @@ func (r *call) admit() error {
 		r.Response.Header.Set("Allow", r.allowed())
 		return &relay.Error{Code: web.CodeMethod, Message: "this route supports only " + r.allowed()}
 	case !r.route.public && !r.route.permits(r.Principal.Role):
-		return &relay.Error{
-			Code: relay.CodeForbidden,
-			Message: "this request needs an API key with the role " + r.route.roles() +
-				"; yours has the role " + string(r.Principal.Role),
-		}
+		return r.wrongRole()
 	}
 	if err := r.checkQuery(); err != nil {
 		return err

@@ -41,6 +41,15 @@ func (r *call) checkAuthFresh() error {
 	return r.opt.Lease.CheckLease()
 }
 
+// wrongRole returns the error for a sender whose role may not use the route.
+func (r *call) wrongRole() error {
+	format := "this request needs an API key with the role %s; yours has the role %s"
+	if r.Principal.IsPerson() {
+		format = "this request needs the role %s; your groups have the role %s in this tenant"
+	}
+	return &relay.Error{Code: relay.CodeForbidden, Message: fmt.Sprintf(format, r.route.roles(), r.Principal.Role)}
+}
+
 // roles returns the roles whose keys may use the route, the least powerful first.
 func (r *route) roles() string {
 	var names []string

@@ -153,7 +153,8 @@ func (h Handler) Delete() error {
 		return relay.NotFound("no such API key; GET /api/keys lists them")
 	}
 	lastAdmin := k.Role == relay.RoleAdmin && !k.Expired(now) && !h.Node.KeyStore.HasAdminExcept(k.ID, now)
-	if lastAdmin && h.Principal.Actor != access.ActorFile {
+	keepsAccess := h.Principal.Actor == access.ActorFile || h.Principal.IsPerson()
+	if lastAdmin && !keepsAccess {
 		return &relay.Error{
 			Code:    relay.CodeConflict,
 			Message: "this is the last admin key; create another one before you revoke it",

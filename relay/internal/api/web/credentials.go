@@ -27,6 +27,7 @@ func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) ac
 	// The portal leaves Authorization to a proxy, which may need it for a password or replace it.
 	if key := h.Peek("Edgerelay-Portal-Key"); len(key) > 0 {
 		a.Authorization = "Bearer " + string(key)
+		a.Session = "" // a damaged link must not get the rights of someone who is signed in to the admin UI
 	}
 	for name := range h.All() {
 		n := len(name)
