@@ -179,6 +179,7 @@ func TestChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
 func TestChartNamesMistakesInValues(t *testing.T) {
 	for options, want := range map[string]string{
 		"config.retension=3d":                  "config.retension is not a setting",
+		"config.oidc-client-id=123":            "oidc-client-id must be text",
 		`podLabels.app\.kubernetes\.io/name=a`: "the chart sets that label",
 		"ingress.enabled=true":                 "ingress needs config.public-url",
 		"inboundService.enabled=true":          "inboundService needs config.inbound-url",

@@ -35,6 +35,10 @@ lookup finds nothing, and only the values are checked.
     {{- end }}
   {{- end }}
 
+  {{- if not (kindIs "string" (get (.Values.config | default dict) "oidc-client-id" | default "")) }}
+    {{- fail "config.oidc-client-id must be text, because Helm rounds long numbers. Use quotes or --set-string" }}
+  {{- end }}
+
   {{- $ownLabels := include "edgerelay.labels" . | fromYaml }}
   {{- range $key, $_ := .Values.podLabels }}
     {{- if or (hasKey $ownLabels $key) (eq $key "reader") }}
