@@ -2,6 +2,7 @@ package partition
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -96,19 +97,23 @@ func (p *Partition) countUnsent(r state.Reader, deadline time.Time) error {
 	}
 	c.follow(status)
 
-	counted := false
-	for more := true; more && err == nil && time.Now().Before(deadline); {
-		webhook, _, isChanged := takeAny(&c.mu, c.changed)
-		if isChanged {
-			err = p.markWebhook(r, webhook)
+	// All webhooks are marked first, so that a chunk is read once for all of them.
+	for time.Now().Before(deadline) {
+		webhook, _, ok := takeAny(&c.mu, c.changed)
+		if !ok {
+			break
 		}
+		err = cmp.Or(err, p.markWebhook(r, webhook))
+	}
 
-		chunk, webhooks, isMarked := takeAny(&c.mu, c.marked)
-		if isMarked {
-			err = cmp.Or(err, p.countChunk(r, chunk, webhooks))
-			counted = true
+	counted := false
+	for !counted || time.Now().Before(deadline) {
+		chunk, webhooks, ok := takeAny(&c.mu, c.marked)
+		if !ok {
+			break
 		}
-		more = isChanged || isMarked
+		err = cmp.Or(err, p.countChunk(r, chunk, webhooks))
+		counted = true
 	}
 
 	if err != nil {
@@ -179,7 +184,10 @@ func (p *Partition) markEverything() {
 
 	for _, tenant := range p.opt.Registry.Tenants() {
 		for _, webhook := range p.opt.Registry.OfTenant(tenant).Ordinals {
-			p.unsent.webhookChanged(webhook)
+			w := p.opt.Registry.Webhook(webhook)
+			if w != nil && (len(w.Earlier) > 0 || w.Filter != "" || p.opt.Registry.DropsOnError(webhook)) {
+				p.unsent.webhookChanged(webhook)
+			}
 		}
 	}
 }
@@ -225,8 +233,14 @@ func (c *unsentCounter) markPeriod(r state.Reader, w *relay.Webhook, t period) e
 	return nil
 }
 
+// audience is a tenant's own webhooks, or those of one of its customers.
+type audience struct {
+	tenant   uint32
+	customer string
+}
+
 // countChunk replaces the counts of the marked webhooks in a chunk.
-func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]bool) (err error) {
+func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]bool) error {
 	counts := map[uint32]relay.Unsent{}
 	for webhook, n := range p.unsent.chunks[chunk] {
 		if marked[0] || marked[webhook] {
@@ -237,15 +251,28 @@ func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]b
 	}
 	delete(marked, 0)
 
-	byTenant := map[uint32][]*relay.Webhook{}
+	end := (chunk+1)*chunkEvents - 1
+	last, err := partitionstate.LoadHeader(r, end)
+	if err != nil {
+		return err
+	}
+
+	open := map[audience][]*relay.Webhook{}
 	for webhook := range marked {
-		if w := p.opt.Registry.Webhook(webhook); w != nil {
-			byTenant[w.Store] = append(byTenant[w.Store], w)
+		w := p.opt.Registry.Webhook(webhook)
+		if w != nil && (last == nil || last.AcceptedAt > w.UnsentDismissedAt) {
+			to := audience{w.Store, w.Customer}
+			open[to] = append(open[to], w)
 		}
 	}
 
 	count := func(e *relay.Event) error {
-		for _, w := range byTenant[e.Store] {
+		webhooks := open[audience{tenant: e.Store}]
+		if e.Customer != "" {
+			webhooks = slices.Concat(webhooks, open[audience{e.Store, e.Customer}])
+		}
+
+		for _, w := range webhooks {
 			one, err := p.WhyUnsent(r, w, e)
 			if err != nil {
 				return err
@@ -256,8 +283,8 @@ func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]b
 		}
 		return nil
 	}
-	if len(byTenant) > 0 {
-		err = partitionstate.EachHeader(r, chunk*chunkEvents, (chunk+1)*chunkEvents-1, count)
+	if len(open) > 0 {
+		err = partitionstate.EachHeader(r, chunk*chunkEvents, end, count)
 	}
 
 	p.unsent.chunks[chunk] = counts
