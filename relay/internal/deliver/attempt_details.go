@@ -15,7 +15,8 @@ import (
 )
 
 // keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
-// revision than the event (reresolved), it keeps at least that revision, because only the details record it.
+// revision than the event (reresolved), it keeps at least that revision, because only the details record it. The same
+// holds for the error of a plugin that drops the event, which then counts as unsent.
 //
 // The response to several events is not kept. It may quote any of them, and erasing one event would not find it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
@@ -34,7 +35,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 
 	routine := o.State == relay.Succeeded && (!dl.reresolved || dl.moved)
 	kept := e.takeDetails(dl, size, routine)
-	if kept || dl.reresolved {
+	if kept || dl.reresolved || droppedByError(o, dl) {
 		details := w.details(dl, webhook, r, kept && !shared)
 		if !kept {
 			details.Plugins = withoutLogs(details.Plugins)
@@ -43,6 +44,15 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	} else { // an erasure finds attempts by their details
 		o.OmitItemResult()
 	}
+}
+
+func droppedByError(o *relay.Outcome, dl *delivery) bool {
+	if o.State != relay.Filtered || dl.chain.ChainResult == nil {
+		return false
+	}
+
+	steps := dl.chain.Steps
+	return len(steps) > 0 && steps[len(steps)-1].Decision == relay.DecisionError
 }
 
 // detailBytesPerMinute is how many bytes of details a node stores per minute, unless Options.DetailBytesPerSecond needs

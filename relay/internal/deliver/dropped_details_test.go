@@ -1,0 +1,32 @@
+package deliver
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+func TestDropAfterAnErrorIsRecordedBeyondTheShareOfDetails(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	e := &Engine{opt: Options{Registry: registry.New(), Now: func() time.Time { return now }}}
+	dl := &delivery{slot: slot{owner: relay.Owner{Tenant: 1}}}
+	for size := 1 << 20; size > 0; size /= 2 {
+		for e.takeDetails(dl, size, false) {
+		}
+	}
+
+	w := worker{engine: e}
+	for _, step := range []relay.PluginStep{{Decision: relay.DecisionError}, {Decision: relay.DecisionDrop}} {
+		dl.chain.ChainResult = &relay.ChainResult{Steps: []relay.PluginStep{step}}
+		o := relay.Outcome{State: relay.Filtered}
+		w.keepDetails(&o, dl, &sender.Webhook{Webhook: &relay.Webhook{}}, &attemptResult{})
+
+		if bytes.Contains(o.Details, []byte(step.Decision)) != (step.Decision == relay.DecisionError) {
+			t.Errorf("the decision %s has the details %q", step.Decision, o.Details)
+		}
+	}
+}
