@@ -177,6 +177,16 @@ groups:
         annotations:
           summary: "{{ $value }} deliveries have failed"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
+      - alert: EdgerelayWebhooksNeedAttention
+        expr: >-
+          max by (job, cluster, namespace, service) (edgerelay_attention{figure="webhooks"}) > 0
+          unless on (job, cluster, namespace, service)
+          edgerelay_attention{figure=~"unsent_events|late_webhooks|failed_deliveries"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} webhooks need attention"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaywebhooksneedattention
       - alert: EdgerelayRetentionWontFit
         expr: 'edgerelay_node_problem{kind="short_retention"} == 1'
         for: 1h

@@ -28,6 +28,7 @@ tests:
       - {series: 'edgerelay_attention{instance="a", figure="unsent_events"}', values: '0x30 1x70'}
       - {series: 'edgerelay_attention{instance="a", figure="late_webhooks"}', values: '0x30 1x70'}
       - {series: 'edgerelay_attention{instance="a", figure="failed_deliveries"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="webhooks"}', values: '0x30 1x70'}
       - {series: 'edgerelay_failures_deleted_total{instance="a", reason="disk_space"}', values: '5x30 6+1x70'}
       - {series: 'edgerelay_deliveries_paused{instance="a"}', values: '0x30 1x70'}
       # Time starts at 0, so these backups are 24 and 26 hours old. The node b lags behind.
@@ -70,6 +71,19 @@ tests:
           - {labels: '{alertname="EdgerelayCertificateExpires"}', value: 1}
           - {labels: '{alertname="EdgerelayCredentialExpires"}', value: 1}
           - {labels: '{alertname="EdgerelayFewFilesLeft"}', value: 1}
+
+  # edgerelay has switched a webhook off, so nothing waits or fails.
+  - name: breaks
+    interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="webhooks"}', values: '0x30 1x70'}
+      - {series: 'edgerelay_attention{instance="a", figure="failed_deliveries"}', values: '0x30 0x70'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="EdgerelayWebhooksNeedAttention"}', value: 1}]
 
   # All nodes vanish from the targets.
   - name: breaks
