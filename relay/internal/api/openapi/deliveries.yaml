@@ -835,7 +835,7 @@ components:
             refused_events: {type: integer, minimum: 0, description: "The count of `GET /api/refused-events`."}
             unsent_events: {type: integer, minimum: 0, description: The sum of the unsent events of all webhooks.}
             late_webhooks: {type: integer, minimum: 0, description: "The webhooks that `GET /api/problems` lists with `late`."}
-            late_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published, if that is over 8 minutes ago."}
+            late_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published or resent, if that is over 8 minutes ago."}
             deliveries_paused_since: {type: [string, 'null'], format: date-time, description: When all deliveries of the cluster were paused. Null if they are not.}
             stores:
               type: array

@@ -90,7 +90,7 @@ func (p *Problem) concern(now time.Time) relay.Concern {
 	c := relay.Concern{
 		Attention: p.Attention,
 		Tenant:    w.Store,
-		Key:       fmt.Sprint(w.ID, p.Unsent > 0, p.Failed > 0, p.Late),
+		Key:       w.ID,
 		Text:      fmt.Sprintf("%s (%s).", w.Name, strings.ToLower(p.label)),
 		Attempts:  p.attempts,
 	}

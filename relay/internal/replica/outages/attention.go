@@ -22,8 +22,21 @@ type Judge interface {
 // announcer publishes system events about concerns. A new leader announces the open ones once more.
 type announcer struct {
 	*Reporter
-	announced map[string]bool      // has the Concern.Key of all concerns of the last round
+	announced map[topic]bool       // has all topics of the last round
 	lastEvent map[uint32]time.Time // by tenant
+}
+
+// topic is a concern, or one of its figures. So a further figure is news, but the end of one is not.
+type topic struct{ concern, figure string }
+
+func topicsOf(c *relay.Concern) []topic {
+	all := []topic{{concern: c.Key}}
+	for figure, n := range map[string]int{"unsent": c.Unsent, "failed": c.Failed, "late": c.Late} {
+		if n > 0 {
+			all = append(all, topic{c.Key, figure})
+		}
+	}
+	return all
 }
 
 // Announce publishes system events about what needs attention, until ctx ends.
@@ -54,7 +67,7 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 	}
 
 	before := a.announced
-	a.announced = map[string]bool{}
+	a.announced = map[topic]bool{}
 	figures := map[uint32]relay.Attention{}
 	news := map[uint32][]relay.Concern{}
 	for _, c := range concerns {
@@ -62,9 +75,13 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 		sum.Add(c.Attention)
 		figures[c.Tenant] = sum
 
-		announced, lasts := before[c.Key]
-		a.announced[c.Key] = announced
-		if lasts && !announced {
+		isNews := false
+		for _, t := range topicsOf(&c) {
+			announced, lasts := before[t]
+			a.announced[t] = announced
+			isNews = isNews || lasts && !announced
+		}
+		if isNews {
 			news[c.Tenant] = append(news[c.Tenant], c)
 		}
 		if c.Stalled != nil {
@@ -92,7 +109,9 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.At
 
 	a.lastEvent[tenant] = time.Now()
 	for _, c := range news {
-		a.announced[c.Key] = true
+		for _, t := range topicsOf(&c) {
+			a.announced[t] = true
+		}
 	}
 	return nil
 }

@@ -62,6 +62,7 @@ type Partition struct {
 	oldest     oldestPending
 	unsent     *unsentCounter
 	ages       atomic.Pointer[map[uint32]backlogAge] // by webhook; survey replaces the map
+	replayedAt atomic.Int64                          // when a delivery was last queued again, unix ms
 
 	wantedCursor atomic.Uint64 // see WantCursor
 
@@ -309,6 +310,7 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 		}
 		if r.Replayed > 0 {
 			m.oldest.searchFrom(r.FirstReplayed)
+			m.replayedAt.Store(r.Time)
 		}
 		m.unsent.applied(r)
 		if r.Closed {

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -11,8 +12,10 @@ import (
 const (
 	unsentInterval = time.Second
 	lateInterval   = 5 * time.Second
-	// surveyTime is how long one round reads. The rest waits for the next round.
-	surveyTime = 100 * time.Millisecond
+	// ageInterval is how often the age of a backlog is read if nothing suggests that it has changed.
+	ageInterval = time.Minute
+	// surveyTime is how long all partitions together read in one round. The rest waits for the next round.
+	surveyTime = 250 * time.Millisecond
 )
 
 // survey finds the unsent events and the late deliveries of the local replica, until the partition stops. So requests
@@ -32,9 +35,9 @@ func (p *Partition) survey() {
 		case <-p.stop:
 			return
 		case <-unsent.C:
-			err = p.countUnsent(p.localReader(), time.Now().Add(surveyTime))
+			err = p.countUnsent(p.localReader(), p.surveyDeadline())
 		case <-late.C:
-			err = p.findLate(p.localReader(), time.Now().Add(surveyTime))
+			err = p.findLate(p.localReader())
 		}
 
 		if err != nil && !failing && !p.released.Load() {
@@ -44,31 +47,56 @@ func (p *Partition) survey() {
 	}
 }
 
-// backlogAge is what the last reading found out about a webhook's oldest pending delivery.
-type backlogAge struct {
-	since int64 // when its event was accepted, unix ms; 0: not read yet
-	late  bool
+func (p *Partition) surveyDeadline() time.Time {
+	partitions := max(1, len(p.partitions.All()))
+	return time.Now().Add(surveyTime / time.Duration(partitions))
 }
 
-// findLate reads the age of the backlogs that may be late. A backlog is read when it has lasted for one round, and
-// then not before it can have become late.
-func (p *Partition) findLate(r state.Reader, deadline time.Time) error {
-	limit := p.opt.Clock.Now().Add(-relay.LateAfter).UnixMilli()
+// backlogAge is what the last reading found out about a webhook's pending deliveries.
+type backlogAge struct {
+	// None has waited since before this time (unix ms). So if an older event turns up later, it was replayed.
+	since   int64
+	late    bool
+	pending int
+	readAt  time.Time
+}
+
+// outdated reports whether a backlog must be read again. Deliveries from before limit are late.
+func (a backlogAge) outdated(pending int, limit int64) bool {
+	mayHaveBecomeLate := !a.late && a.since < limit
+	mayHaveCaughtUp := a.late && pending != a.pending
+	return mayHaveBecomeLate || mayHaveCaughtUp || time.Since(a.readAt) >= ageInterval
+}
+
+// findLate updates the ages of the backlogs that have lasted for a round.
+func (p *Partition) findLate(r state.Reader) error {
+	now := p.opt.Clock.Now().UnixMilli()
+	limit := now - relay.LateAfter.Milliseconds()
 	before := p.backlogAges()
+	counts := p.deliveries.byWebhook(relay.AllWebhooks)
+	deadline := p.surveyDeadline()
 
 	ages := map[uint32]backlogAge{}
-	for webhook, n := range p.deliveries.byWebhook(relay.AllWebhooks) { // in random order, so each gets its turn
+	for webhook, n := range counts { // in random order, so each gets its turn
 		if n.Pending == 0 {
 			continue
 		}
 
 		age, lasts := before[webhook]
-		if lasts && age.since < limit && time.Now().Before(deadline) {
+		switch {
+		case !lasts:
+			age.readAt = time.Now()
+			if before != nil { // the backlog has begun since the last round
+				age.since = p.replayedAt.Load()
+			}
+		case age.outdated(n.Pending, limit) && time.Now().Before(deadline):
 			oldest, err := partitionstate.SummarizePending(r, webhook)
 			if err != nil {
 				return err
 			}
-			age = backlogAge{since: oldest.Since, late: oldest.Since != 0 && oldest.Since < limit}
+
+			since := min(now, max(age.since, cmp.Or(oldest.Since, now)))
+			age = backlogAge{since: since, late: since < limit, pending: n.Pending, readAt: time.Now()}
 		}
 		ages[webhook] = age
 	}
