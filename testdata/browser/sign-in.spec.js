@@ -1,5 +1,7 @@
 // Single sign-on at a real OpenID provider.
+import {execFile} from 'node:child_process';
 import {writeFileSync} from 'node:fs';
+import {program} from './fixtures/build.js';
 import {startNginx} from './fixtures/nginx.js';
 import {clientSecret, logIn, newKey, OpenIDProvider} from './fixtures/openid.js';
 import {fillNewWebhook, signIn} from './fixtures/page.js';
@@ -84,6 +86,17 @@ for (const [name, proxyPath] of Object.entries({directly: '', 'behind nginx': '/
     });
   });
 }
+
+test('the checklist for going live waits for a person to sign in', async ({page, url}) => {
+  const args = ['doctor', '--going-live', '--server', url, '--api-key', adminKey];
+  const report = () => new Promise(done => execFile(program, args, (_, stdout) => done(stdout)));
+  expect(await report()).toMatch(/failed +sign-in/);
+
+  await page.goto(startPath);
+  await logIn(page, 'ada');
+  await expect(page.getByText('Signed in as')).toBeVisible();
+  expect(await report()).toMatch(/ok +sign-in/);
+});
 
 test('groups decide the role in each tenant', async ({page, node}) => {
   for (const name of ['eu', 'us', 'asia']) await node.must(201, 'POST', '/api/tenants', {name});
