@@ -139,40 +139,60 @@ var otherField = regexp.MustCompile(`is also in (\w+\[\d+\])`)
 
 func isUpload(step client.PlanStep) bool { return step.Kind == "plugin" && step.Action != "delete" }
 
-// execute makes the steps. After the last upload it plans again, because only then are the version numbers known.
+// maxOvertaken is how often apply compares again because someone else has changed an object. The remaining steps then
+// have no condition, so that apply also finishes next to another one that is always a step ahead.
+const maxOvertaken = 5
+
+// execute makes the steps. After the last upload it plans again, because only then are the version numbers known. It
+// also does so if an object has changed since the plan, so that it reports what it really replaces.
 func (c *Apply) execute(ctx context.Context, s *cli.Session, config *configuration,
 	steps []client.PlanStep, r *report) error {
+	overtaken := 0
 	for len(steps) > 0 {
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
+		if overtaken == maxOvertaken {
+			steps[0].ETag = ""
+		}
+
 		// A request in progress is finished, because its response may have the only copy of a secret.
 		done, err := config.send(context.WithoutCancel(ctx), s.Client, steps[0])
+		if done.ETag != "" && cli.HasStatus(err, http.StatusPreconditionFailed) {
+			overtaken++
+			if steps, err = c.planAgain(ctx, s, config); err != nil {
+				return err
+			}
+			continue
+		}
+
 		shown := config.mask.step(done)
 		if err != nil {
 			reason := config.mask.message(done.Field, cli.Explain(err).Error())
-			if cli.HasStatus(err, http.StatusPreconditionFailed) {
-				reason = "it was changed after the comparison with the files"
-			}
 			return fmt.Errorf("%scannot %s %s: %s", config.locate(done.Field), done.Action, shown.subject(), reason)
 		}
 		r.add(shown)
 
 		if steps = steps[1:]; isUpload(done.PlanStep) && !slices.ContainsFunc(steps, isUpload) {
 			c.SkipTrials = true // they have passed
-			plan, err := c.plan(ctx, s, config)
-			if err != nil {
-				return cli.Explain(err)
-			}
-			if steps = plan.Steps; slices.ContainsFunc(steps, isUpload) {
-				return errors.New("someone else changed the plugins at the same time")
-			}
-			if err := c.ConfirmLosses(ctx, s, config.lossesOf(ctx, s.Client, steps)); err != nil {
+			if steps, err = c.planAgain(ctx, s, config); err != nil {
 				return err
+			}
+			if slices.ContainsFunc(steps, isUpload) {
+				return errors.New("someone else changed the plugins at the same time")
 			}
 		}
 	}
 	return nil
+}
+
+// planAgain returns the remaining steps, after a warning about any further losses.
+func (c *Apply) planAgain(ctx context.Context, s *cli.Session, config *configuration) ([]client.PlanStep, error) {
+	plan, err := c.plan(ctx, s, config)
+	if err != nil {
+		return nil, cli.Explain(err)
+	}
+	return plan.Steps, c.ConfirmLosses(ctx, s, config.lossesOf(ctx, s.Client, plan.Steps))
 }
 
 // send makes the request of a step.

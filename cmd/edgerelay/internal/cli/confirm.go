@@ -27,7 +27,8 @@ func (c *Consent) ConfirmLosses(ctx context.Context, s *Session, losses []string
 	s.Warn(losses...)
 
 	ask := s.Asker(ctx)
-	if len(losses) == 0 || c.Yes || ask == nil || ask("Continue?") {
+	isScript := ask == nil || !IsTerminal(s.Out) // a script that reads the output may have been started at a terminal
+	if len(losses) == 0 || c.Yes || isScript || ask("Continue?") {
 		return nil
 	}
 	return errors.New("cancelled, because the answer was not yes")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"testing"
 
@@ -39,8 +40,8 @@ func terminalWithInput(t *testing.T, text string) *os.File {
 
 func TestLossesNeedConsentAtATerminal(t *testing.T) {
 	for _, c := range []struct {
-		typed                string
-		yes, json, continues bool
+		typed                       string
+		yes, json, piped, continues bool
 	}{
 		{typed: "y\n", continues: true},
 		{typed: "n\n"},
@@ -48,8 +49,14 @@ func TestLossesNeedConsentAtATerminal(t *testing.T) {
 		{typed: "\x04"},
 		{typed: "n\n", yes: true, continues: true},
 		{typed: "n\n", json: true, continues: true},
+		{typed: "n\n", piped: true, continues: true},
 	} {
-		s := &Session{Terminal: &Terminal{Err: terminalWithInput(t, c.typed)}, JSON: c.json}
+		terminal := terminalWithInput(t, c.typed)
+		s := &Session{Terminal: &Terminal{Out: terminal, Err: terminal}, JSON: c.json}
+		if c.piped {
+			s.Out = io.Discard
+		}
+
 		consent := Consent{Yes: c.yes}
 		if err := consent.ConfirmLosses(t.Context(), s, []string{"a loss"}); (err == nil) != c.continues {
 			t.Errorf("%+v: %v", c, err)
