@@ -28,6 +28,9 @@ type RequestSettings struct {
 	URLReplaced bool `json:"url_replaced,omitempty"`
 }
 
+// sinceCreation is a RequestHistory.Since that covers all attempts, whatever the clocks say.
+const sinceCreation = 1
+
 // maxRequestHistory limits RequestHistory.Earlier, in bytes of JSON. The newest entry is kept whatever its size.
 const maxRequestHistory = 16 << 10
 
@@ -51,6 +54,10 @@ func (w *Webhook) requestSettings() RequestSettings {
 
 // requestsKnownSince returns the start of the history. Without one, any change may have been one of the URL.
 func (w *Webhook) requestsKnownSince() int64 {
+	if w.UpdatedAt == w.CreatedAt { // never changed
+		return cmp.Or(w.Requests.Since, sinceCreation)
+	}
+
 	const margin = 2 // seconds; UpdatedAt is rounded down, and is set before the change is committed
 	return cmp.Or(w.Requests.Since, (w.UpdatedAt+margin)*1000)
 }
@@ -59,7 +66,7 @@ func (w *Webhook) requestsKnownSince() int64 {
 // the change, or nil if it is new. Both must have their URLs decrypted.
 func (w *Webhook) NextRequestHistory(was *Webhook, now int64, maskURL func(string) string) RequestHistory {
 	if was == nil {
-		return RequestHistory{Since: 1} // covers all attempts, whatever the clocks say
+		return RequestHistory{Since: sinceCreation}
 	}
 
 	h := was.Requests

@@ -26,6 +26,15 @@ func TestURLIsUnknownBeforeTheLastChangeByAnOlderRelease(t *testing.T) {
 	}
 }
 
+func TestURLIsKnownIfAnOlderReleaseNeverChangedTheWebhook(t *testing.T) {
+	old := &Webhook{URL: "https://a.example/", CreatedAt: 100, UpdatedAt: 100}
+	for _, w := range []*Webhook{old, withURL(old, "https://b.example/", 200_000)} {
+		if past, known := w.AtAttempt(&Attempt{StartedAt: 100_500}); !known || past.URL != old.URL {
+			t.Errorf("the first attempt has %s, known: %v", past.URL, known)
+		}
+	}
+}
+
 func TestRequestHistoryForgetsTheOldestVersions(t *testing.T) {
 	url := func(version uint32) string { return fmt.Sprint("https://a.example/", version) }
 	w := &Webhook{URL: url(0), Requests: RequestHistory{Since: 1}}
