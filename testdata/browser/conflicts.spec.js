@@ -106,3 +106,55 @@ test('event types, inbound endpoints and scripts have conflicts too', async ({pa
   await choose(page, {Script: 'Use mine'});
   await expect.poll(() => node.get('/api/plugins/shape')).toMatchObject({version: 3});
 });
+
+test('a schema is previewed before the question, which is asked once', async ({page, node}) => {
+  const type = '/api/event-types/invoice.paid';
+  await node.must(200, 'PUT', type, {});
+  await node.publish('invoice.paid');
+  await page.goto('/webhooks/event-types?type=invoice.paid');
+  await click(page, 'Edit');
+  await page.getByLabel('Schema (optional)').fill('{"required": ["total"]}');
+  await node.must(200, 'PUT', type, {description: 'theirs', schema: {type: 'object'}});
+  await click(page, 'Save changes');
+  await expect(page.getByText('would refuse 1 of 1')).toBeVisible();
+
+  // A click right after the first one counts as a double click.
+  await expect(async () => {
+    if (await conflict(page, 'Schema').isHidden()) await page.getByText('Save anyway').dispatchEvent('click');
+    await expect(conflict(page, 'Schema')).toBeVisible({timeout: 500});
+  }).toPass();
+  await page.keyboard.press('Escape');
+  await expect(page.getByText('Nothing was saved')).toBeVisible();
+
+  await click(page, 'Save anyway');
+  await choose(page, {Schema: 'Use mine'});
+  await expect.poll(() => node.get(type)).toMatchObject({description: 'theirs', schema: {required: ['total']}});
+});
+
+test('a new event type does not replace one that was created meanwhile', async ({page, node}) => {
+  await page.goto('/webhooks/event-types');
+  await expect(page.getByText('order.created').first()).toBeVisible();
+  await click(page, 'Create Event Type');
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Name').fill('invoice.paid');
+  await node.must(200, 'PUT', '/api/event-types/invoice.paid', {description: 'theirs'});
+  await click(dialog, 'Create Event Type');
+  await expect(dialog).toContainText('An event type with this name exists');
+});
+
+test('a customer and the tenant edit one webhook', async ({page, node, expectMessage}) => {
+  const hook = await node.addWebhook({customer: 'green', headers: {'X-Api-Key': 'old'}});
+  const path = '/api/webhooks/' + hook;
+  await node.addKey({name: 'Admin', role: 'admin'});
+  const {data: link} = await node.must(201, 'POST', '/api/portal-links', {customer: 'green'});
+  await page.goto(link.url.replace('#', `/${hook}/settings#`));
+  await expect(page.getByLabel('Custom headers')).toHaveValue('X-Api-Key: ***');
+  await page.getByLabel('Custom headers').fill('X-Api-Key: ***\nX-Env: prod');
+
+  const headers = {'X-Api-Key': 'rotated', 'X-Team': 'shop'};
+  await node.must(200, 'PATCH', path, {headers, is_active: false});
+  await click(page, 'Save changes');
+  await choose(page, {'Custom headers': 'Combine both'});
+  await expectMessage(/^Saved$/);
+  expect(await node.get(path)).toMatchObject({headers: {...headers, 'X-Env': 'prod'}, is_active: false});
+});

@@ -20,12 +20,13 @@ const maxTries = 5;
 
 /**
  * useEditForm is useForm, but first merges the input with what is stored now. If both have changed a field, the user
- * chooses in conflictDialog, which the page must draw. save must pass its options to apiRequest.
+ * chooses in conflictDialog, which the page must draw. save must pass its options to apiRequest. check runs before
+ * the merge, and nothing is asked or saved if it returns false.
  * @param {Source} source
  * @param {(values: any, stored: any, options: {ifMatch?: string}) => any} save
- * @param {{draft?: string}} [options]
+ * @param {{draft?: string, check?: () => Promise<boolean>}} [options]
  */
-export function useEditForm(source, save, options) {
+export function useEditForm(source, save, {draft, check} = {}) {
   const [question, setQuestion] = useState();
 
   const mergeOrAsk = async (base, mine, theirs) => {
@@ -41,6 +42,7 @@ export function useEditForm(source, save, options) {
 
   // The ETag is one of the form's values, so that a draft keeps the one that it began with.
   const submit = async ({etag, ...values}, {etag: _, ...base}) => {
+    if (check && !(await check())) return;
     if (!source.load) return save(values, base, {});
 
     for (let tries = 1; ; tries++) {
@@ -59,6 +61,6 @@ export function useEditForm(source, save, options) {
     }
   };
 
-  const form = useForm({...source.values, etag: source.etag}, submit, options);
+  const form = useForm({...source.values, etag: source.etag}, submit, {draft});
   return {...form, conflictDialog: question && html`<${ConflictDialog} ...${question}/>`};
 }

@@ -6,6 +6,7 @@ import {
   useParams,
   useEventTypes,
   apiRequest,
+  fetchAll,
   hasRole,
   curlCommand,
   Text,
@@ -55,7 +56,7 @@ export function EventTypes() {
       ${hasRole('manage') && html`<button class="main" onClick=${() => setEdited({})}>Create Event Type</button>`}</div>
     <${Catalogue} types=${types} error=${error} before=${actions} after=${details}/>
     ${types && hasRole('manage') && html`<${BuiltInTypes} onChange=${reload}/>`}
-    ${edited && html`<${TypeForm} t=${edited} types=${types} onSave=${onSave} onClose=${() => setEdited(undefined)}/>`}
+    ${edited && html`<${TypeForm} t=${edited} onSave=${onSave} onClose=${() => setEdited(undefined)}/>`}
     ${deleted && html`<${Delete} t=${deleted} onDelete=${onDelete} onClose=${() => setDeleted(undefined)}/>`}
   </div>`;
 }
@@ -110,23 +111,25 @@ const changesOf = (values, initial) =>
       .map(field => [field, valueOf(field, values[field])]),
   );
 
-function TypeForm({t, types = [], onSave, onClose}) {
-  const save = async (values, initial, options) => {
+function TypeForm({t, onSave, onClose}) {
+  const check = async () => {
     const name = values.name.trim();
     // A browser can't send these names in a path.
     if (['', '.', '..'].includes(name)) throw {field: 'name', message: 'Enter a name. ' + nameRule};
-    if (!t.name && types.some(other => other.name === name))
+    if (!t.name && (await fetchAll('/api/event-types')).some(other => other.name === name))
       throw {field: 'name', message: 'An event type with this name exists. Edit it, or choose another name.'};
 
-    if (values.schema !== initial.schema && values.schema.trim() && !isRefusing) {
-      // A preview that fails must not prevent a correction. Saving reports mistakes in the input too.
-      const response = await loadPreview().catch(() => {});
-      if (response?.data.refused > 0) return;
-    }
-    await onSave(await apiRequest('PUT', pathOf(name), changesOf(values, initial), options));
+    if (values.schema === form.initial.schema || !values.schema.trim() || isRefusing) return true;
+
+    // A preview that fails must not prevent a correction. Saving reports mistakes in the input too.
+    const response = await loadPreview().catch(() => {});
+    return !response?.data.refused;
   };
+  const save = async (merged, stored, options) =>
+    onSave(await apiRequest('PUT', pathOf(merged.name.trim()), changesOf(merged, stored), options));
+
   const {name} = t;
-  const form = useEditForm(name ? sourceOf(pathOf(name), t, formOf) : {values: formOf(t)}, save);
+  const form = useEditForm(name ? sourceOf(pathOf(name), t, formOf) : {values: formOf(t)}, save, {check});
   const {values, change, input, errorOf} = form;
 
   const [lastPreview, setLastPreview] = useState();
