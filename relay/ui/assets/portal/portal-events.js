@@ -6,7 +6,6 @@ import {
   useList,
   useInterval,
   useParams,
-  plural,
   query,
   Link,
   Text,
@@ -33,10 +32,10 @@ import {resendResult} from '../pages/attempts/attempt.js';
 
 const noFilter = {event: '', event_id: '', range: '', since: '', until: ''};
 const heads = [
-  ['Event', 0],
-  ['Payload', 280, 'hide'],
+  ['Event', 290],
+  ['Payload', 0],
   ['Deliveries', 190],
-  ['Time', 130, 'hide'],
+  ['Time', 130],
 ];
 
 export function PortalEvents() {
@@ -57,7 +56,8 @@ export function PortalEvents() {
   const row = (e, props) =>
     html`<${Row} key=${e.id} e=${e} webhooks=${webhooks} props=${props} onOpen=${() => open(e, {push: true})}/>`;
   const table = () =>
-    html`<${Table} list=${list} heads=${heads} row=${row} openId=${params.open} onStep=${open}/>`;
+    html`<div class="event-list">
+    <${Table} list=${list} heads=${heads} row=${row} openId=${params.open} onStep=${open}/></div>`;
   const empty = () =>
     Object.values(filter).some(Boolean)
       ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
@@ -81,10 +81,9 @@ export function PortalEvents() {
 const Row = ({e, webhooks, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
   <td><button class="plain" aria-haspopup="dialog"><${Text}>${e.event}</></button>
     <div class="soft small mono clip">${e.id}</div></td>
-  <td class="hide">${e.data && html`<${Excerpt} e=${e} text=""/>`}</td>
-  <td><${Outcome} of=${outcomeOf(e, webhooks)}/>
-    <div><span class="phone soft small"><${Time} at=${e.accepted_at}/></span></div></td>
-  <td class="hide"><${Time} at=${e.accepted_at}/></td></tr>`;
+  <td>${e.data && html`<${Excerpt} e=${e} text=""/>`}</td>
+  <td><${Outcome} of=${outcomeOf(e, webhooks)}/></td>
+  <td><${Time} at=${e.accepted_at}/></td></tr>`;
 
 function EventDrawer({id, webhooks, onClose}) {
   const found = useApi('/api/events' + query({event_id: id}));
@@ -115,7 +114,7 @@ function Delivery({e, d, name = 'Webhook', onChange}) {
 
   return html`<div class="note row spread" role="group" aria-label=${name}>
     <div><div class="row"><b><${Text}>${name}</></b><${Badge} is=${d.status}/></div>
-      <div class="row small"><${Link} href=${attempts}>${plural(d.attempts, 'attempt')}</>
+      <div class="row small"><${Link} href=${attempts}>View attempts</>
         ${d.response_code && html`<span>HTTP ${d.response_code}</span>`}
         ${d.next_attempt_at && html`<span>Next attempt <${TimeUntil} at=${d.next_attempt_at}/></span>`}</div></div>
     ${!e.erased_at && html`<${ActionButton} action=${resend} success=${resendResult}>Resend</>`}</div>`;

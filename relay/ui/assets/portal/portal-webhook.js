@@ -6,13 +6,8 @@ import {Overview} from '../pages/webhook/overview.js';
 import {Attempts} from '../pages/attempts/attempts.js';
 import {Failures} from '../pages/failures/failures.js';
 import {SettingsForm} from '../pages/webhook-settings/settings-form.js';
-import {
-  AutoReplay,
-  Batches,
-  EventTypes,
-  LinesField,
-  Request,
-} from '../pages/webhook-settings/settings-fields.js';
+import {AutoReplay, Batches, EventTypes, Request} from '../pages/webhook-settings/settings-fields.js';
+import {CustomHeaders} from '../pages/webhook-settings/settings-headers.js';
 import {Authentication} from '../pages/webhook-settings/settings-auth.js';
 import {RetryPlan, RetryPreset} from '../pages/webhook-settings/retries.js';
 
@@ -42,8 +37,7 @@ function General({w, form}) {
     <${Checkbox} checked=${values.is_active} disabled=${w.locked?.includes('is_active')}
       onChange=${is_active => change({is_active})}>
       <span>Switched on <span class="soft small">– otherwise the webhook gets no new events</span></span></>
-    <${LinesField} form=${form} name="headers" label="Custom headers"
-      hint="One per line, Name: value. Sent with every request."/>
+    <${CustomHeaders} form=${form}/>
   </div></>`;
 }
 
