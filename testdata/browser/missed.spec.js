@@ -90,3 +90,11 @@ test('the overview is green only when refused and unsent events are settled', as
   await page.goto('/webhooks/overview');
   await expect(page.getByText('Everything is all right.')).toBeVisible();
 });
+
+test('the list says that an active webhook has unsent events', async ({page, node, receiver}) => {
+  await node.addWebhook({url: receiver.url, filter: 'data.total > 100'});
+  for (const total of [150, '150.00', 150]) await node.publish('order.created', {total});
+  await expect.poll(() => node.get('/api/problems')).toHaveLength(1);
+  await page.goto('/webhooks');
+  await expect(page.getByRole('row', {name: /Orders/})).toContainText('1 event was not sent');
+});

@@ -84,13 +84,13 @@ const CustomerCell = ({id}) =>
     html`<${Link} class="clip" title=${id} href=${customerAddress(id)} onClick=${e => e.stopPropagation()}>${id}</>`
   }</td>`;
 
-function Row({w, hasCustomers, ...props}) {
+function Row({w, problem, hasCustomers, ...props}) {
   const [element, stats] = useStats(w.id),
     href = '/webhooks/' + w.id,
     stop = e => e.stopPropagation();
   const failed = w.failed_deliveries;
   return html`<tr class="go" ...${props} ref=${element} onClick=${() => navigate(href)}>
-    <${NameCell} w=${w}/>
+    <${NameCell} w=${w} problem=${problem}/>
     ${hasCustomers && html`<${CustomerCell} id=${w.customer}/>`}
     <${StatusCell} w=${w}/>
     <td class="hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
@@ -183,7 +183,7 @@ export function Webhooks() {
   const path = '/api/webhooks' + query({text, [showsProblems ? 'status' : 'state']: status, limit: pageRows});
   const list = useSorted(path, params.sort || 'status'),
     rows = list.rows;
-  const problems = useList('/api/problems' + query({limit: showsProblems ? 50 : 1}));
+  const problems = useList('/api/problems?limit=50');
   useInterval(10000, problems.reload);
   useInterval(15000, list.reload, rows?.length <= pageRows);
   useInterval(60000, list.reload, rows?.length > pageRows);
@@ -195,6 +195,9 @@ export function Webhooks() {
     <${Head} title=${title} name=${name} style=${style} sort=${params.sort || 'status'}
       onSort=${sort => setParams({sort})}/>`,
     );
+  const problemOf = w => problems.rows?.find(p => p.webhook_id === w.id && p.problem !== 'failed_deliveries');
+  const row = (w, props) =>
+    html`<${Row} key=${w.id} w=${w} problem=${problemOf(w)?.message} hasCustomers=${hasCustomers} ...${props}/>`;
   const table = () => html`
     <div class="filters">
       <input type="search" aria-label="Search webhooks" placeholder="Name, URL, event or customer"
@@ -212,7 +215,7 @@ export function Webhooks() {
       rows.length === 0 && !list.more
         ? html`<${NoMatches} what="webhooks" onClear=${() => setParams({q: '', status: ''})}/>`
         : html`<div class=${'webhooks' + (list.loading ? ' stale' : '')}><${Table} list=${list} heads=${heads}
-          row=${(w, props) => html`<${Row} key=${w.id} w=${w} hasCustomers=${hasCustomers} ...${props}/>`}/></div>`
+          row=${row}/></div>`
     }`;
   // The list waits for the problems above it, so that it doesn't move when they come.
   const isReady = rows && (problems.rows || problems.error);
