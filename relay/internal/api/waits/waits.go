@@ -81,8 +81,8 @@ func (h Handler) warnHeld(w *relay.Webhook) []relay.Warning {
 	return nil
 }
 
-// End does what TryNow does as a side effect of another request, and reports whether it has succeeded. Otherwise the
-// deliveries keep their schedule, and the webhook's state keeps advising to try now.
+// End does what TryNow does as a side effect of another request, and reports whether it has finished in time. A large
+// backlog is finished in the background. After an error, the webhook's state keeps advising to try now.
 func (h Handler) End(w *relay.Webhook) bool {
 	if w.DeliveriesPaused() || h.checkRate() != nil {
 		return false

@@ -11,9 +11,28 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// TryNow makes all waiting deliveries of a webhook due, and returns their number. Every partition gets a command,
-// also one without such deliveries, because its leader may own the webhook's quota.
+// TryNow makes all waiting deliveries of a webhook due, and returns their number. If ctx ends first, the work
+// continues in the background.
 func (e *Events) TryNow(ctx context.Context, webhook uint32) (int, error) {
+	var pending int
+	done := make(chan error, 1)
+	e.partitions.wg.Go(func() {
+		var err error
+		pending, err = e.makeDue(e.ctx, webhook)
+		done <- err
+	})
+
+	select {
+	case err := <-done:
+		return pending, err
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+}
+
+// makeDue does the work of TryNow. Every partition gets a command, also one without waiting deliveries, because its
+// leader may own the webhook's quota.
+func (e *Events) makeDue(ctx context.Context, webhook uint32) (int, error) {
 	stamp := e.stamp()
 
 	return e.inEachPartition(ctx, func(p *Partition, r state.Reader) (int, error) {
