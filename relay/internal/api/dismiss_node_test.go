@@ -109,3 +109,26 @@ func TestRunningReplaySkipsFailuresThatAreDismissedMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+func TestCustomerCannotDismissTheFailuresOfAPlugin(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, servertest.AllowLoopback...)
+		pushScript(t, n, "broken", "export default e => e.id === 'bug' ? e.no.field : e")
+		const green = `,"customer":"green"`
+		w := n.Subscribe(t, receiveBusy(t, "").url, green+`,"max_retries":1,"plugins":[{"name":"broken"}]`)
+		path := "/api/webhooks/" + w.ID
+		publishAlone(t, n, "bug", 1, green)
+		publishAlone(t, n, "refused", 1, green)
+		wantOpenFailures(t, n, w, 2)
+
+		admin, customer := signIn(t, n)
+		r := n.Must(t, 200, "POST", path+"/dismiss", `{"all":true}`, customer)
+		if r.Object(t)["count"] != 1.0 || !strings.Contains(r.Raw, "failed_at_sender") {
+			t.Fatal(r.Raw)
+		}
+
+		one := `{"failure_id":"` + n.Must(t, 200, "GET", "/api/failures?status=failed", "", admin).IDs(t)[0] + `"}`
+		n.Must(t, 409, "POST", path+"/dismiss", one, customer)
+		n.Must(t, 200, "POST", path+"/dismiss", one, admin)
+	})
+}

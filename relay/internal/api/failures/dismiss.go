@@ -3,6 +3,8 @@ package failures
 import (
 	"context"
 	"slices"
+	"strings"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -32,27 +34,47 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 		}
 	}
 
-	find := findByFilter(h.ordinals(w), selected)
+	// A customer must not hide the failures of the sender's plugins from the sender.
+	var leftOut atomic.Bool
+	allowed := func(f *relay.Failure) bool {
+		if h.Principal.Customer != "" && strings.HasPrefix(f.Error, relay.PluginError) {
+			leftOut.Store(true)
+			return false
+		}
+		return true
+	}
+
+	find := findByFilter(h.ordinals(w), selected, allowed)
 	if len(c.ids) > 0 {
-		find = findByID(w.Ordinal, c.ids)
+		find = findByID(w.Ordinal, c.ids, allowed)
 	}
 	n, err := h.Partitions.Dismiss(context.Background(), find, c.DryRun)
-	return h.Result(map[string]int{"count": n}, err)
+	counted := map[string]int{"count": n}
+
+	const message = "deliveries that failed at the sender are not dismissed; replay them, or ask the sender"
+	switch {
+	case err != nil || !leftOut.Load():
+		return h.Result(counted, err)
+	case n == 0:
+		return &relay.Error{Code: relay.CodeConflict, Message: message}
+	}
+	return h.Succeed(200, counted, relay.Warning{Code: "failed_at_sender", Message: message})
 }
 
 // finder returns the failures to dismiss in a partition.
 type finder = func(state.Reader) ([]partitionstate.DeliveryKey, error)
 
-func findByFilter(webhooks []uint32, selected *relay.ReplayJob) finder {
+func findByFilter(webhooks []uint32, selected *relay.ReplayJob, allowed func(*relay.Failure) bool) finder {
 	filter := failureFilter{event: selected.Event, cause: selected.Cause()}
 	filter.since, filter.until = selected.TimeRange()
+	match := func(f *relay.Failure) bool { return filter.passes(f) && allowed(f) }
 
 	return func(r state.Reader) ([]partitionstate.DeliveryKey, error) {
-		return partitionstate.OpenFailures(r, webhooks, filter.passes)
+		return partitionstate.OpenFailures(r, webhooks, match)
 	}
 }
 
-func findByID(webhook uint32, ids []string) finder {
+func findByID(webhook uint32, ids []string, allowed func(*relay.Failure) bool) finder {
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 
 	return func(r state.Reader) (found []partitionstate.DeliveryKey, _ error) {
@@ -61,7 +83,7 @@ func findByID(webhook uint32, ids []string) finder {
 			if err != nil {
 				return nil, err
 			}
-			if f != nil && f.Open() {
+			if f != nil && f.Open() && allowed(f) {
 				found = append(found, partitionstate.DeliveryKey{Sequence: f.Sequence, Webhook: webhook})
 			}
 		}
