@@ -3,6 +3,7 @@ package api_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,7 +106,7 @@ func TestCustomerResendsNothingThatWasKeptFromIt(t *testing.T) {
 		publishAlone(t, n, "platform", 500, "")
 		waitForStatus(t, n, "dropped", "filtered")
 		n.Must(t, 200, "PUT", "/api/event-types/order.scored", `{"hidden":true}`)
-		n.Must(t, 200, "PATCH", path, `{"filter":null,"plugins":[]}`)
+		n.Must(t, 200, "PATCH", path, `{"filter":null}`)
 
 		_, customer := signIn(t, n)
 		unknown := n.Must(t, 404, "POST", path+"/resend", `{"event_id":"unknown"}`, customer).Raw
@@ -121,6 +122,80 @@ func TestCustomerResendsNothingThatWasKeptFromIt(t *testing.T) {
 		}
 		if got := sortedEventIDs(rc.Wait(t, 4)[2:]); !slices.Equal(got, []string{"own", "own"}) {
 			t.Errorf("resent %v", got)
+		}
+	})
+}
+
+const redactingScript = "export default e => ({...e, data: {}})"
+
+func TestCustomerResendsOnlyWhatTheWebhookStillAllows(t *testing.T) {
+	const newVersion = `{"description":"the plugin gets a new version"}`
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, servertest.AllowLoopback...)
+		rc := servertest.Receive(t, servertest.OK)
+		pushScript(t, n, "redact", redactingScript)
+		pushScript(t, n, "other", redactingScript)
+		admin, customer := signIn(t, n)
+
+		for i, c := range []struct {
+			change        string
+			status, count int
+			warns         bool
+		}{
+			{`{"plugins":[{"name":"redact"},{"name":"other"}]}`, 200, 1, false},
+			{`{"plugins":[]}`, 409, 0, true},
+			{`{"plugins":[{"name":"redact","config":{"keep":"all"}}]}`, 409, 0, true},
+			{`{"filter":"data.total > 1000"}`, 409, 0, false},
+			{`{"channels":["eu"]}`, 409, 0, false},
+			{newVersion, 409, 0, true},
+		} {
+			t.Log(c.change)
+			var w servertest.Created
+			settings := `{"name":"a","events":["*"],"customer":"green","plugins":[{"name":"redact"}],"url":%q}`
+			n.Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(settings, rc.URL), admin).Into(t, &w)
+			path := "/api/webhooks/" + w.ID
+			<-time.After(time.Second)
+			event := `{"id":"e%d","event":"order.created","customer":"green","channels":["us"],"data":{"total":5}}`
+			n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, i), admin)
+			<-time.After(3 * time.Second)
+
+			n.Must(t, 200, "PATCH", path, c.change, admin)
+			if c.change == newVersion {
+				const script = "Content-Type: text/javascript"
+				n.Must(t, 201, "POST", "/api/plugins?name=redact", "export default e => e", script, admin)
+			}
+
+			r := n.Must(t, 200, "POST", path+"/resend", `{"since":1,"dry_run":true}`, customer)
+			if r.Object(t)["count"] != float64(c.count) || strings.Contains(r.Raw, "webhook_changed") != c.warns {
+				t.Error(r.Raw)
+			}
+			one := fmt.Sprintf(`{"event_id":"e%d"}`, i)
+			n.Must(t, c.status, "POST", path+"/resend", one, customer)
+			n.Must(t, 200, "POST", path+"/resend", one, admin)
+			n.Must(t, 200, "DELETE", path, "", admin)
+		}
+	})
+}
+
+func TestCustomersRunningResendStopsWhenAPluginIsRemoved(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, servertest.AllowLoopback...)
+		rc := servertest.Receive(t, servertest.OK)
+		pushScript(t, n, "redact", redactingScript)
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"customer":"green","plugins":[{"name":"redact"}]`).ID
+		for i := range 12 {
+			publishAlone(t, n, fmt.Sprint("e", i), 500, `,"customer":"green"`)
+		}
+		rc.Wait(t, 12)
+
+		admin, customer := signIn(t, n)
+		n.Must(t, 200, "POST", path+"/resend", `{"since":1,"per_second":1}`, customer)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin)
+		<-time.After(30 * time.Second)
+		for _, r := range rc.Wait(t, 13) {
+			if strings.Contains(string(r.Body), "total") {
+				t.Fatalf("the customer got %s", r.Body)
+			}
 		}
 	})
 }

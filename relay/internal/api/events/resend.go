@@ -77,7 +77,7 @@ func (h Handler) Resend(w *relay.Webhook) error {
 		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
 		j := h.resendJob(w, &c)
-		warnings = h.warnPastRetention(j)
+		warnings = append(h.warnPastRetention(j), h.warnPluginRemoval(j)...)
 		s, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
 	}
 	if err != nil {
@@ -108,6 +108,18 @@ func (h Handler) warnPastRetention(j *relay.ReplayJob) []relay.Warning {
 	return []relay.Warning{{Code: "past_retention", Field: "since", Message: message}}
 }
 
+// warnPluginRemoval tells a customer that its resend leaves out the events from before a registry.PluginRemoval.
+func (h Handler) warnPluginRemoval(j *relay.ReplayJob) []relay.Warning {
+	at := h.Node.Registry.LastPluginRemoval(j.Webhook).At
+	if h.Principal.Customer == "" || !j.Delivered || at == 0 || at/1000 < j.Since/1000 {
+		return nil
+	}
+
+	message := "deliveries from before " + relay.FormatTime(at/1000) +
+		" are left out, because the sender changed this webhook then; ask the sender to resend them"
+	return []relay.Warning{{Code: "webhook_changed", Field: "since", Message: message}}
+}
+
 // resendJob returns the job that sends the events of a time range.
 func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
 	j := c.Job(relay.JobResend, w)
@@ -133,7 +145,11 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := h.restrictCustomer(w, c, f); err != nil {
+	d, err := deliveryTo(f, w)
+	if err != nil {
+		return 0, nil, err
+	}
+	if err := h.restrictCustomer(w, c, f.Event, d); err != nil {
 		return 0, nil, err
 	}
 	if w.Customer != "" && f.Event.Customer != w.Customer {
@@ -147,9 +163,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if err != nil {
 		return 0, nil, err
 	}
-	if d, err := deliveryTo(f, w); err != nil {
-		return 0, nil, err
-	} else if d != nil && !d.State.Terminal() && f.Event.ErasedAt == 0 {
+	if d != nil && !d.State.Terminal() && f.Event.ErasedAt == 0 {
 		notMoved, err := h.useCurrentChain(w, c, f)
 		if err != nil {
 			return 0, nil, err
@@ -189,24 +203,37 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 
 // restrictCustomer refuses a customer's resend of an event that was kept from the webhook, with the error for an event
 // that doesn't exist. It also overrides as_accepted, because either choice could skip a plugin that removes data.
-func (h Handler) restrictCustomer(w *relay.Webhook, c *resendRequest, f Found) error {
+func (h Handler) restrictCustomer(
+	w *relay.Webhook, c *resendRequest, e *relay.Event, d *partitionstate.Delivery,
+) error {
 	if h.Principal.Customer == "" {
 		return nil
 	}
 
-	d, err := deliveryTo(f, w)
-	if err != nil {
-		return err
-	}
-	if d == nil || d.State == relay.Filtered || h.Node.Registry.Hides(w, f.Event.Type) {
+	if d == nil || d.State == relay.Filtered || h.Node.Registry.Hides(w, e.Type) {
 		notFound, _ := relay.AsError(errNoEvent())
 		notFound.Field = "event_id"
 		return notFound
+	}
+	if d.State == relay.Succeeded && e.Data != nil && !h.stillAllows(w, e) {
+		const message = "the webhook has changed since this event was delivered; ask the sender to resend it"
+		return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: message}
 	}
 
 	c.keepsChain = true
 	c.AsAccepted = false
 	return nil
+}
+
+// stillAllows reports whether a delivered event passes the webhook's current settings, and would pass through all
+// plugins that it met then. Failed deliveries are not checked, because changing a plugin is how they get repaired.
+func (h Handler) stillAllows(w *relay.Webhook, e *relay.Event) bool {
+	if !registry.Matches(w, e.Type, e.Channels, e.Customer) || h.Node.Registry.LastPluginRemoval(w.Ordinal).Follows(e) {
+		return false
+	}
+
+	passed, _, _ := h.Node.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+	return len(passed) > 0
 }
 
 // The chain of a delivery is stored in its row, so useCurrentChain waits for the dispatcher to write one.

@@ -359,7 +359,7 @@ paths:
       summary: Resend events
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
-        The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook.
+        The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
         With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
@@ -416,7 +416,7 @@ paths:
       operationId: dismissFailures
       summary: Dismiss failed deliveries
       tags: [Deliveries]
-      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be replayed. Safe to repeat."
+      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be replayed. Safe to repeat. A customer can't dismiss the failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others."
       requestBody:
         required: true
         description: Selects the deliveries in the same way as a replay.
@@ -445,6 +445,7 @@ paths:
         "200":
           description: The number of deliveries that were dismissed.
           content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Dismissed'}}}}}
+        "409": {$ref: '#/components/responses/Conflict'}
   /api/failures/dismiss:
     post:
       operationId: dismissAllFailures

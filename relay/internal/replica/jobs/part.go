@@ -30,6 +30,8 @@ type part struct {
 	pending     []uint64 // sequences that were read and not sent yet
 	complete    bool     // everything was read
 
+	readAtRevision uint32 // of the plugins when pending was read; only in a customer's job
+
 	counting *part // a second cursor for counting; nil until countSome
 	counted  int
 
@@ -130,6 +132,11 @@ func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err 
 	if err != nil || room <= 0 {
 		return false, err
 	}
+
+	revision := p.revision(p.job.Webhook)
+	if p.job.Delivered && p.job.Customer != "" && revision != p.readAtRevision {
+		p.readAgain(c.From, revision)
+	}
 	if err := p.fill(); err != nil {
 		return false, err
 	}
@@ -139,8 +146,17 @@ func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err 
 	case !p.complete:
 		c.To = p.readThrough // no events to send up to here
 	}
-	c.End, c.Revision = len(p.pending) == 0 && p.complete, p.revision(p.job.Webhook)
+	c.End = len(p.pending) == 0 && p.complete
+	c.Revision = revision
 	return true, nil
+}
+
+// readAgain forgets the events after a sequence, because the plugins decide which of them a customer may resend.
+func (p *part) readAgain(after uint64, revision uint32) {
+	p.readThrough = after
+	p.pending = nil
+	p.complete = false
+	p.readAtRevision = revision
 }
 
 // maxWaitingResends limits the deliveries that a resend of delivered events has waiting in one partition.
@@ -234,10 +250,15 @@ func (p *part) fillFromEvents() error {
 	// Near a change of the webhook, only an event's data tells whether the filter refused it.
 	needsData := w.Filter != "" ||
 		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
+
+	var removal registry.PluginRemoval
+	if p.job.Delivered && p.job.Customer != "" {
+		removal = p.jobs.registry.LastPluginRemoval(w.Ordinal)
+	}
 	match := func(e *relay.Event) bool {
 		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.jobs.registry.Offers(w, e.Type) &&
 			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown)) &&
-			!p.keptFromCustomer(w, e)
+			!p.keptFromCustomer(w, e) && !removal.Follows(e)
 	}
 	found, last, err := partitionstate.FindToResend(
 		p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, match, p.sendsAgain)
