@@ -2480,7 +2480,7 @@ class TotalsAttention(TypedDict):
     late_webhooks: NotRequired[int]
     """The webhooks that `GET /api/problems` lists with `late`."""
     late_since: NotRequired[str | None]
-    """When the event of the oldest waiting delivery was published, if that is over 8 minutes ago."""
+    """When the event of the oldest waiting delivery was published or resent, if that is over 8 minutes ago."""
     deliveries_paused_since: str | None
     """When all deliveries of the cluster were paused. Null if they are not."""
     stores: list[TotalsAttentionStore]
@@ -2625,12 +2625,12 @@ class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "notices_with_events", "type_in_use",
     "type_visible", "pattern_not_checked", "sample_removed", "schema_refuses_events", "schema_not_previewed",
-    "type_unknown", "api_closed", "webhook_held", "delivery_waits", "past_retention", "large_body", "plugin_unpinned",
-    "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "older_plugins", "filter_fails",
-    "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use", "tls_unused", "certificate_expires",
-    "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed", "nested_array",
-    "same_for_all_items", "not_pruned", "url_in_use", "references_missing", "reference_not_in_sample",
-    "erasure_incomplete", "secret_missing", "event_id_missing"]
+    "type_unknown", "api_closed", "webhook_held", "delivery_waits", "past_retention", "webhook_changed",
+    "failed_at_sender", "large_body", "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete",
+    "plugin_config_removed", "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept",
+    "refresh_token_in_use", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
+    "rules_not_previewed", "batch_not_previewed", "nested_array", "same_for_all_items", "not_pruned", "url_in_use",
+    "references_missing", "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -3453,7 +3453,9 @@ class Routes(Runner):
         (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range
         skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter
-        or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook.
+        or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets
+        409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed
+        since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
         With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now,
         as its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases
         it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone
@@ -3478,7 +3480,8 @@ class Routes(Runner):
         """Dismiss failed deliveries.
 
         Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay
-        in the list with the status `dismissed`, and can still be replayed. Safe to repeat.
+        in the list with the status `dismissed`, and can still be replayed. Safe to repeat. A customer can't dismiss the
+        failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others.
 
         Selects the deliveries in the same way as a replay.
         """
