@@ -12,7 +12,7 @@ test('the list shows the status of each webhook, and can be filtered', async ({p
   await page.goto('/webhooks');
   await expect(page.getByRole('row', {name: /Analytics.*Paused.*\b8 oldest/})).toBeVisible();
   await expect(page.getByRole('row', {name: /Old CRM.*Switched off/})).toBeVisible();
-  await expect(page.getByRole('row', {name: /Fraud check.*Plugin stopped.*probe@1/})).toBeVisible();
+  await expect(page.getByRole('row', {name: /Fraud check.*probe@1.*Plugin stopped/})).toBeVisible();
 
   const names = page.locator('tbody .name');
   await page.getByLabel('Search webhooks').fill('DEAD');

@@ -22,6 +22,15 @@ test('by default, webhooks with problems come first, then all by name', () => {
   assert.equal(namesOf(sortWebhooks(webhooks, 'nonsense')), 'held stopped off shop 9 shop 10');
 });
 
+test('an active webhook with unsent events comes first too', () => {
+  const webhooks = [
+    webhook('a'),
+    webhook('b', 'notice'),
+    webhook('c', 'ok', {problem: '2 events were not sent'}),
+  ];
+  assert.equal(namesOf(sortWebhooks(webhooks)), 'c b a');
+});
+
 test('the highest number comes first, and the reverse order keeps names ascending', () => {
   const webhooks = [webhook('b'), webhook('a'), webhook('c', 'ok', {pending: 3, failed_deliveries: 1})];
   assert.equal(namesOf(sortWebhooks(webhooks, 'pending')), 'c a b');

@@ -30,7 +30,7 @@ const heads = [
   ['HTTP', 66, 'num hide'],
   ['Attempt', 84, 'num hide'],
   ['Duration', 94, 'num hide'],
-  ['Time', 104],
+  ['Time', 120],
 ];
 
 /**

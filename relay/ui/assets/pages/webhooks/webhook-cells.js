@@ -10,12 +10,15 @@ function ShortURL({url}) {
   return html`<div class="short-url soft mono" title=${url}><span><${Text}>${start}</></span><${Text}>${end}</></div>`;
 }
 
-/** problem is a message for a webhook whose state gives no reason. @param {{w: any, problem?: string}} props */
-export const NameCell = ({w, problem}) => html`<td>
+/**
+ * NameCell shows w.problem if the webhook's state gives no reason.
+ * @param {{w: any}} props
+ */
+export const NameCell = ({w}) => html`<td>
   <${Link} class="name clip" href=${'/webhooks/' + w.id} onClick=${e => e.stopPropagation()}><${Text}>${w.name}</></>
   <${ShortURL} url=${w.url}/>
   ${w.state.reason && html`<div class="reason small"><${ApiText}>${w.state.reason}</></div>`}
-  ${!w.state.reason && problem && html`<div class="reason small bad"><${ApiText}>${problem}</></div>`}</td>`;
+  ${!w.state.reason && w.problem && html`<div class="reason small bad"><${ApiText}>${w.problem}</></div>`}</td>`;
 
 /** @param {{w: {state: import('../../text/problem-text.js').State}}} props */
 export const StatusCell = ({w}) => html`<td><${StateBadge} state=${w.state}/></td>`;

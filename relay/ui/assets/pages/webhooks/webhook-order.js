@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{id: string, name: string, state: {severity: string}, pending?: number,
- *   failed_deliveries?: number}} Webhook
+ *   failed_deliveries?: number, problem?: string}} Webhook
  */
 
 /** maxSorted is how many webhooks are loaded to be sorted. */
@@ -14,7 +14,7 @@ const byName = (/** @type {Webhook} */ a, /** @type {Webhook} */ b) =>
   names.compare(a.name, b.name) || (a.id < b.id ? -1 : 1);
 
 const severities = ['problem', 'notice', 'ok'];
-const severity = (/** @type {Webhook} */ w) => severities.indexOf(w.state.severity);
+const severity = (/** @type {Webhook} */ w) => severities.indexOf(w.problem ? 'problem' : w.state.severity);
 
 /** @type {Record<string, (a: Webhook, b: Webhook) => number>} */
 const comparisons = {

@@ -84,13 +84,13 @@ const CustomerCell = ({id}) =>
     html`<${Link} class="clip" title=${id} href=${customerAddress(id)} onClick=${e => e.stopPropagation()}>${id}</>`
   }</td>`;
 
-function Row({w, problem, hasCustomers, ...props}) {
+function Row({w, hasCustomers, ...props}) {
   const [element, stats] = useStats(w.id),
     href = '/webhooks/' + w.id,
     stop = e => e.stopPropagation();
   const failed = w.failed_deliveries;
   return html`<tr class="go" ...${props} ref=${element} onClick=${() => navigate(href)}>
-    <${NameCell} w=${w} problem=${problem}/>
+    <${NameCell} w=${w}/>
     ${hasCustomers && html`<${CustomerCell} id=${w.customer}/>`}
     <${StatusCell} w=${w}/>
     <td class="hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
@@ -158,7 +158,7 @@ const pageRows = 200;
 
 // useSorted loads webhooks until there are enough to be sorted, and sorts those. An order that is seen stays while the
 // same webhooks are loaded again.
-function useSorted(path, sort) {
+function useSorted(path, sort, problems) {
   const list = useList(path);
   const isPartial = list.more && list.rows.length < maxSorted;
   useEffect(() => {
@@ -166,8 +166,11 @@ function useSorted(path, sort) {
   }, [list.rows, isPartial]);
   const order = useRef({key: '', ids: /** @type {string[] | undefined} */ (undefined)});
   if (!list.rows || (isPartial && !order.current.ids)) return {...list, rows: undefined, more: undefined};
-  const key = path + sort,
-    first = list.rows.slice(0, maxSorted);
+
+  // Failed deliveries have a column of their own.
+  const problemOf = w => problems?.find(p => p.webhook_id === w.id && p.problem !== 'failed_deliveries');
+  const first = list.rows.slice(0, maxSorted).map(w => ({...w, problem: problemOf(w)?.message}));
+  const key = [path, sort, Boolean(problems)].join(); // the first problems may arrive after the list
   const sorted =
     (order.current.key === key && keepOrder(order.current.ids, first)) || sortWebhooks(first, sort);
   order.current = {key, ids: sorted.map(w => w.id)};
@@ -181,9 +184,9 @@ export function Webhooks() {
   const status = stateOfStatus[params.status] || params.status || '',
     showsProblems = status === 'problem';
   const path = '/api/webhooks' + query({text, [showsProblems ? 'status' : 'state']: status, limit: pageRows});
-  const list = useSorted(path, params.sort || 'status'),
-    rows = list.rows;
   const problems = useList('/api/problems?limit=50');
+  const list = useSorted(path, params.sort || 'status', problems.rows),
+    rows = list.rows;
   useInterval(10000, problems.reload);
   useInterval(15000, list.reload, rows?.length <= pageRows);
   useInterval(60000, list.reload, rows?.length > pageRows);
@@ -195,9 +198,7 @@ export function Webhooks() {
     <${Head} title=${title} name=${name} style=${style} sort=${params.sort || 'status'}
       onSort=${sort => setParams({sort})}/>`,
     );
-  const problemOf = w => problems.rows?.find(p => p.webhook_id === w.id && p.problem !== 'failed_deliveries');
-  const row = (w, props) =>
-    html`<${Row} key=${w.id} w=${w} problem=${problemOf(w)?.message} hasCustomers=${hasCustomers} ...${props}/>`;
+  const row = (w, props) => html`<${Row} key=${w.id} w=${w} hasCustomers=${hasCustomers} ...${props}/>`;
   const table = () => html`
     <div class="filters">
       <input type="search" aria-label="Search webhooks" placeholder="Name, URL, event or customer"
