@@ -235,7 +235,8 @@ func (w *webhookFlags) fields() (client.WebhookFields, error) {
 	if f.Signature, err = cli.ReadSignature(w.Signature); err != nil {
 		return f, err
 	}
-	if f.Headers, err = parseHeaders("--header", w.Headers); err != nil {
+	f.Headers, err = parseHeaders("--header", w.Headers)
+	if err != nil {
 		return f, err
 	}
 	for _, p := range w.Plugins {
