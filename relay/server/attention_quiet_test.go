@@ -73,7 +73,7 @@ func TestRollingRestartNeedsNoAttention(t *testing.T) {
 // The events fill more than one of the chunks in which they are counted.
 func TestManyUnsentEventsAreCountedAndDismissedByWebhook(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--partitions", "1")
+		n := servertest.Start(t)
 		url := servertest.Respond(t, 200, "")
 		own := n.Subscribe(t, url, `,"filter":"data.sum > 1"`)
 		n.Subscribe(t, url, `,"filter":"data.sum > 1","customer":"c0"`)

@@ -444,7 +444,7 @@ paths:
       responses:
         "200":
           description: The number of deliveries that were dismissed.
-          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Dismissed'}}}}}
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Dismissed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/failures/dismiss:
     post:
