@@ -128,7 +128,9 @@ test('a schema is previewed before the question, which is asked once', async ({p
 
   await click(page, 'Save anyway');
   await choose(page, {Schema: 'Use mine'});
-  await expect.poll(() => node.get(type)).toMatchObject({description: 'theirs', schema: {required: ['total']}});
+  await expect
+    .poll(() => node.get(type))
+    .toMatchObject({description: 'theirs', schema: {required: ['total']}});
 });
 
 test('a new event type does not replace one that was created meanwhile', async ({page, node}) => {
