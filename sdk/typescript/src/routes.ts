@@ -3697,8 +3697,8 @@ export class Routes extends Caller {
    * receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is
    * paused or switched off, the response has the warning `webhook_held`.
    */
-  tryNow(id: string, body?: , options?: CallOptions): Promise<Tried> {
-    return this.one('POST', path`/api/webhooks/${id}/try-now`, {body}, options);
+  tryNow(id: string, options?: CallOptions): Promise<Tried> {
+    return this.one('POST', path`/api/webhooks/${id}/try-now`, {}, options);
   }
 
   /**

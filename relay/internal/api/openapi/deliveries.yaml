@@ -403,9 +403,6 @@ paths:
       tags: [Deliveries]
       summary: Attempt waiting deliveries now
       description: "Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is paused or switched off, the response has the warning `webhook_held`."
-      requestBody:
-        required: false
-        content: {application/json: {schema: {type: object, additionalProperties: false}, example: {}}}
       responses:
         "200":
           description: The number of deliveries that were waiting.

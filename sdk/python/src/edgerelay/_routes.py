@@ -3467,14 +3467,14 @@ class Routes(Runner):
         """
         return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
 
-    def try_now(self, id: str, /, **body: Unpack[]) -> Tried:
+    def try_now(self, id: str, /) -> Tried:
         """Attempt waiting deliveries now.
 
         Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the
         receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook
         is paused or switched off, the response has the warning `webhook_held`.
         """
-        return cast("Tried", self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id), body=body)))
+        return cast("Tried", self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id))))
 
     def dismiss_failures(self, id: str, /, **body: Unpack[DismissFailuresRequest]) -> Dismissed:
         """Dismiss failed deliveries.
@@ -4064,8 +4064,8 @@ class AsyncRoutes(AsyncRunner):
     async def resend_events(self, id: str, /, **body: Unpack[ResendEventsRequest]) -> Replayed:
         return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
 
-    async def try_now(self, id: str, /, **body: Unpack[]) -> Tried:
-        return cast("Tried", await self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id), body=body)))
+    async def try_now(self, id: str, /) -> Tried:
+        return cast("Tried", await self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id))))
 
     async def dismiss_failures(self, id: str, /, **body: Unpack[DismissFailuresRequest]) -> Dismissed:
         return cast("Dismissed", await self._run(self._one("POST", path("/api/webhooks/{id}/dismiss", id), body=body)))
