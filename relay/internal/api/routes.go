@@ -187,7 +187,7 @@ func routes(opt *Options, s *resources) []route {
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(s.events, events.Handler.Resend),
 			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.resend"},
 		{method: "POST", path: "/api/webhooks/{id}/try-now", handler: onWebhook(s.waits, waits.Handler.TryNow),
-			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.try_now"},
+			role: support, customer: true, audit: "webhook.try_now"},
 		{method: "POST", path: "/api/webhooks/{id}/dismiss", handler: onWebhook(s.failures, failures.Handler.Dismiss),
 			role: support, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.dismiss"},
 		{method: "POST", path: "/api/failures/dismiss", handler: onAllWebhooks(s.failures, failures.Handler.Dismiss),

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
@@ -44,9 +43,6 @@ const sideEffectTime = 3 * time.Second
 
 // TryNow serves POST /api/webhooks/{id}/try-now.
 func (h Handler) TryNow(w *relay.Webhook) error {
-	if err := h.ReadOptionalFields(func(key string, _ []byte) error { return decode.UnknownField(key) }); err != nil {
-		return err
-	}
 	if err := h.checkRate(); err != nil {
 		return err
 	}
