@@ -4,15 +4,26 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // attention reports refused events, unsent events and late deliveries, as the server has judged them.
 func (c *tenantCheck) attention(ctx context.Context) {
-	c.refusedEvents(ctx)
+	err := c.loadProblems(ctx)
+	if err == nil {
+		err = c.refusedEvents(ctx)
+	}
+	c.judged = err == nil
+
+	olderNode := cli.HasStatus(err, http.StatusNotFound)
+	if err != nil && !olderNode && !forbidden(err) { // webhooks reports a missing permission
+		c.add("events", "warning", "not checked whether they arrive: %v", cli.Explain(err))
+	}
 
 	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
 		p := c.problems[id]
@@ -33,10 +44,31 @@ func (c *tenantCheck) attention(ctx context.Context) {
 	}
 }
 
-func (c *tenantCheck) refusedEvents(ctx context.Context) {
+// statusOf returns the status of a finding that explains a webhook's state. As in the overview, a limit or a retry is
+// no reason to warn while no event is late.
+func (c *tenantCheck) statusOf(webhookID string) string {
+	if c.judged && c.problems[webhookID] == nil {
+		return "ok"
+	}
+	return "warning"
+}
+
+// loadProblems loads the webhooks that need attention.
+func (c *tenantCheck) loadProblems(ctx context.Context) error {
+	c.problems = map[string]*client.Problem{}
+	for p, err := range c.ListProblems(ctx) {
+		if err != nil {
+			return err
+		}
+		c.problems[p.WebhookID] = p
+	}
+	return nil
+}
+
+func (c *tenantCheck) refusedEvents(ctx context.Context) error {
 	refused, err := c.GetRefusedEvents(ctx)
 	if err != nil {
-		return // older nodes don't count them, and webhooks reports other errors
+		return err
 	}
 
 	for _, r := range refused.Reasons {
@@ -44,4 +76,5 @@ func (c *tenantCheck) refusedEvents(ctx context.Context) {
 			r.Count, cli.Plural(r.Count, "event was", "events were"), cli.LocalTime(r.LastAt), r.Message,
 			relay.DismissRefusedCommand(c.name))
 	}
+	return nil
 }

@@ -1,10 +1,14 @@
 package clustercmd_test
 
 import (
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -26,5 +30,49 @@ func TestDoctorNamesRefusedUnsentAndLateEvents(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":"data.total > 1"}`)
 		clitest.Run(t, n.URL, "webhooks", "unsent", id, "--resend").Want(t, 0, "resent 1")
 		clitest.Run(t, n.URL, "webhooks", "unsent", id, "--dismiss").Want(t, 0, "dismissed")
+	})
+}
+
+func TestDoctorWarnsOfRetriesAndLimitsOnlyWhenDeliveriesAreLate(t *testing.T) {
+	for _, c := range []struct {
+		name, settings string
+		status, events int
+	}{
+		{"retry", `,"retry":{"initial_delay_ms":3600000,"max_delay_ms":3600000}`, 500, 1},
+		{"limit", `,"rate_limit":{"per_second":0.1,"burst":1}`, 200, 80},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				id := n.Subscribe(t, servertest.Respond(t, c.status, ""), c.settings).ID
+				backUp(t, n.URL, "--dir", t.TempDir()).Want(t, 0)
+				publishOrders(t, n, c.events)
+
+				<-time.After(35 * time.Second)
+				if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, id); strings.Contains(s.Out, "warning") {
+					t.Errorf("nothing is late, and doctor warns:\n%s", s.Out)
+				}
+
+				<-time.After(relay.LateAfter)
+				clitest.Run(t, n.URL, "doctor").Want(t, 0, "warning  webhook "+id)
+			})
+		})
+	}
+}
+
+func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch r.URL.Path {
+			case "/api/problems":
+				w.WriteHeader(http.StatusInternalServerError)
+			case "/api/cluster":
+				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
+			default:
+				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
+			}
+		}))
+
+		clitest.Run(t, server.URL, "doctor", "--tenant", "shop").Want(t, 0, "not checked whether they arrive")
 	})
 }

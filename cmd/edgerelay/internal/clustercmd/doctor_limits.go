@@ -29,7 +29,8 @@ func (c *tenantCheck) limits(ctx context.Context) {
 		}
 		switch id := p.WebhookID; relay.Limit(p.Limit) {
 		case relay.LimitInFlight, relay.LimitRate:
-			c.add("webhook "+id, "warning", "a limit has held back %s since %s. %s If the receiver can take more, run %s", p.WebhookName,
+			c.add("webhook "+id, c.statusOf(id),
+				"a limit has held back %s since %s. %s If the receiver can take more, run %s", p.WebhookName,
 				cli.LocalTime(p.Since), p.Message, relay.LimitCommand(id, c.name, strings.ReplaceAll(p.Limit, "_", "-")))
 		default:
 			shared[p.Message] = append(shared[p.Message], p)

@@ -27,6 +27,7 @@ type tenantCheck struct {
 	found       findings
 	all, active int                        // webhooks
 	problems    map[string]*client.Problem // by webhook
+	judged      bool                       // problems has every webhook that needs attention
 	allPaused   int                        // webhooks
 	inOutage    map[string]int             // failed deliveries by webhook
 	plugins     map[string]bool            // the plugins of the webhooks, such as cents or cents@2
@@ -111,7 +112,6 @@ func tenantChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*te
 }
 
 func (c *tenantCheck) run(ctx context.Context) {
-	c.loadProblems(ctx)
 	c.attention(ctx)
 	if c.webhooks(ctx); c.all > 0 && !c.failed {
 		c.outages(ctx)
@@ -153,6 +153,11 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 // state reports the state of a webhook, with a command that helps if there is one.
 func (c *tenantCheck) state(w *client.Webhook) {
 	label, reason := cli.StateOf(w)
+	status := c.statusOf(w.ID)
+	if w.State.Name == "paused" || w.State.Name == "switched_off" { // these don't end by themselves
+		status = "warning"
+	}
+
 	switch s := &w.State; {
 	case label == "active":
 		c.active++
@@ -160,28 +165,16 @@ func (c *tenantCheck) state(w *client.Webhook) {
 		c.allPaused++
 	case s.Name == "limited", len(w.Quarantined) > 0 && w.Status == "paused": // reported with their commands
 	case s.Name == "retry_after", s.Name == "on_hold", s.Name == "retrying":
-		c.add("webhook "+w.ID, "warning", "%s (%s): %s. To try now, run %s", w.Name, label,
+		c.add("webhook "+w.ID, status, "%s (%s): %s. To try now, run %s", w.Name, label,
 			strings.TrimSuffix(reason+" "+s.Advice+c.causeOf(w), "."), relay.TryNowCommand(w.ID, c.name))
 	case s.Name == "key_blocked":
 		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
 			s.EventID, w.Name, s.OrderingKey, relay.GiveUpCommand(w.ID, c.name, s.EventID))
 	default:
-		c.add("webhook "+w.ID, "warning", "%s (%s): %s", w.Name, label, strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
+		c.add("webhook "+w.ID, status, "%s (%s): %s", w.Name, label, strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
 	}
 	for _, q := range w.Quarantined {
 		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
-	}
-}
-
-// loadProblems loads the webhooks that need attention. Nodes of older versions don't know them, and webhooks reports
-// all other errors.
-func (c *tenantCheck) loadProblems(ctx context.Context) {
-	c.problems, c.inOutage = map[string]*client.Problem{}, map[string]int{}
-	for p, err := range c.ListProblems(ctx) {
-		if err != nil {
-			return
-		}
-		c.problems[p.WebhookID] = p
 	}
 }
 
@@ -206,6 +199,7 @@ func (c *tenantCheck) failures() {
 
 // outages reports the webhooks that lost deliveries while their receiver was unavailable, and how to replay them.
 func (c *tenantCheck) outages(ctx context.Context) {
+	c.inOutage = map[string]int{}
 	for o, err := range c.ListOutages(ctx) {
 		var e *client.Error
 		if forbidden(err) || errors.As(err, &e) && e.Status == http.StatusNotFound {
