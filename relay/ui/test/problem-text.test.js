@@ -40,3 +40,8 @@ test('failed deliveries are counted if nothing waits', () => {
 test('with more problems than are listed, only their number is said', () => {
   assert.equal(problemSummary([problem('switched_off')], 23, now), '23 webhooks need attention');
 });
+
+test('with many kinds of problems, only their number is said', () => {
+  const problems = ['on_hold', 'retry_after', 'switched_off', 'failing'].map(name => problem(name));
+  assert.equal(problemSummary(problems), '4 webhooks need attention');
+});

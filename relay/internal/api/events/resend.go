@@ -84,6 +84,9 @@ func (h Handler) Resend(w *relay.Webhook) error {
 		return err
 	}
 	if status, reason := w.Status(); w.DeliveriesPaused() {
+		if status == "disabled" {
+			status = "switched off"
+		}
 		if h.Principal.Customer != "" { // the reason may name a plugin
 			reason = "its state says why"
 		}

@@ -30,7 +30,7 @@ func List(r *web.Request) error {
 
 	isAdmin := r.Principal.Role == relay.RoleAdmin
 	if all && !isAdmin {
-		const message = "all_tenants needs an admin key; leave it out"
+		const message = "all_tenants needs the role admin; leave it out"
 		return &relay.Error{Code: relay.CodeForbidden, Field: "all_tenants", Message: message}
 	}
 

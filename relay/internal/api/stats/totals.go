@@ -84,7 +84,7 @@ func (h Handler) Totals() error {
 	owner, tenants := h.Tenant, []relay.Tenant{h.Principal.Tenant}
 	if all {
 		if h.Principal.Role != relay.RoleAdmin {
-			message := parameter + " needs a key with the role admin"
+			message := parameter + " needs the role admin; leave it out"
 			return &relay.Error{Code: relay.CodeForbidden, Field: parameter, Message: message}
 		}
 		owner, tenants = partitionstate.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)

@@ -24,6 +24,8 @@ const kinds = [
   ['late', 'is late', 'are late'],
 ];
 
+const maxKinds = 3;
+
 // kindOf follows the state, so that the sentence agrees with the badges. A failing plugin or filter counts as failing.
 const kindOf = (/** @type {Problem} */ {state, problem}) =>
   state.severity === 'problem' ? state.name.replace(/^(plugin|filter)_failing$/, 'failing') : problem;
@@ -33,13 +35,15 @@ const sumOf = (/** @type {Problem[]} */ problems, /** @type {'pending' | 'failed
 
 /**
  * problemSummary says in one sentence what is wrong: "4 webhooks are on hold, 4,700 deliveries wait, the oldest
- * 54 min". If there are more problems than these, it only says how many.
+ * 54 min". If there are more problems than these, or many kinds, it only says how many.
  * @param {Problem[]} problems
  * @param {number} [total]
  * @param {number} [now]
  */
 export function problemSummary(problems, total = problems.length, now = Date.now()) {
-  if (total > problems.length) return plural(total, 'webhook') + ' need attention';
+  const isTooLong = total > problems.length || new Set(problems.map(kindOf)).size > maxKinds;
+  if (isTooLong) return plural(total, 'webhook') + ' need attention';
+
   const parts = [];
   for (const [kind, one, many] of kinds) {
     const n = problems.filter(problem => kindOf(problem) === kind).length;
