@@ -56,9 +56,11 @@ func (s *Service) Figures(tenant uint32, operator bool) (map[uint32]relay.Attent
 		all[tenant] = a
 	}
 
-	for _, p := range s.Find(tenant) {
-		add(p.Webhook.Store, p.Attention)
-	}
+	s.eachTroubled(tenant, nil, func(_ *Facts, p Problem) {
+		if p.Webhooks > 0 {
+			add(p.Webhook.Store, p.Attention)
+		}
+	})
 
 	refused, err := s.refusedOf(tenant, operator)
 	for _, r := range refused {

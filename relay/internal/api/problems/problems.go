@@ -113,7 +113,7 @@ func (p *Problem) place() []uint64 {
 
 // Find returns the tenant's webhooks that need attention, the worst first. If only names webhooks of the tenant, it
 // skips the others. The tenant may be partitionstate.AllTenants.
-func (s *Service) Find(tenant uint32, only ...uint32) []Problem {
+func (s *Service) Find(tenant uint32, only ...uint32) []*Problem {
 	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
 		few := p.kind == "failing" && f.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
@@ -132,7 +132,7 @@ func (s *Service) Find(tenant uint32, only ...uint32) []Problem {
 
 // findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. Find has them only if
 // they are late, because a limit may have been set on purpose.
-func (s *Service) findLimited(tenant uint32, only ...uint32) []Problem {
+func (s *Service) findLimited(tenant uint32, only ...uint32) []*Problem {
 	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
 		all := f.ConditionsOf(p.Webhook)
 		i := slices.IndexFunc(all, func(c Condition) bool { return c.Wait == relay.WaitLimit })
@@ -144,39 +144,51 @@ func (s *Service) findLimited(tenant uint32, only ...uint32) []Problem {
 	})
 }
 
-// findAmongTroubled returns the problems that selects accepts, the worst first. It asks only about webhooks of which
-// anything is known.
-func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*Facts, *Problem) bool) (all []Problem) {
-	webhooks, troubled := SetOf(only...), slices.Clone(only)
+// findAmongTroubled returns the problems that selects accepts, the worst first.
+func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*Facts, *Problem) bool) []*Problem {
+	var all []*Problem
+	s.eachTroubled(tenant, only, func(f *Facts, p Problem) {
+		if selects(f, &p) {
+			all = append(all, &p)
+		}
+	})
+
+	slices.SortFunc(all, worstFirst)
+	return all
+}
+
+// eachTroubled judges the webhooks of which anything is known, and calls fn for each. Not all of them need attention.
+func (s *Service) eachTroubled(tenant uint32, only []uint32, fn func(*Facts, Problem)) {
+	webhooks := SetOf(only...)
+	troubled := slices.Clone(only)
 	if tenant == partitionstate.AllTenants {
 		webhooks = relay.AllWebhooks
 		for _, t := range s.KeyStore.Tenants("", math.MaxInt32) {
 			troubled = append(troubled, s.Registry.Stopped(t.Ordinal)...)
 		}
 	} else if len(only) == 0 {
-		webhooks, troubled = s.Registry.OfTenant(tenant), s.Registry.Stopped(tenant)
+		webhooks = s.Registry.OfTenant(tenant)
+		troubled = s.Registry.Stopped(tenant)
 	}
+
 	f := s.GatherFacts(webhooks)
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.Counts))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
+
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
 		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
 			c := f.StateOf(w)
 			n := f.Counts[ordinal]
-			if p := (Problem{c, judge(c, n), c.problem, n}); selects(f, &p) {
-				all = append(all, p)
-			}
+			fn(f, Problem{c, judge(c, n), c.problem, n})
 		}
 	}
-	slices.SortFunc(all, worstFirst)
-	return all
 }
 
-func worstFirst(a, b Problem) int { return slices.Compare(a.place(), b.place()) }
+func worstFirst(a, b *Problem) int { return slices.Compare(a.place(), b.place()) }
 
 // ListWebhooks returns a function like Registry.List for the webhooks that need attention.
-func ListWebhooks(problems []Problem) func(tenant, before uint32, limit int) []*relay.Webhook {
+func ListWebhooks(problems []*Problem) func(tenant, before uint32, limit int) []*relay.Webhook {
 	var webhooks []*relay.Webhook
 	for _, p := range problems {
 		webhooks = append(webhooks, p.Webhook)
@@ -205,7 +217,7 @@ func (h Handler) List() error {
 	if p.Err != nil {
 		return p.Err
 	}
-	var all []Problem
+	var all []*Problem
 	if only != 0 {
 		all = find(h.Tenant, only)
 	} else {
@@ -213,7 +225,7 @@ func (h Handler) List() error {
 	}
 	total, rest := len(all), all
 	if len(cursor) > 0 {
-		i, _ := slices.BinarySearchFunc(all, cursor, func(p Problem, at []uint64) int { return slices.Compare(p.place(), at) })
+		i, _ := slices.BinarySearchFunc(all, cursor, func(p *Problem, at []uint64) int { return slices.Compare(p.place(), at) })
 		rest = all[i:]
 	}
 	page, next := rest[:min(limit, len(rest))], ""
@@ -228,7 +240,7 @@ func (h Handler) List() error {
 			return err
 		}
 		for i := range page {
-			if items[i], err = h.newJSON(readers, &page[i]); err != nil {
+			if items[i], err = h.newJSON(readers, page[i]); err != nil {
 				return err
 			}
 		}
