@@ -22,13 +22,14 @@ test('by default, webhooks with problems come first, then all by name', () => {
   assert.equal(namesOf(sortWebhooks(webhooks, 'nonsense')), 'held stopped off shop 9 shop 10');
 });
 
-test('an active webhook with unsent events comes first too', () => {
+test('an active webhook with unsent events or failures comes first too', () => {
   const webhooks = [
     webhook('a'),
     webhook('b', 'notice'),
     webhook('c', 'ok', {problem: '2 events were not sent'}),
+    webhook('d', 'ok', {failed_deliveries: 1}),
   ];
-  assert.equal(namesOf(sortWebhooks(webhooks)), 'c b a');
+  assert.equal(namesOf(sortWebhooks(webhooks)), 'c d b a');
 });
 
 test('the highest number comes first, and the reverse order keeps names ascending', () => {
@@ -53,6 +54,7 @@ test('a URL is cut before the part in which it differs', () => {
   ]);
   assert.deepEqual(splitURL('http://a.example/'), ['', 'http://a.example/']);
   assert.equal(splitURL('https://shop.example.com/api/crm/')[1], '/api/crm/');
+  assert.deepEqual(splitURL('http://crm.example:8080/all'), ['http://crm.example:8080', '/all']);
   const long = 'https://a.example/' + 'x'.repeat(40);
   assert.equal(splitURL(long).join(''), long.slice('https://'.length));
   assert.equal(splitURL(long)[1].length, 22);

@@ -7,7 +7,8 @@ import {splitURL} from './webhook-order.js';
 // ShortURL leaves out the middle of a long URL, never its end.
 function ShortURL({url}) {
   const [start, end] = splitURL(url);
-  return html`<div class="short-url soft mono" title=${url}><span><${Text}>${start}</></span><${Text}>${end}</></div>`;
+  return html`<div class="short-url soft mono" title=${url}>
+    ${start && html`<span><${Text}>${start}</></span>`}<${Text}>${end}</></div>`;
 }
 
 /**

@@ -14,7 +14,8 @@ const byName = (/** @type {Webhook} */ a, /** @type {Webhook} */ b) =>
   names.compare(a.name, b.name) || (a.id < b.id ? -1 : 1);
 
 const severities = ['problem', 'notice', 'ok'];
-const severity = (/** @type {Webhook} */ w) => severities.indexOf(w.problem ? 'problem' : w.state.severity);
+const severity = (/** @type {Webhook} */ w) =>
+  severities.indexOf(w.problem || w.failed_deliveries ? 'problem' : w.state.severity);
 
 /** @type {Record<string, (a: Webhook, b: Webhook) => number>} */
 const comparisons = {
@@ -53,6 +54,7 @@ export function keepOrder(shown, webhooks) {
 }
 
 const maxTail = 22; // characters
+const minStart = 8; // longer than http://, and as wide as in .short-url
 
 /**
  * splitURL cuts a URL before its last characters, so that the middle can be left out: the end tells webhooks of one
@@ -61,9 +63,11 @@ const maxTail = 22; // characters
  * @returns {[start: string, end: string]}
  */
 export function splitURL(url) {
-  const text = url.replace(/^https:\/\//, ''),
-    at = Math.max(0, text.length - maxTail);
-  const slash = at > 0 ? text.indexOf('/', at) : -1;
+  const text = url.replace(/^https:\/\//, '');
+  if (text.length <= maxTail) return ['', text];
+
+  const at = Math.max(minStart, text.length - maxTail);
+  const slash = text.indexOf('/', at);
   if (slash >= 0 && slash < text.length - 2) return [text.slice(0, slash), text.slice(slash)];
   const cut = /[\udc00-\udfff]/.test(text.charAt(at)) ? at + 1 : at; // not within a character
   return [text.slice(0, cut), text.slice(cut)];

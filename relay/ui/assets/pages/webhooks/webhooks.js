@@ -93,7 +93,7 @@ function Row({w, hasCustomers, ...props}) {
     <${NameCell} w=${w}/>
     ${hasCustomers && html`<${CustomerCell} id=${w.customer}/>`}
     <${StatusCell} w=${w}/>
-    <td class="hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
+    <td class="w-spark hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
     <td class="num hide">${
       stats
         ? html`<span class=${rateColour(stats.success_rate, w)}>${percent(stats.success_rate)}</span>`
