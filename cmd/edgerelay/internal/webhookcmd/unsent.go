@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 type webhookUnsentCmd struct {
@@ -28,6 +30,10 @@ func (c *webhookUnsentCmd) Run(ctx context.Context, s *cli.Session) error {
 		if err != nil {
 			return err
 		}
+
+		if r.Replayed == 0 && r.JobID == "" {
+			warnIfUnsent(ctx, s, id)
+		}
 		return new(bulkFlags).printResult(ctx, s, "resent", r)
 	case c.Dismiss:
 		d, err := s.DismissUnsentEvents(ctx, id)
@@ -41,5 +47,23 @@ func (c *webhookUnsentCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.Print(u.Answer, func(w io.Writer) { fmt.Fprintln(w, cmp.Or(u.Message, "no unsent events")) })
+	return s.Print(u.Answer, func(w io.Writer) { fmt.Fprintln(w, describeUnsent(s, u)) })
+}
+
+// warnIfUnsent says which events remain after a resend that has sent nothing.
+func warnIfUnsent(ctx context.Context, s *cli.Session, webhookID string) {
+	if u, err := s.GetUnsentEvents(ctx, webhookID); err == nil && u.Count > 0 {
+		s.Warn(describeUnsent(s, u))
+	}
+}
+
+func describeUnsent(s *cli.Session, u *client.UnsentEvents) string {
+	if u.Count == 0 || u.Since.IsZero() {
+		return cmp.Or(u.Message, "no unsent events")
+	}
+
+	since := u.Since.Format(time.RFC3339Nano)
+	until := u.Since.Add(time.Millisecond).Format(time.RFC3339Nano)
+	return u.Message + " The command events get explains each. To find the first, run " +
+		s.Command("events", "list", "--since", since, "--until", until)
 }
