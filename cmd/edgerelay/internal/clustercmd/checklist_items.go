@@ -177,6 +177,8 @@ func (in *installation) checkWarnings() string {
 		}
 	}
 
+	slices.Sort(checks)
+	checks = slices.Compact(checks)
 	if len(checks) > 0 {
 		return "follow the advice above for " + checks[0] + andMore(len(checks))
 	}
