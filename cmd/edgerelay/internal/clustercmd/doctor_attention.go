@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,15 +15,13 @@ import (
 
 // attention reports refused events, unsent events and late deliveries, as the server has judged them.
 func (c *tenantCheck) attention(ctx context.Context) {
-	err := c.loadProblems(ctx)
-	if err == nil {
-		err = c.refusedEvents(ctx)
-	}
+	// Older nodes don't count refused events, and their problems lack late deliveries.
+	err := cmp.Or(c.loadProblems(ctx), c.refusedEvents(ctx))
 	c.judged = err == nil
 
 	olderNode := cli.HasStatus(err, http.StatusNotFound)
 	if err != nil && !olderNode && !forbidden(err) { // webhooks reports a missing permission
-		c.add("events", "warning", "not checked whether they arrive: %v", cli.Explain(err))
+		c.add("events", "warning", "cannot tell whether events arrive: %v", cli.Explain(err))
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
@@ -44,8 +43,7 @@ func (c *tenantCheck) attention(ctx context.Context) {
 	}
 }
 
-// statusOf returns the status of a finding that explains a webhook's state. As in the overview, a limit or a retry is
-// no reason to warn while no event is late.
+// statusOf returns "ok" if the server says that a webhook needs no attention, and otherwise "warning".
 func (c *tenantCheck) statusOf(webhookID string) string {
 	if c.judged && c.problems[webhookID] == nil {
 		return "ok"

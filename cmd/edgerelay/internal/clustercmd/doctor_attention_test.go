@@ -73,6 +73,6 @@ func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
 			}
 		}))
 
-		clitest.Run(t, server.URL, "doctor", "--tenant", "shop").Want(t, 0, "not checked whether they arrive")
+		clitest.Run(t, server.URL, "doctor", "--tenant", "shop").Want(t, 0, "cannot tell whether events arrive")
 	})
 }

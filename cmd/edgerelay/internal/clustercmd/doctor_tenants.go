@@ -150,12 +150,15 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 	}
 }
 
+// temporaryStates usually end by themselves, unlike a pause.
+var temporaryStates = []string{"retrying", "retry_after", "slow_receiver", "slow_plugins"}
+
 // state reports the state of a webhook, with a command that helps if there is one.
 func (c *tenantCheck) state(w *client.Webhook) {
 	label, reason := cli.StateOf(w)
-	status := c.statusOf(w.ID)
-	if w.State.Name == "paused" || w.State.Name == "switched_off" { // these don't end by themselves
-		status = "warning"
+	status := "warning"
+	if w.State.Severity == "notice" && slices.Contains(temporaryStates, w.State.Name) {
+		status = c.statusOf(w.ID)
 	}
 
 	switch s := &w.State; {
@@ -171,7 +174,8 @@ func (c *tenantCheck) state(w *client.Webhook) {
 		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
 			s.EventID, w.Name, s.OrderingKey, relay.GiveUpCommand(w.ID, c.name, s.EventID))
 	default:
-		c.add("webhook "+w.ID, status, "%s (%s): %s", w.Name, label, strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
+		c.add("webhook "+w.ID, status, "%s (%s): %s", w.Name, label,
+			strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
 	}
 	for _, q := range w.Quarantined {
 		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))

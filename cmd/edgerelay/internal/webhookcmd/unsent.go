@@ -64,6 +64,7 @@ func describeUnsent(s *cli.Session, u *client.UnsentEvents) string {
 
 	since := u.Since.Format(time.RFC3339Nano)
 	until := u.Since.Add(time.Millisecond).Format(time.RFC3339Nano)
-	return u.Message + " The command events get explains each. To find the first, run " +
+	return u.Message + " For the reason, run edgerelay events get ID. " +
+		"To list the events from when this began, run " +
 		s.Command("events", "list", "--since", since, "--until", until)
 }

@@ -18,8 +18,9 @@ func TestResendWithABrokenFilterLeadsToTheFirstUnsentEvent(t *testing.T) {
 			<-time.After(2 * time.Second)
 		}
 
-		s := clitest.Run(t, n.URL, "webhooks", "unsent", id, "--resend").Want(t, 0, "resent 0", "2 events were not sent")
-		_, command, _ := strings.Cut(s.Err, "run edgerelay ")
+		s := clitest.Run(t, n.URL, "webhooks", "unsent", id, "--resend")
+		s.Want(t, 0, "resent 0", "2 events were not sent")
+		_, command, _ := strings.Cut(s.Err, "began, run edgerelay ")
 
 		s = clitest.Run(t, n.URL, strings.Fields(command)...).Want(t, 0, "earlier")
 		if strings.Contains(s.Out, "later") {

@@ -225,7 +225,9 @@ func (h Handler) List() error {
 	}
 	total, rest := len(all), all
 	if len(cursor) > 0 {
-		i, _ := slices.BinarySearchFunc(all, cursor, func(p *Problem, at []uint64) int { return slices.Compare(p.place(), at) })
+		i, _ := slices.BinarySearchFunc(all, cursor, func(p *Problem, at []uint64) int {
+			return slices.Compare(p.place(), at)
+		})
 		rest = all[i:]
 	}
 	page, next := rest[:min(limit, len(rest))], ""

@@ -54,7 +54,7 @@ export function keepOrder(shown, webhooks) {
 }
 
 const maxTail = 22; // characters
-const minStart = 8; // longer than http://, and as wide as in .short-url
+const minStart = 8; // longer than http://; equals the min-width of .short-url > span
 
 /**
  * splitURL cuts a URL before its last characters, so that the middle can be left out: the end tells webhooks of one
