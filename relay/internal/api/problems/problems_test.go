@@ -19,7 +19,7 @@ func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
 		if len(all) != 1 {
 			t.Fatalf("%d problems", len(all))
 		}
-		if p, err := r.newJSON(nil, &all[0]); err != nil || p.Since != since {
+		if p, err := r.newJSON(nil, all[0]); err != nil || p.Since != since {
 			t.Errorf("since %v, %v, want %v", p.Since, err, since)
 		}
 	}
