@@ -66,6 +66,8 @@ func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
 			switch r.URL.Path {
 			case "/api/problems":
 				w.WriteHeader(http.StatusInternalServerError)
+			case "/api/refused-events":
+				fmt.Fprint(w, `{"success":true,"data":{"count":0,"reasons":[]}}`)
 			case "/api/cluster":
 				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
 			default:
