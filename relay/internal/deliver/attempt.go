@@ -160,6 +160,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	if judged {
 		items = w.judge(&r.Result, webhook, attempts, m.Time)
 	}
+	w.buffers.ReviewToken(r.Result)
 
 	// One outcome counts for the receiver's health. A receiver that has accepted any item works.
 	accepted := func(item sender.Result) bool { return item.Class.Has(relay.ClassAccepted) }

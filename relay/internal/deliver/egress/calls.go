@@ -136,6 +136,7 @@ func (r *Router) respond(req request, body []byte) response {
 	var b sender.Buffers
 	req.Message.Body = body
 	result := w.Sender.Send(*req.Message, &b)
+	b.ReviewToken(result) // only by its status, because the leader applies the rules
 	if result.Busy {
 		return response{Busy: true}
 	}

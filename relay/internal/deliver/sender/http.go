@@ -121,6 +121,7 @@ func (h *httpSender) sendWithToken(b *Buffers) *wire.Error {
 			*resp = wire.Response{Duration: waited}
 			return err
 		}
+		b.token = value
 		b.secrets = append(b.secrets, value)
 		req.HeaderLines = headerLine(header, h.webhook.Auth.Header(), h.tokenPrefix+value)
 		req.Timeout = timeout - waited

@@ -41,6 +41,16 @@ type Buffers struct {
 	response wire.Response
 	http     *httpSender // of the last attempt; nil: it was a mail
 	secrets  []string    // of this request only: access tokens, and headers that plugins have set
+	token    string      // the access token of the last attempt, if this node has sent one
+}
+
+// ReviewToken lets the access token of the last attempt be renewed if it may be the reason for a failure. It must be
+// called after each attempt, with the result that the rules have left.
+func (b *Buffers) ReviewToken(r Result) {
+	if b.token != "" && r.Answered() && !r.Class.Has(relay.ClassAccepted) {
+		b.http.tokens.Suspect(b.token, r.StatusCode)
+	}
+	b.token = ""
 }
 
 // DetailsSize estimates the size of Details, in bytes.

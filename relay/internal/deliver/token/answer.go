@@ -21,6 +21,7 @@ type answer struct {
 	token             string
 	refreshToken      string        // "": the old one stays valid
 	lifetime          time.Duration // 0: unknown
+	noTimeLeft        bool          // expires_in is 0 or negative
 	code, description string        // of an error; they may repeat secrets
 	html              bool
 	defect            string // why there is no usable token; "": there is one
@@ -28,6 +29,9 @@ type answer struct {
 
 // maxToken limits a token, in bytes. Each webhook of a login stores a copy.
 const maxToken = 16 << 10
+
+// neverExpires is the usual expires_in of a permanent token.
+const neverExpires = -1
 
 const tooLong = "sent a token that is longer than 16 KiB"
 
@@ -73,9 +77,13 @@ func parseAnswer(body []byte) (a answer) {
 		a.code = text(nested["code"])
 	}
 	a.description = cmp.Or(text(fields.Description), text(nested["message"]), text(fields.Message))
-	if seconds, _ := strconv.ParseFloat(strings.TrimSpace(fmt.Sprint(fields.ExpiresIn)), 64); seconds > 0 {
+
+	seconds, err := strconv.ParseFloat(strings.TrimSpace(fmt.Sprint(fields.ExpiresIn)), 64)
+	if seconds > 0 {
 		a.lifetime = time.Duration(min(max(seconds, 1), math.MaxInt32)) * time.Second
 	}
+	a.noTimeLeft = err == nil && seconds <= 0 && seconds != neverExpires
+
 	switch kind := strings.ToLower(text(fields.Type)); {
 	case fields.Token == nil:
 		a.defect = "sent no access_token" + checkURL

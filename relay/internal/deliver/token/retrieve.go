@@ -135,11 +135,29 @@ func (s *Source) retrieve(refreshToken string) (r result) {
 	}
 
 	r.token.value = a.token
-	if a.lifetime > 0 {
-		r.token.renewAt = began.Add(a.lifetime / 10 * 9)
-		r.token.expires = time.Now().Add(a.lifetime)
+	if lifetime := s.lifetime(a); lifetime > 0 {
+		r.token.renewAt = began.Add(lifetime / 10 * 9)
+		r.token.expires = time.Now().Add(lifetime)
 	}
 	return r
+}
+
+// lifetime returns how long the token of an answer is used, or 0 if there is no limit.
+//
+// With expires_in 0, some providers mean the token's last second, and others that it never expires. So such a token is
+// used for as long as the provider has been giving that answer, which soon makes requests to the latter rare.
+func (s *Source) lifetime(a answer) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if !a.noTimeLeft {
+		s.noTimeLeftSince = time.Time{}
+		return a.lifetime
+	}
+	if s.noTimeLeftSince.IsZero() {
+		s.noTimeLeftSince = time.Now()
+	}
+	return min(max(time.Since(s.noTimeLeftSince), time.Second), time.Hour)
 }
 
 // quote returns the provider's error code and description. It leaves out each of them if it repeats a secret. sent has

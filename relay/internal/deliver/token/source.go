@@ -128,9 +128,11 @@ type Source struct {
 	version uint64   // of the login from which a token was last taken
 	running *request // nil: no token is being requested
 	last    *request // the newest request, which may have ended
-	// forcedAt is when Replace last asked for a new token.
-	forcedAt time.Time
-	backoff  time.Duration // the pause after the last request; 0: it succeeded
+	// When a new token was last requested: for any reason, by Replace, and by Suspect.
+	requestedAt, forcedAt, suspectedAt time.Time
+	// noTimeLeftSince is the first of the latest answers in a row with answer.noTimeLeft, or zero.
+	noTimeLeftSince time.Time
+	backoff         time.Duration // the pause after the last request; 0: it succeeded
 	// No request starts before notBefore, which is askedUntil or later.
 	notBefore, askedUntil time.Time
 }
@@ -207,7 +209,7 @@ func (s *Source) RetryAfter() string {
 }
 
 // MayBeRefused reports whether a receiver's status can mean that the token no longer works. Some receivers answer 403
-// for an expired token. If the lifetime is known, that is never the cause.
+// for an expired token. If the lifetime is known, that is rarely the cause.
 func (s *Source) MayBeRefused(status int) bool {
 	if status != http.StatusForbidden {
 		return status == http.StatusUnauthorized
@@ -215,7 +217,33 @@ func (s *Source) MayBeRefused(status int) bool {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.token.expires.IsZero()
+	return !s.knowsLifetime()
+}
+
+// knowsLifetime reports whether the provider has said when the token expires. The caller holds s.mu.
+func (s *Source) knowsLifetime() bool { return !s.token.expires.IsZero() && s.noTimeLeftSince.IsZero() }
+
+// suspectEvery limits how often Suspect renews tokens that should still be valid, because providers may charge for them.
+const suspectEvery = time.Hour
+
+// Suspect renews a token in the background after an attempt with it has failed with a status. Receivers report an
+// expired token in many ways, such as a redirect to a login page or an error in the body of a 200.
+func (s *Source) Suspect(token string, status int) {
+	switch status {
+	case http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
+		http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return // the cause is the event or the receiver's load
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	now := time.Now()
+	tooSoon := now.Sub(s.requestedAt) < replaceEvery || s.knowsLifetime() && now.Sub(s.suspectedAt) < suspectEvery
+	if token == s.token.value && !tooSoon {
+		s.suspectedAt = now
+		s.start(now)
+	}
 }
 
 // replaceEvery is the shortest time between two token requests that receivers cause by refusing a token.
@@ -247,6 +275,7 @@ func (s *Source) start(now time.Time) {
 	if s.running == nil && !now.Before(s.notBefore) {
 		s.running = &request{done: make(chan struct{})}
 		s.last = s.running
+		s.requestedAt = now
 		go s.run(s.running, s.version)
 	}
 }
@@ -286,6 +315,7 @@ func (s *Source) run(r *request, version uint64) {
 		asked, _ := retry.ParseRetryAfter(fresh.retryAfter, now)
 		asked = min(asked, s.cache.maxRetryAfter)
 		s.askedUntil = now.Add(asked)
+		s.suspectedAt = time.Time{} // a suspected token has not been replaced
 		s.backoff = min(max(2*s.backoff, time.Second), maxBackoff)
 		s.notBefore = now.Add(max(asked, s.backoff))
 		// The token may still be valid. Until it expires, try again after shorter and shorter times.

@@ -328,3 +328,54 @@ func TestProviderThatIsDownIsAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenWithNoTimeLeftIsNotKept(t *testing.T) {
+	for _, left := range []string{`0`, `"0"`, `0.0`, `-3`} {
+		synctest.Test(t, func(t *testing.T) {
+			body := `{"access_token":"old","expires_in":` + left + `}`
+			p := &provider{lifetime: 3600, response: &wire.Response{Status: 200, Body: []byte(body)}}
+			s := p.source(t)
+			expect(t, s, "old")
+
+			p.response = nil
+			time.Sleep(time.Second)
+			expect(t, s, "token 2")
+		})
+	}
+}
+
+func TestProviderThatAlwaysReportsNoTimeLeftGetsFewRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &provider{response: &wire.Response{Status: 200, Body: []byte(`{"access_token":"a","expires_in":0}`)}}
+		s := p.source(t)
+		for range 3600 {
+			expect(t, s, "a")
+			time.Sleep(time.Second)
+		}
+
+		if n := p.requests.Load(); n > 15 {
+			t.Errorf("%d requests in an hour", n)
+		}
+		if !s.MayBeRefused(http.StatusForbidden) {
+			t.Error("a 403 does not replace the token")
+		}
+	})
+}
+
+func TestFailingAttemptsCauseFewTokenRequests(t *testing.T) {
+	for _, c := range []struct{ lifetime, status, want int }{{-1, 400, 6}, {3600, 400, 2}, {-1, 422, 1}, {-1, 503, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &provider{lifetime: c.lifetime}
+			s := p.source(t)
+			for range 60 {
+				sent, _, _ := s.Token(time.Now().Add(time.Second))
+				s.Suspect(sent, c.status)
+				time.Sleep(time.Second)
+			}
+
+			if n := int(p.requests.Load()); n != c.want {
+				t.Errorf("%+v: %d requests in a minute", c, n)
+			}
+		})
+	}
+}
