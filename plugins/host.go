@@ -75,6 +75,7 @@ type Host struct {
 	compiler     compiler
 	compileQueue *exclusiveQueue // uploads that wait for the compiler
 	exclusive    *exclusiveQueue // guests that run for something other than a delivery
+	preparing    chan struct{}   // has an element for each module that Prepare is loading
 	runs         sync.Pool       // of *run
 	engines      engines
 
@@ -90,6 +91,10 @@ type Host struct {
 	released map[versionKey]time.Duration
 	closed   bool
 }
+
+// maxPreparing limits the modules that are loaded at once after a start, because each needs memory and a core. It
+// leaves room for cached modules while others wait for the compiler.
+const maxPreparing = 8
 
 // releasedTTL is longer than any attempt that still has the version in its chain.
 const releasedTTL = time.Hour
@@ -117,6 +122,7 @@ type version struct {
 func Open(o Options) (*Host, error) {
 	h := &Host{options: o, limits: o.Limits, maxOutput: cmp.Or(o.MaxOutput, 98_304), versions: map[versionKey]*version{}, pools: map[poolKey]*modulePool{}, released: map[versionKey]time.Duration{}}
 	h.runs.New = func() any { return new(run) }
+	h.preparing = make(chan struct{}, maxPreparing)
 	opened := time.Now()
 	h.now = func() time.Duration { return time.Since(opened) }
 	if o.Now != nil {
@@ -187,7 +193,7 @@ func (h *Host) Close() {
 }
 
 // Prepare makes a version ready for calls: it loads the code from the cache, or compiles it. It does nothing if the
-// version is ready.
+// version is ready. If ctx ends, Prepare returns at once.
 func (h *Host) Prepare(ctx context.Context, p *relay.Plugin) error {
 	v, err := h.version(p)
 	if err != nil {
@@ -197,6 +203,12 @@ func (h *Host) Prepare(ctx context.Context, p *relay.Plugin) error {
 		return fmt.Errorf("prepare plugin %s: %w", p.Ref(), err)
 	}
 	return nil
+}
+
+// Prepared reports whether a version has been loaded, so that a call does not wait for the compiler.
+func (h *Host) Prepared(p *relay.Plugin) bool {
+	v, err := h.version(p)
+	return err == nil && v.pool.ready.Load()
 }
 
 // version returns a version and registers it if necessary.

@@ -17,6 +17,7 @@ type modulePool struct {
 	sha    string
 
 	used    atomic.Uint64 // value of Host.uses at the last use
+	ready   atomic.Bool   // code was loaded at least once
 	uploads atomic.Int32  // uploads in progress that need the pool; it is not unloaded before they end
 
 	// loading is held while code is loaded or an instance is created.
@@ -28,7 +29,6 @@ type modulePool struct {
 	changed     sync.Cond // signals that busy has decreased
 	busy        int       // calls in progress, up to the host's limit; code is not unloaded while there are any
 	code        *compiledModule
-	ready       bool        // code was loaded at least once
 	idle        []*instance // most recently used last
 	closeReason error       // if set, no more calls start, and code is unloaded after the last one
 }
@@ -147,7 +147,8 @@ func (p *modulePool) build(ctx context.Context, program *program) (*compiledModu
 	}
 	p.failed = nil
 	p.mu.Lock()
-	p.code, p.ready = c, true
+	p.code = c
+	p.ready.Store(true)
 	p.mu.Unlock()
 	p.host.addResident(c.size)
 	return c, nil
@@ -211,15 +212,33 @@ func (p *modulePool) unloadable() bool {
 // prepare makes sure that the machine code exists, in memory or at least in the cache.
 func (p *modulePool) prepare(ctx context.Context) error {
 	p.mu.Lock()
-	if p.closeReason != nil || p.ready {
+	if p.closeReason != nil || p.ready.Load() {
 		defer p.mu.Unlock()
 		return p.closeReason
 	}
 	p.busy++ // prevents unloading during the load
 	p.mu.Unlock()
+
+	// Another caller may hold loading for as long as a compilation takes.
+	done := make(chan error, 1)
+	go func() { done <- p.loadAndRelease(ctx) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// loadAndRelease loads the code within maxPreparing. The caller has added to busy.
+func (p *modulePool) loadAndRelease(ctx context.Context) error {
 	defer p.release(nil)
 	p.loading.Lock()
 	defer p.loading.Unlock()
+
+	p.host.preparing <- struct{}{}
+	defer func() { <-p.host.preparing }()
+
 	_, err := p.load(ctx)
 	return err
 }

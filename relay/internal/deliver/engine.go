@@ -49,6 +49,9 @@ type Registry interface {
 
 // Plugins runs plugin chains. plugins.Host implements it.
 type Plugins interface {
+	// Prepared reports whether a version can run without being compiled first. Prepare waits until it can.
+	Prepared(p *relay.Plugin) bool
+	Prepare(ctx context.Context, p *relay.Plugin) error
 	// Run overwrites out.
 	Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult)
 	// RunExclusive runs a function that calls plugins outside of a delivery. One function runs at a time, and tenants

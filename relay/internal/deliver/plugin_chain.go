@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -29,6 +30,7 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 			if len(plugins) == 0 {
 				return true
 			}
+			e.preparePlugins(dl.lane, plugins)
 			w.chainCall = newChainCall(plugins, dl, webhook)
 			if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
 				e.waitForChain(dl)
@@ -37,6 +39,17 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 		}
 		if !e.takeCorrection(dl, dl.chain.Failed()) {
 			return true
+		}
+	}
+}
+
+// preparePlugins suspends the chains of a lane while plugins are compiled, so that other lanes can use the slots.
+func (e *Engine) preparePlugins(l *lane, chain []relay.ResolvedPlugin) {
+	for i := range chain {
+		if p := chain[i].Plugin; p != nil && !e.opt.Plugins.Prepared(p) {
+			e.chains.Suspend(&l.chains, func() {
+				_ = e.opt.Plugins.Prepare(context.Background(), p) // the chain fails with the same error
+			})
 		}
 	}
 }

@@ -20,6 +20,10 @@ import (
 // script has made-up plugins by name, or by name and config. Each gets the body and returns its result.
 type script map[string]func(in *relay.ChainInput, body []byte) relay.ChainResult
 
+func (s script) Prepared(*relay.Plugin) bool { return true }
+
+func (s script) Prepare(context.Context, *relay.Plugin) error { return nil }
+
 func (s script) RunExclusive(_ context.Context, _ uint32, run func() error) error { return run() }
 
 func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) {

@@ -80,6 +80,7 @@ type Queue struct {
 	meanTime  time.Duration // of a call
 	calls     int           // number of calls in meanTime, at most meanWindow
 	calling   int
+	suspended int    // calls of Suspend whose function has not returned
 	class     *class // nil: it has no class yet
 	place     int    // index in class.queues plus one; 0: it does not wait for a slot
 	crashes   crashCounts
@@ -161,7 +162,7 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 func (s *Scheduler) mayRunNow(q *Queue) bool {
 	s.classify(q)
 	return q.class == &s.quick && !q.isSlow() && len(q.waiting) == 0 && len(s.quick.queues) == 0 &&
-		s.running < s.slots && q.calling < s.slotsPerQueue
+		s.running < s.slots && q.calling < s.slotsPerQueue && q.suspended == 0
 }
 
 // Wait runs a delivery's chain as soon as it gets a slot. The delivery continues with ChainDone.
@@ -176,6 +177,24 @@ func (s *Scheduler) Wait(q *Queue, owner relay.Owner, d Delivery) {
 	s.waiting++
 	s.updatePlace(q)
 	s.startWaiting()
+}
+
+// Suspend calls wait in the background. No chain of the queue starts until it has returned.
+func (s *Scheduler) Suspend(q *Queue, wait func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q.suspended++
+	s.updatePlace(q)
+
+	s.goroutines.Go(func() {
+		wait()
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		q.suspended--
+		s.updatePlace(q)
+		s.startWaiting()
+	})
 }
 
 // Clear removes the waiting deliveries of a queue and returns them.
@@ -314,7 +333,7 @@ func (s *Scheduler) updatePlace(q *Queue) {
 		q.countedIn = q.class
 		q.class.owners.Add(q.owner, 1)
 	}
-	waits := len(q.waiting) > 0 && (q.calling == 0 || !q.isSlow() && q.calling < s.slotsPerQueue)
+	waits := len(q.waiting) > 0 && q.suspended == 0 && (q.calling == 0 || !q.isSlow() && q.calling < s.slotsPerQueue)
 	switch {
 	case waits && q.place == 0:
 		heap.Push(q.class, q)

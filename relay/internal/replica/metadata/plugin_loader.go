@@ -2,14 +2,11 @@ package metadata
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // Plugins runs plugin versions on this node. plugins.Host implements it.
@@ -25,8 +22,8 @@ type Plugins interface {
 	Stats() []relay.PluginStats
 }
 
-// PluginLoader loads plugin versions before this node accepts events that use them. A version that cannot be loaded
-// takes effect all the same: only the deliveries that need it fail, with an error that says why.
+// PluginLoader loads plugin versions ahead of the deliveries that use them. A version that cannot be loaded takes
+// effect all the same: only the deliveries that need it fail, with an error that says why.
 type PluginLoader struct {
 	group   *Group
 	plugins Plugins // nil: versions need no loading
@@ -35,19 +32,16 @@ type PluginLoader struct {
 	mu sync.Mutex
 	// started is set when the metadata log has been replayed. Versions are loaded from then on, because earlier ones
 	// may be deleted by the end of the log.
-	started bool
-	// loading has the versions that are not loaded yet. The value is true for those that the node needs before it is
-	// ready.
-	loading    map[metastate.PluginRef]bool
+	started    bool
 	prefetches map[pendingModule]chan struct{} // closed when loading has ended, successfully or not
 }
 
 // maxLoadWait is how long a metadata change waits for its plugins. Loading from the cache takes less. If a version has
-// to be compiled first, only the events that use it wait longer, not the metadata group.
+// to be compiled first, only the deliveries that use it wait longer, not the metadata group.
 const maxLoadWait = 250 * time.Millisecond
 
 func newPluginLoader(g *Group) *PluginLoader {
-	return &PluginLoader{group: g, loading: map[metastate.PluginRef]bool{}, prefetches: map[pendingModule]chan struct{}{}}
+	return &PluginLoader{group: g, prefetches: map[pendingModule]chan struct{}{}}
 }
 
 // PluginRef returns the reference of a plugin version.
@@ -71,8 +65,7 @@ func (l *PluginLoader) load(p *relay.Plugin) {
 	}
 }
 
-// waitLoaded loads versions before they are added to the registry. When it returns, they are loaded, or events that use
-// them are rejected until they are.
+// waitLoaded loads versions before they are added to the registry. It waits for at most maxLoadWait.
 func (l *PluginLoader) waitLoaded(versions ...*relay.Plugin) {
 	select {
 	case <-l.startLoading(versions):
@@ -89,14 +82,11 @@ func (l *PluginLoader) startLoading(versions []*relay.Plugin) (ready <-chan stru
 		close(done)
 		return done
 	}
-	for _, p := range versions {
-		if !l.isLoading(p) {
-			l.loading[PluginRef(p)] = false
-		}
-	}
 	l.running.Go(func() {
 		defer close(done)
-		l.loadAll(versions)
+		for _, p := range versions {
+			l.load(p)
+		}
 	})
 	return done
 }
@@ -107,8 +97,7 @@ func (l *PluginLoader) release(p *relay.Plugin) {
 	}
 }
 
-// Start loads the versions in use, which this node needs before it is ready, and enables loading of new ones. No event
-// may have been accepted yet.
+// Start loads the versions in use in the background, and enables loading of new ones.
 func (l *PluginLoader) Start() {
 	if l.plugins == nil {
 		return
@@ -118,9 +107,6 @@ func (l *PluginLoader) Start() {
 	inUse := l.group.opt.Registry.ActiveVersions()
 	l.mu.Lock()
 	l.started = true
-	for _, p := range inUse {
-		l.loading[PluginRef(p)] = true
-	}
 	l.mu.Unlock()
 	l.startLoading(inUse)
 }
@@ -131,61 +117,4 @@ func (l *PluginLoader) stop() {
 	l.started = false // nothing is loaded any more
 	l.mu.Unlock()
 	l.running.Wait()
-}
-
-// loadAll loads versions and removes them from l.loading.
-func (l *PluginLoader) loadAll(inUse []*relay.Plugin) {
-	for _, p := range inUse {
-		l.load(p)
-		l.mu.Lock()
-		delete(l.loading, PluginRef(p))
-		l.mu.Unlock()
-	}
-}
-
-// CountMissing returns how many versions are still missing before the node is ready.
-func (l *PluginLoader) CountMissing() (n int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, first := range l.loading {
-		if first {
-			n++
-		}
-	}
-	return n
-}
-
-// isLoading reports whether a version is not loaded yet. mu must be held.
-func (l *PluginLoader) isLoading(p *relay.Plugin) bool {
-	_, waits := l.loading[PluginRef(p)]
-	return waits
-}
-
-// CheckLoaded returns an error if an event uses a version that is not loaded yet. Events of inbound endpoints are
-// exempt, because some providers never repeat a request. Their deliveries wait for the version instead.
-func (l *PluginLoader) CheckLoaded(r *registry.Registry, events []partitionstate.NewEvent) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.loading) == 0 {
-		return nil
-	}
-	for i := range events {
-		event := events[i].Event
-		if l.group.Inbound.MayPublish(event.Store, event.Type) {
-			continue
-		}
-
-		for _, t := range event.Targets {
-			for _, link := range r.Chain(t.Webhook, t.Revision) {
-				if p := link.Plugin; p != nil && l.isLoading(p) {
-					return &relay.Error{
-						Code:       relay.CodeUnavailable,
-						Message:    fmt.Sprintf("the plugin %s is still being compiled", p.Ref()),
-						RetryAfter: 1,
-					}
-				}
-			}
-		}
-	}
-	return nil
 }

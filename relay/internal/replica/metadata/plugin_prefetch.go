@@ -24,7 +24,7 @@ const (
 	prefetchKept = 2 * LeaseDuration
 )
 
-// prefetchOnPeers makes the other nodes load a module. So none of them rejects events when the version takes effect,
+// prefetchOnPeers makes the other nodes load a module. So no delivery has to wait when the version takes effect,
 // and none has to compile it when it becomes a leader. A node that does not answer is not waited for. A node that fails
 // reports the error when the version exists.
 func (l *PluginLoader) prefetchOnPeers(ctx context.Context, module pendingModule) {

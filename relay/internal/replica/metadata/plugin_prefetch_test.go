@@ -7,7 +7,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
-	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -43,12 +42,10 @@ func TestEveryNodePrefetchesAModule(t *testing.T) {
 	})
 }
 
-// If a node takes long to load a version, it rejects only the events that use the version.
-func TestSlowNodeRejectsOnlyEventsWithThePlugin(t *testing.T) {
+func TestNodeThatLoadsSlowlyAcceptsEventsWithThePlugin(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		slow := r.Nodes["n2"]
-		blocked := make(chan struct{})
-		r.Plugins["n2"].Blocked = blocked
+		r.Plugins["n2"].Blocked = make(chan struct{})
 		if took := push(r, r.Nodes["n1"], "a"); took < metadata.PrefetchTimeout || took > metadata.PrefetchTimeout+2*metadata.LeaseDuration {
 			r.Errorf("the upload took %v", took)
 		}
@@ -61,25 +58,11 @@ func TestSlowNodeRejectsOnlyEventsWithThePlugin(t *testing.T) {
 			r.Errorf("n2 is not ready: %v", err)
 		}
 		// the partition's leader selects the webhooks
-		refused := 0
 		for i := range 20 {
-			if _, err := slow.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("early_", i))}); peer.CodeOf(err) == relay.CodeUnavailable {
-				refused++
-			} else if err != nil {
+			events := []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("early_", i))}
+			if _, err := slow.Service.Publisher.Accept(r.Context(), events); err != nil {
 				r.Error(err)
 			}
 		}
-		if refused == 0 {
-			r.Error("n2 accepts events with a plugin that is not loaded")
-		}
-		close(blocked)
-		r.WaitFor("n2 accepts events", func() bool {
-			for i := range 20 {
-				if _, err := slow.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{replicatest.Event(fmt.Sprint("late_", i))}); err != nil {
-					return false
-				}
-			}
-			return true
-		})
 	})
 }

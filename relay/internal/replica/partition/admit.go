@@ -25,9 +25,6 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err := matchWebhooks(p.opt.Cores, webhooks, events); err != nil {
 		return nil, err
 	}
-	if err := p.meta.Loader.CheckLoaded(webhooks, events); err != nil {
-		return nil, err
-	}
 	var reserved reservation
 	defer p.deliveries.release(&reserved)
 	first := events[0].Event

@@ -29,7 +29,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	free := uint64(0)
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
 	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
-	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{Loader: &metadata.PluginLoader{}}}}
+	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{}}}
 	p.partitions = &Partitions{host: *p.host}
 	p.leading.dispatcher = struct{ partitionstate.Dispatcher }{}
 	for _, c := range []struct {

@@ -41,9 +41,6 @@ func (s *Status) Ready() error {
 	if err := s.cutOff.Load(); err != nil {
 		return *err
 	}
-	if n := s.Metadata.Loader.CountMissing(); n > 0 {
-		return fmt.Errorf("%d plugins are still being compiled", n)
-	}
 	return nil
 }
 
