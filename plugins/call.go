@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -52,6 +53,7 @@ type invocation struct {
 	headers       *headers
 	usesWebhook   bool // the guest has read data of its webhook: see ChainResult.Reusable
 
+	aborted   *atomic.Bool
 	now       func() time.Duration
 	deadline  time.Duration
 	remaining int64 // fuel of the budget that the guest has not received yet
@@ -118,6 +120,9 @@ func (c *invocation) grant(fuel int64) int64 {
 	c.remaining += fuel
 	if c.remaining <= 0 {
 		panic(errFuel)
+	}
+	if c.aborted.Load() {
+		panic(nodeError(errClosed))
 	}
 	if c.now() > c.deadline {
 		panic(errTime)

@@ -89,7 +89,7 @@ type Host struct {
 	// released contains recently released versions and the times of their release. A call in progress may still ask for
 	// one, and must not load it again.
 	released map[versionKey]time.Duration
-	closed   bool
+	closed   atomic.Bool // running guests read it without mu
 }
 
 // maxPreparing limits the modules that are loaded at once after a start, because each needs memory and a core. It
@@ -178,10 +178,10 @@ var (
 	errReleased = errors.New("its version was deleted")
 )
 
-// Close waits for calls in progress. Later calls fail.
+// Close aborts calls and compilations, and waits for them to end. Later calls fail. It may be called more than once.
 func (h *Host) Close() {
 	h.mu.Lock()
-	h.closed = true
+	h.closed.Store(true)
 	h.mu.Unlock()
 	h.compiler.close()
 	for _, p := range h.pools { // no lock needed: pools does not change after closed is set
@@ -222,7 +222,7 @@ func (h *Host) version(p *relay.Plugin) (*version, error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.closed {
+	if h.closed.Load() {
 		return nil, errClosed
 	}
 	if v := h.versions[key]; v != nil {
@@ -253,7 +253,7 @@ func (h *Host) pool(tenant uint32, sha string) *modulePool {
 func (h *Host) holdUpload(tenant uint32, sha string) (*modulePool, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.closed {
+	if h.closed.Load() {
 		return nil, errClosed
 	}
 	p := h.pool(tenant, sha)
@@ -270,7 +270,7 @@ func (h *Host) releaseUpload(p *modulePool) {
 
 // dropIfUnused closes a pool that belongs to no version and no upload. The caller holds mu.
 func (h *Host) dropIfUnused(p *modulePool, why error) {
-	if h.closed || p.uploads.Load() > 0 {
+	if h.closed.Load() || p.uploads.Load() > 0 {
 		return
 	}
 	for _, v := range h.versions {
@@ -291,7 +291,7 @@ func (h *Host) Release(p *relay.Plugin) {
 	maps.DeleteFunc(h.released, func(_ versionKey, at time.Duration) bool { return now-at > releasedTTL })
 	h.released[key] = now
 	v := h.versions[key]
-	if v == nil || h.closed {
+	if v == nil || h.closed.Load() {
 		return
 	}
 	delete(h.versions, key)

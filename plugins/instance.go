@@ -37,6 +37,7 @@ func (c *compiledModule) instantiate(patience time.Duration) (in *instance, err 
 	}
 	in = &instance{}
 	in.call = invocation{Context: context.Background(), memory: memory, now: c.host.now, maxOutput: c.host.maxOutput}
+	in.call.aborted = &c.host.closed
 	in.call.begin(initBudgetFactor*c.host.limits.Fuel, c.host.now()+patience*initBudgetFactor*c.host.wallClock())
 	ctx := experimental.WithMemoryAllocator(&in.call, experimental.MemoryAllocatorFunc(func(uint64, uint64) experimental.LinearMemory { return memory }))
 	c.starting.Lock()

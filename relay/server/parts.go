@@ -306,15 +306,16 @@ func (n *Node) startEngine(context.Context) error {
 		Disable:              n.disable,
 		Down:                 n.replicas.Outages.Down,
 		Quarantine:           n.quarantine,
+		Abort: func() {
+			client.Close()
+			if mailServer != nil {
+				mailServer.Close()
+			}
+			n.plugins.Close() // last, because on_error may send the original event of an aborted plugin
+		},
 	})
 	n.replicas.Cluster.Egress = n.engine.Egress.Problem
-	n.onStop(func() {
-		client.Close()
-		if mailServer != nil {
-			mailServer.Close()
-		}
-		n.engine.Close()
-	})
+	n.onStop(n.engine.Close)
 	return nil
 }
 

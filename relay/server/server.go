@@ -151,7 +151,7 @@ func (n *Node) Done() <-chan struct{} { return n.ctx.Done() }
 var ErrRemoved = reconcile.ErrNodeRemoved
 
 // Stop stops the node. It keeps serving for --shutdown-delay, hands its partitions over, and waits for attempts and
-// requests in progress for at most --drain-timeout. A node that has failed stops at once.
+// requests in progress for at most --drain-timeout. Then it aborts them. A node that has failed stops at once.
 func (n *Node) Stop() error {
 	defer n.close()
 	n.delayStop()
@@ -180,16 +180,32 @@ func (n *Node) delayStop() {
 	}
 }
 
+// refreshGrace is how long after --drain-timeout a node waits for a new refresh token. An aborted attempt is repeated,
+// but a lost token needs a new login. With the default timeout, this covers the longest token request.
+const refreshGrace = 10 * time.Second
+
 func (n *Node) drain() error {
 	timeout := n.live.Load().DrainTimeout
 	n.log.Info("shutting down: waiting for in-flight deliveries. Send the signal again to exit now", "at_most", timeout)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	refreshes, cancelRefreshes := context.WithTimeout(context.Background(), timeout+refreshGrace)
+	defer cancelRefreshes()
+
 	n.replicas.Leaders.TransferAll(ctx) // first, so that no partition has to wait for an election
-	n.engine.Tokens.Drain(ctx)          // before a slow receiver can use up the time
+	n.engine.Tokens.Drain(refreshes)
+	if refreshes.Err() != nil {
+		n.log.Warn("stopped waiting for token refreshes: their webhooks may need a new login")
+	}
 	n.engine.Drain(ctx)
 	n.streams.Close() // streams don't end by themselves
-	return n.api.Shutdown(ctx)
+
+	err := n.api.Shutdown(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		n.log.Warn("API requests in progress were aborted")
+		return nil
+	}
+	return err
 }
 
 // onStop registers a function that undoes a step of Start. The functions are called in reverse order.

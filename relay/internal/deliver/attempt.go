@@ -100,6 +100,9 @@ func (w *worker) eventErased(dl *delivery) bool {
 func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 	e, first := w.engine, attempts[0]
 	result := w.send(webhook, attempts...)
+	if e.aborted() {
+		return
+	}
 	if result.Class.Has(relay.ClassGone) {
 		now := e.opt.Now()
 		e.disable(first.o, webhook.Webhook, result.GoneReason, now, now)

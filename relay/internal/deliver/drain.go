@@ -28,6 +28,17 @@ func (e *Engine) Drain(ctx context.Context) {
 	}
 }
 
+// aborted reports whether Close was called. An attempt that ends afterwards says nothing about its receiver or plugins,
+// so it is not recorded, and the next dispatcher repeats it.
+func (e *Engine) aborted() bool {
+	select {
+	case <-e.quit:
+		return true
+	default:
+		return false
+	}
+}
+
 // drainRound starts no attempts for up to stopTime and returns true if none is in flight then. Otherwise all webhooks
 // continue except those with attempts in flight, and it returns false when these attempts have ended.
 func (e *Engine) drainRound(ctx context.Context) bool {

@@ -106,6 +106,8 @@ type Options struct {
 	EgressPeers egress.Peers
 	// Logins stores refresh tokens. Only webhooks that have one need it.
 	Logins token.Logins
+	// Abort makes the calls of Client, Mail and Plugins fail at once. Close calls it; nil: Close waits for them.
+	Abort func()
 	// Metrics observes the results of attempts; nil: nothing does.
 	Metrics Metrics
 	// Tracer makes the spans of deliveries; nil: nothing does.
@@ -208,7 +210,7 @@ func New(opt Options) *Engine {
 	return e
 }
 
-// Close stops the workers. All dispatchers must have been stopped before.
+// Close aborts the attempts in flight and stops the workers. All dispatchers must have been stopped before.
 func (e *Engine) Close() {
 	e.unwatch()
 	e.mu.Lock()
@@ -218,9 +220,12 @@ func (e *Engine) Close() {
 	e.workers.work.Broadcast()
 	e.mu.Unlock()
 	e.Egress.Abort()
+	if e.opt.Abort != nil {
+		e.opt.Abort()
+	}
+	e.Tokens.Close()
 	e.stopping.Wait()
 	e.Egress.Close()
-	e.Tokens.Drain(context.Background()) // refreshes read the database, which is closed next
 	e.chains.Close()
 	e.Quotas.Close()
 	e.logOutages()

@@ -26,13 +26,13 @@ func (e *Engine) Test(
 	}
 	e.mu.Unlock()
 	if closed {
-		return nil, nil, &relay.Error{
-			Code:       relay.CodeUnavailable,
-			Message:    "this node is shutting down",
-			RetryAfter: 1,
-		}
+		return nil, nil, errShuttingDown()
 	}
 	return (&worker{engine: e}).test(ctx, w, eventType, eventID, data)
+}
+
+func errShuttingDown() error {
+	return &relay.Error{Code: relay.CodeUnavailable, Message: "this node is shutting down", RetryAfter: 1}
 }
 
 // test sends a test event. It makes one attempt, whatever the state of the webhook.
@@ -69,6 +69,9 @@ func (w *worker) test(
 		EventID:    eventID,
 	}
 	result := w.send(ready, attempt{dl, o})
+	if e.aborted() {
+		return nil, nil, errShuttingDown()
+	}
 	switch {
 	case o.Error != "":
 		o.State = relay.Dead // a failed test is not retried

@@ -65,7 +65,7 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 		w.chainResult = relay.ChainResult{}
 	}
 	switch {
-	case !record:
+	case !record, e.aborted():
 	case handedOver:
 		dl.lane.d.partition.RecordLateOutcome(o)
 	default:

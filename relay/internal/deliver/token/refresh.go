@@ -49,6 +49,12 @@ func AwaitsLogin(err string) bool {
 	return ok && (strings.HasPrefix(reason, needsLogin) || reason == awaitsCluster)
 }
 
+// Close ends the pauses of attempts, and waits until no refresh uses Logins any more.
+func (c *Cache) Close() {
+	close(c.closed)
+	c.Drain(context.Background())
+}
+
 // Drain lets no further refresh start, and waits until those in progress have stored their tokens, or until ctx ends.
 func (c *Cache) Drain(ctx context.Context) {
 	c.mu.Lock()

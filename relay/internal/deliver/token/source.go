@@ -24,6 +24,7 @@ type Cache struct {
 	maxRetryAfter time.Duration
 	logins        Logins
 	refreshes     sync.WaitGroup // of logins, in progress
+	closed        chan struct{}
 
 	mu       sync.Mutex
 	sources  map[settings]*Source
@@ -53,7 +54,13 @@ const maxSources = 10_000
 // NewCache returns an empty cache. Its sources request tokens with send, which is Client.Do of package wire.
 // They wait for at most maxRetryAfter if a provider asks them to.
 func NewCache(send func(*wire.Request, *wire.Response) *wire.Error, maxRetryAfter time.Duration, logins Logins) *Cache {
-	return &Cache{send: send, maxRetryAfter: maxRetryAfter, logins: logins, sources: map[settings]*Source{}}
+	return &Cache{
+		send:          send,
+		maxRetryAfter: maxRetryAfter,
+		logins:        logins,
+		closed:        make(chan struct{}),
+		sources:       map[settings]*Source{},
+	}
 }
 
 // Source returns the source of a webhook's tokens. tls has the webhook's certificates, or is nil.
@@ -174,7 +181,10 @@ func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *wire.
 		return token, false, nil
 	}
 	if pause > 0 && pause <= min(maxBackoff, time.Until(deadline)/2) {
-		time.Sleep(pause)
+		select {
+		case <-time.After(pause):
+		case <-s.cache.closed:
+		}
 		if token, r, _ = s.current(); token != "" {
 			return token, true, nil
 		}

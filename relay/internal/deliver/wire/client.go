@@ -59,6 +59,8 @@ const (
 
 // Client sends requests and keeps connections for reuse. Its methods may be called from any number of goroutines.
 type Client struct {
+	ctx       context.Context // ends with Close
+	cancel    context.CancelFunc
 	policy    destination.Policy
 	dns       *dnsCache
 	connect   dialFunc
@@ -99,13 +101,17 @@ func New(o Options) *Client {
 		},
 		idle: newPool(cmp.Or(o.MaxIdlePerHost, defaultMaxIdlePerHost), o.MaxIdle, cmp.Or(o.IdleTimeout, defaultIdleTimeout), o.Now),
 	}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.exchanges.New = func() any { return newExchange() }
 	return c
 }
 
-// Close closes the idle connections and waits for the client's goroutine. Attempts in progress continue, and then close
-// their connections. Close may be called more than once.
-func (c *Client) Close() { c.idle.close() }
+// Close closes all connections and waits for the client's goroutine. Attempts in progress fail at once, and later ones
+// send nothing. Close may be called more than once.
+func (c *Client) Close() {
+	c.cancel()
+	c.idle.close()
+}
 
 // Do makes one attempt and fills resp. It blocks for at most req.Timeout. A nil result means that the receiver
 // responded with resp.Status, whatever that is.
@@ -140,7 +146,7 @@ func (c *Client) attempt(x *exchange) *Error {
 			c.putOrClose(key, x)
 			return err
 		}
-		_ = kept.raw.Close()
+		kept.close()
 		x.resp.reset()
 		if !x.sent.IsZero() {
 			break
@@ -163,8 +169,7 @@ func (c *Client) attempt(x *exchange) *Error {
 func (c *Client) putOrClose(key hostKey, x *exchange) {
 	kept := x.reusable && c.idle.put(key, x.conn)
 	if !kept && !(x.complete && !x.reusable && c.idle.letPeerClose(x.conn)) {
-		// an error here does not change the result of the attempt
-		_ = x.conn.raw.Close()
+		x.conn.close()
 	}
 }
 
@@ -184,7 +189,7 @@ func (c *Client) reuse(key hostKey, x *exchange) *conn {
 		if valid {
 			return kept
 		}
-		_ = kept.raw.Close()
+		kept.close()
 		if err != nil { // dialling a new connection returns the same error
 			return nil
 		}

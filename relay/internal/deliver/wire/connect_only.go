@@ -15,7 +15,7 @@ func (c *Client) connectOnly(x *exchange) *Error {
 	if err != nil {
 		return err
 	}
-	defer fresh.raw.Close()
+	defer fresh.close()
 
 	if fresh.forwarder != nil {
 		_ = fresh.raw.SetDeadline(x.deadline)

@@ -18,7 +18,19 @@ type conn struct {
 	idleSince   time.Time     // guarded by the pool's lock
 	lifetime    time.Duration // how long it may be idle
 	checker     *idleChecker
-	forwarder   *Proxy // proxy that forwards plain HTTP requests; nil if the connection leads to the receiver
+	forwarder   *Proxy      // proxy that forwards plain HTTP requests; nil if the connection leads to the receiver
+	unwatch     func() bool // ends the wait for Client.Close
+}
+
+// newConn returns a connection that Close interrupts. The caller must close it.
+func (c *Client) newConn(raw net.Conn, addr netip.Addr, remote string) *conn {
+	unwatch := context.AfterFunc(c.ctx, func() { _ = raw.Close() })
+	return &conn{raw: raw, rw: raw, addr: addr, remote: remote, checker: newIdleChecker(raw), unwatch: unwatch}
+}
+
+func (c *conn) close() {
+	c.unwatch()
+	_ = c.raw.Close() // an error does not change the result of an attempt
 }
 
 // maxAddresses limits how many addresses of a host an attempt tries.
@@ -27,6 +39,9 @@ const maxAddresses = 8
 // dial opens a new connection for the exchange and records the duration of each phase. No part of the request is sent
 // yet, so if an address refuses the connection, hangs or fails the TLS handshake, dial can try the next one.
 func (c *Client) dial(x *exchange) (*conn, *Error) {
+	if err := c.ctx.Err(); err != nil {
+		return nil, ioError(err, "connecting")
+	}
 	if c.proxy != nil && c.policy.ProxyResolves {
 		return c.dialByName(x)
 	}
@@ -51,7 +66,7 @@ func (c *Client) dial(x *exchange) (*conn, *Error) {
 			if err = c.secure(x, fresh, len(rest)); err == nil {
 				return fresh, nil
 			}
-			_ = fresh.raw.Close()
+			fresh.close()
 		}
 		if first == nil {
 			first = err
@@ -71,7 +86,7 @@ func (c *Client) resolve(x *exchange) (hostAddrs, *Error) {
 		return hostAddrs{addrs: []netip.Addr{t.IP}}, nil
 	}
 	began := time.Now()
-	ctx, cancel := context.WithDeadline(context.Background(), x.deadline)
+	ctx, cancel := context.WithDeadline(c.ctx, x.deadline)
 	defer cancel()
 	found, asked, err := c.dns.lookup(ctx, t.Host)
 	if !asked {

@@ -20,7 +20,7 @@ func (c *Client) dialByName(x *exchange) (*conn, *Error) {
 	if err := c.allowedName(x.req); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithDeadline(context.Background(), x.deadline)
+	ctx, cancel := context.WithDeadline(c.ctx, x.deadline)
 	defer cancel()
 	tunnel := ""
 	if t.TLS {
@@ -35,14 +35,14 @@ func (c *Client) dialByName(x *exchange) (*conn, *Error) {
 		}
 		return nil, err
 	}
-	fresh := &conn{raw: raw, rw: raw, addr: t.IP.Unmap(), remote: t.Addr, checker: newIdleChecker(raw)}
+	fresh := c.newConn(raw, t.IP.Unmap(), t.Addr)
 	x.resp.Remote = fresh.remote
 	if !t.TLS {
 		fresh.forwarder = c.proxy
 		return fresh, nil
 	}
 	if err := c.secure(x, fresh, 0); err != nil {
-		_ = raw.Close()
+		fresh.close()
 		return nil, err
 	}
 	return fresh, nil

@@ -87,11 +87,11 @@ type dialResult struct {
 // one has failed. Late addresses are added when they are known. It returns the first connection and the addresses that
 // have not failed, or the first error if there is no connection. All its goroutines have ended when it returns.
 func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline time.Time) (won *conn, rest []netip.Addr, first *Error) {
-	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	ctx, cancel := context.WithDeadline(c.ctx, deadline)
 	defer cancel()
 	if len(addrs) == 1 && !late.pending() { // the usual case needs no goroutine
 		r := c.dialAddr(ctx, addrs[0], port)
-		return r.conn(port), nil, r.err
+		return c.connOf(r, port), nil, r.err
 	}
 	ends := make(chan dialResult)
 	started, running := 0, 0
@@ -131,7 +131,7 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 			running--
 			switch {
 			case r.raw != nil && won == nil:
-				won = r.conn(port)
+				won = c.connOf(r, port)
 				started = len(addrs) // do not start any more
 				cancel()
 			case r.raw != nil:
@@ -170,9 +170,9 @@ func (c *Client) dialAddr(ctx context.Context, addr netip.Addr, port string) dia
 	return dialResult{addr, raw, nil}
 }
 
-func (r *dialResult) conn(port string) *conn {
+func (c *Client) connOf(r dialResult, port string) *conn {
 	if r.raw == nil {
 		return nil
 	}
-	return &conn{raw: r.raw, rw: r.raw, addr: r.addr, remote: net.JoinHostPort(r.addr.String(), port), checker: newIdleChecker(r.raw)}
+	return c.newConn(r.raw, r.addr, net.JoinHostPort(r.addr.String(), port))
 }

@@ -133,7 +133,7 @@ func (p *pool) surplus(keep int) []*conn {
 
 func closeAll(conns []*conn) {
 	for _, c := range conns {
-		_ = c.raw.Close()
+		c.close()
 	}
 }
 

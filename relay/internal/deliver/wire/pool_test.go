@@ -95,8 +95,9 @@ func TestCloseEndsIdleConnections(t *testing.T) {
 	c.Close()
 	c.Close()
 	wait(t, closed)
-	mustRespond(t, c, s.post(t)) // not kept, because no goroutine would close it
-	wait(t, closed)
+	if c.Do(s.post(t), new(wire.Response)) == nil {
+		t.Error("a closed client has sent a request")
+	}
 }
 
 // redialScript responds to the first request of the first connection. It reads the second request completely and then

@@ -106,10 +106,13 @@ func (p *Partitions) Close() {
 	closeAll(p.All())
 }
 
+// closeAll closes partitions concurrently, because each may wait for its attempts in flight.
 func closeAll(all []*Partition) {
+	var closing sync.WaitGroup
 	for _, p := range all {
-		p.close()
+		closing.Go(p.close)
 	}
+	closing.Wait()
 }
 
 // SetLost sets the partitions that have lost their majority.

@@ -196,14 +196,21 @@ func (l *Leaders) TransferAll(ctx context.Context) {
 		return l.bestSuccessor(g, nodes)
 	}
 
+	// The transfers run concurrently, because each may wait for its attempts in flight.
+	var transfers sync.WaitGroup
 	for _, p := range l.Partitions.All() {
 		if !p.Leads() || len(p.Raft().Members()) < 2 {
 			continue
 		}
-		if err := p.TransferLeadership(ctx, successor(p.Raft())); err != nil {
-			l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "error", err)
-		}
+		to := successor(p.Raft())
+		transfers.Go(func() {
+			if err := p.TransferLeadership(ctx, to); err != nil {
+				l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "error", err)
+			}
+		})
 	}
+	transfers.Wait()
+
 	if l.Metadata.Leads() && len(l.Metadata.Raft().Members()) > 1 {
 		l.transferMetadata(ctx, successor(l.Metadata.Raft()))
 	}
