@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"sync/atomic"
@@ -83,15 +84,11 @@ func compactionsAtOnce() (always, behind int) {
 
 func (n *Node) pebbleOptions() *pebble.Options {
 	o := &pebble.Options{
-		FS: n.opt.FS, FormatMajorVersion: formatVersion, Logger: pebbleLogger{n.opt.Logger, n.opt.Fatal},
+		FS:                 diskfs.OptionalUsageFS{FS: n.opt.FS},
+		FormatMajorVersion: formatVersion, Logger: pebbleLogger{n.opt.Logger, n.opt.Fatal},
 		MemTableStopWritesThreshold: 4, MaxOpenFiles: n.opt.MaxOpenTables, Cleaner: noRecycleCleaner{},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) {
-				if pebble.IsCorruptionError(err) {
-					err = asDamage(err)
-				}
-				n.opt.Fatal(fmt.Errorf("write database: %w", err))
-			},
+			BackgroundError: n.handleBackgroundError,
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
 				n.opt.Fatal(fmt.Errorf("%w: %s: %w", ErrDamaged, i.Path, i.Details))
 			},
@@ -99,6 +96,21 @@ func (n *Node) pebbleOptions() *pebble.Options {
 	}
 	o.Experimental.CompactionScheduler = newScheduler()
 	return o
+}
+
+// handleBackgroundError ends the process if Pebble failed to read or write a file in the background. Pebble would retry
+// that without a pause or a limit, while the node looks healthy.
+func (n *Node) handleBackgroundError(err error) {
+	// Installing a snapshot or removing a group cancels a flush that spans the group's keys. The memtables stay, and
+	// Pebble flushes them again.
+	if errors.Is(err, pebble.ErrCancelledCompaction) {
+		return
+	}
+
+	if pebble.IsCorruptionError(err) {
+		err = asDamage(err)
+	}
+	n.opt.Fatal(fmt.Errorf("write database: %w", err))
 }
 
 // scheduler starts compactions when Pebble reports that more may run. Pebble's own scheduler checks ten times per
