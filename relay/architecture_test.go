@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -209,4 +210,31 @@ func parsePackages(t *testing.T) map[string][]*ast.File {
 		t.Fatal(err)
 	}
 	return packages
+}
+
+// state.Format rises with the releases. A feature that depends on it would be switched off during the next upgrade.
+func TestNewestFormatIsOnlyReported(t *testing.T) {
+	isNewest := func(e ast.Expr) bool { return types.ExprString(e) == "state.Format" }
+
+	for pkg, files := range parsePackages(t) {
+		if within(pkg, internal+"state") || strings.HasSuffix(pkg, "test") {
+			continue
+		}
+
+		for _, f := range files {
+			for n := range ast.Preorder(f) {
+				var operands []ast.Expr
+				switch n := n.(type) {
+				case *ast.BinaryExpr:
+					operands = []ast.Expr{n.X, n.Y}
+				case *ast.CallExpr:
+					operands = n.Args
+				}
+
+				if slices.ContainsFunc(operands, isNewest) {
+					t.Errorf("%s has %s: name the format that introduced the feature", pkg, types.ExprString(n.(ast.Expr)))
+				}
+			}
+		}
+	}
 }

@@ -61,7 +61,11 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
 	}
-	state.Fit(&c, p.acceptFormat)
+
+	// The metadata lease may have ended since the events were queued. They must keep their references, because one
+	// event without them makes all earlier events of its type count as unindexed.
+	state.Fit(&c, p.meta.FieldFormat)
+
 	since := time.Now()
 	result, err := p.group.Propose(c.Encode()).Wait()
 	if err != nil {

@@ -41,3 +41,8 @@ func (p *Partitions) ForgetLast() {
 
 // Unopened returns a partition as it is before its local replica is opened.
 func (p *Partitions) Unopened(id Identity) *Partition { return p.newPartition(id) }
+
+// CommitQueued commits events as if they had waited in the queue.
+func (p *Partition) CommitQueued(events ...partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
+	return p.commit([]*publishRequest{{events: events}}, len(events))
+}

@@ -51,12 +51,3 @@ func (p *Partitions) usesReferences() bool {
 	p.formatFailed.Store(err != nil)
 	return err == nil
 }
-
-// acceptFormat returns the format for new events. Unlike metadata.Group.Format, it doesn't fall back when the lease
-// ends. That matters because one event without references would make all earlier ones count as unindexed.
-func (p *Partition) acceptFormat() int {
-	if p.meta.UsesFormat(state.Format) {
-		return state.Format
-	}
-	return p.meta.Format()
-}
