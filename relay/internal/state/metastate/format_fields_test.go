@@ -177,3 +177,7 @@ func TestKindsNameTheirFormat(t *testing.T) {
 	_, samples["command inside an audited one"] = splitAudited(samples["command put store"])
 	statetest.CheckKinds(t, Check, samples, kindPutPlacementWithSets, introducedIn)
 }
+
+func TestOfferedFormatsGetNoAdditions(t *testing.T) {
+	statetest.CheckOffered(t, stored(), introducedIn)
+}

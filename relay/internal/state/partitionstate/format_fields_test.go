@@ -77,3 +77,7 @@ func TestKindsNameTheirFormat(t *testing.T) {
 	samples := formats(t)
 	statetest.CheckKinds(t, Check, samples, kindDeleteReplayed, introducedIn)
 }
+
+func TestOfferedFormatsGetNoAdditions(t *testing.T) {
+	statetest.CheckOffered(t, stored(), introducedIn)
+}

@@ -48,9 +48,9 @@ func CheckFields(t *testing.T, stored []any) {
 		switch {
 		case first[name]:
 		case !structs[of]:
-			t.Errorf("%s is in a new struct: add a line for %s with format %d to testdata/fields.txt", name, of, state.Format)
+			t.Errorf("%s is in a new struct: add a line for %s with format %d to testdata/fields.txt", name, of, nextFormat(t))
 		case since <= state.FormatDeleteReplayed || since > state.Format:
-			t.Errorf("%s is a new field of what is stored: older nodes would drop it. Tag it `since:\"%d\"`, or `since:\"%[2]d,gateway\"` if the gateway fills it in by itself; format.go says more", name, state.Format)
+			t.Errorf("%s is a new field of what is stored: older nodes would drop it. Tag it `since:\"%d\"`, or `since:\"%[2]d,gateway\"` if the gateway fills it in by itself; format.go says more", name, nextFormat(t))
 		case f.Tag.Get("json") != "" && !strings.Contains(f.Tag.Get("json"), ",omit"):
 			t.Errorf("%s is in every command, also where it is not set: add omitempty", name)
 		}
