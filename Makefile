@@ -3,10 +3,10 @@
 	full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
-# The commit of 0.3.0, from which make slow tests a rolling upgrade.
-PREVIOUS_RELEASE ?= a520784
-# The commits of 0.1.0 and 0.2.0, whose data directories and backups make slow opens too.
-OLDER_RELEASES ?= abf8cbc ef99a25
+# The commit of 0.4.0, from which make slow tests a rolling upgrade.
+PREVIOUS_RELEASE ?= 4e20d78
+# The commits of 0.1.0, 0.2.0 and 0.3.0, whose data directories and backups make slow opens too.
+OLDER_RELEASES ?= abf8cbc ef99a25 a520784
 VULNDB ?= https://vuln.go.dev
 
 # Packages and images are built with make build too. With cgo, a node would manage its memory differently.

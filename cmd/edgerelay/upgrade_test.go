@@ -10,11 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -35,6 +38,7 @@ func previousRelease(t *testing.T) string {
 func TestRollingUpgrade(t *testing.T) {
 	previous := previousRelease(t)
 	r := startTrioOf(t, previous)
+	previousFormat := formatOf(t, r.at(0))
 
 	seen := newArrivals()
 	rc := receiveFast(t, seen)
@@ -94,7 +98,25 @@ func TestRollingUpgrade(t *testing.T) {
 	t.Logf("%d events for each webhook, %d deliveries came twice", events, seen.doubled())
 
 	r.at(0).Stop()
-	wantRefusal(t, previous, filepath.Join(r.Dir, child.NodeName(0)))
+	if previousFormat < datadir.Format {
+		wantRefusal(t, previous, filepath.Join(r.Dir, child.NodeName(0)))
+		return
+	}
+
+	// The previous release is not locked out, so it must understand all that this build has written.
+	r.Program = previous
+	r.again(0)
+	command(t, r.at(0).URL, "cluster", "verify").Want(t, 0, "node-1, node-2, node-3")
+}
+
+// formatOf returns the newest command format that a node's program knows.
+func formatOf(t *testing.T, n *child.Process) int {
+	_, content := apiOf(n).Fetch(t, "GET", "/api/cluster/backup", "")
+	header, err := backup.Verify(strings.NewReader(content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return header.Format
 }
 
 // wantRefusal checks that a program of an earlier format doesn't start on an upgraded data directory.

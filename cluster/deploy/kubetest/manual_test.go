@@ -93,7 +93,8 @@ func TestHelmUpgradesThePreviousChartAndRefusesHarmfulChanges(t *testing.T) {
 
 	c.run(upgrade, upgrade+"--set storage.size=1126.4Gi")
 
-	// The previous chart accepts a typo.
+	// A release can have a key that is not a setting, because charts before 0.4.0 accepted typos.
+	c.run("echo retension >> previous/settings.txt")
 	const remedy = "--reset-then-reuse-values --set config.retension=null"
 	c.run("helm upgrade edgerelay ./previous --reuse-values --set config.retension=3d")
 	c.expectRefusal(upgrade, remedy)
