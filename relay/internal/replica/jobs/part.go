@@ -56,8 +56,8 @@ func (j *Jobs) countParts(job *relay.ReplayJob) (n int) {
 }
 
 // unfinishedParts returns how many parts are unfinished in older partition sets and in that of p. The older ones go
-// first, because they may have events with the same ordering keys.
-func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (older, current int) {
+// first, because they may have events with the same ordering keys. index is the place of p among the current ones.
+func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (older, current, index int) {
 	placed := j.meta.Members.Placement()
 	for _, q := range placed.Partitions[:placed.StartedCount()] {
 		_, ended := job.PartitionProgress(int(q.Group))
@@ -66,10 +66,13 @@ func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (ol
 		case q.Epoch < p.Set:
 			older++
 		case q.Epoch == p.Set:
+			if int(q.Group) == int(p.ID) {
+				index = current
+			}
 			current++
 		}
 	}
-	return older, current
+	return older, current, index
 }
 
 func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow) *part {

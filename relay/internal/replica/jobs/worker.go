@@ -120,11 +120,11 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 	if early := time.Duration(row.Due-w.jobs.stamp()) * time.Millisecond; early > 0 && early <= max(rest, time.Second/stepsPerSecond) {
 		return early, nil
 	}
-	older, current := w.jobs.unfinishedParts(w.p, j)
+	older, current, index := w.jobs.unfinishedParts(w.p, j)
 	if row.Counted && older > 0 {
 		return time.Hour, nil // the worker is woken when the older parts end
 	}
-	return w.step(ctx, j, row, current)
+	return w.step(ctx, j, row, pace{j.PerSecond, current, index})
 }
 
 // startPart creates this partition's part of a job. The partition refuses if it has already started a later job. Then
@@ -155,9 +155,10 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 	return w.jobs.meta.CatchUp(ctx)
 }
 
-// step first counts the part, then sends the next events. partitions is how many partitions share the rate limit now.
-// It returns how long to wait afterwards.
-func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *partitionstate.JobProgressRow, partitions int) (time.Duration, error) {
+// step first counts the part, then sends the next events. It returns how long to wait afterwards.
+func (w *worker) step(
+	ctx context.Context, j *relay.ReplayJob, row *partitionstate.JobProgressRow, pace pace,
+) (time.Duration, error) {
 	s := w.parts[j.Number]
 	if s == nil {
 		s = w.jobs.newPart(w.p, j, row)
@@ -179,16 +180,28 @@ func (w *worker) step(ctx context.Context, j *relay.ReplayJob, row *partitionsta
 		c.Counted, c.Count = true, s.counted
 		return 0, w.propose(ctx, c)
 	}
+
+	if !j.AllWebhooks {
+		if err := s.fill(); err != nil {
+			return 0, w.resetOnError(j, err)
+		}
+	}
+	late, wait := pace.turn(time.Duration(w.jobs.stamp()-j.CreatedAt) * time.Millisecond)
+	sends := len(s.pending) > 0 || j.AllWebhooks && row.Done < row.Count
+	if sends && wait > 0 {
+		return wait, nil
+	}
+
 	take := s.take
 	if j.AllWebhooks {
 		take = s.takeOfAll
 	}
-	most, _ := batchAndPause(j.PerSecond, partitions, maxPerStep)
+	most, _ := batchAndPause(j.PerSecond, pace.partitions, maxPerStep)
 	if hasRoom, err := take(c, most); err != nil || !hasRoom {
 		return jobRetryEvery, w.resetOnError(j, err) // the job continues when the owner has fewer pending deliveries
 	}
-	_, rest := batchAndPause(j.PerSecond, partitions, len(c.Sequences)+len(c.Deliveries))
-	c.Due = w.jobs.stamp() + rest.Milliseconds()
+	_, rest := batchAndPause(j.PerSecond, pace.partitions, len(c.Sequences)+len(c.Deliveries))
+	c.Due = w.jobs.stamp() + (rest - late).Milliseconds()
 	return 0, w.resetOnError(j, w.propose(ctx, c)) // after an error, the state says whether the step was applied
 }
 
@@ -199,17 +212,6 @@ func (w *worker) resetOnError(j *relay.ReplayJob, err error) error {
 		delete(w.parts, j.Number)
 	}
 	return err
-}
-
-// batchAndPause returns how many deliveries to start now and how long to wait afterwards. The given number of
-// partitions share the job's rate limit.
-func batchAndPause(perSecondLimit, partitions, pending int) (n int, rest time.Duration) {
-	if perSecondLimit == 0 {
-		return min(pending, maxPerStep), 0
-	}
-	perSecond := float64(perSecondLimit) / float64(max(1, partitions))
-	n = min(pending, maxPerStep, max(1, int(perSecond/stepsPerSecond)))
-	return n, time.Duration(float64(n) / perSecond * float64(time.Second))
 }
 
 func (w *worker) propose(ctx context.Context, c *partitionstate.AdvanceJob) error {
