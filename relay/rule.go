@@ -57,6 +57,9 @@ func (a *Attempt) Rule() string {
 
 // ReceiverUp reports whether the attempt closes a circuit breaker.
 func (a *Attempt) ReceiverUp() bool {
+	if HTTPClass(a.StatusCode).Has(ClassUp) && !strings.HasPrefix(a.Error, SMTPError) {
+		return true
+	}
 	if a.Judged && (HTTPFault(a.StatusCode) || a.Error != "") {
 		return HTTPClass(a.StatusCode).Has(ClassAccepted)
 	}

@@ -14,6 +14,8 @@ type tester struct {
 	events *partition.Events
 }
 
+func (t tester) EndHold(w *relay.Webhook) { t.engine.Quotas.CloseBreaker(w.Ordinal) }
+
 func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID string, data []byte) (*relay.Attempt, *relay.AttemptDetails, error) {
 	o, details, err := t.engine.Test(ctx, w, eventType, eventID, data)
 	if err != nil {

@@ -24,7 +24,7 @@ func outageWait(delay time.Duration) time.Duration {
 // again. Such a delivery belongs to an ordering key, whose next events would overtake it, or was replayed, which
 // happens automatically only once. It sets Outcome.Outage for other deliveries that fail in an outage. The webhook has
 // AutoReplay, and a request was sent.
-func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, class relay.Class) bool {
+func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *attemptResult) bool {
 	d := dl.lane.d
 	streak, err := partitionstate.LoadStreak(d.partition.Reader(), w.Ordinal)
 	if err != nil {
@@ -32,14 +32,15 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, class rel
 	}
 	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
 	// is out of order too.
-	if class.Has(relay.ClassRejected) && streak.Failures < partitionstate.MaxStreakCount {
+	if result.Class.Has(relay.ClassRejected) && streak.Failures < partitionstate.MaxStreakCount {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
 		o.Outage = true
 		return false
 	}
-	return !dl.refusedRepeatedly()
+	// If an event that was refused kept its ordering key, the key might never send one that succeeds.
+	return !result.RefusesEvent() && !dl.refusedRepeatedly()
 }
 
 // A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after

@@ -14,7 +14,8 @@ import (
 
 // batching is what a lane knows about batches.
 type batching struct {
-	limits *relay.Batch // nil: the webhook has no batches
+	limits    *relay.Batch // nil: the webhook has no batches
+	updatedAt int64        // of the webhook
 	// open is the batch that takes deliveries from the queue. There is only one, because two would both stay half empty.
 	open *batch
 	// suspects has the deliveries of failed batches, by sequence. A new leader doesn't know them, which only costs
@@ -35,10 +36,11 @@ type queueFront struct {
 }
 
 // configure applies the webhook's limits. A changed webhook starts with full batches again, because the change may have
-// removed the cause of a rejection.
-func (b *batching) configure(limits *relay.Batch) {
-	if limits != b.limits {
-		*b = batching{limits: limits, open: b.open}
+// removed the cause of a rejection. The refresh of a login is not such a change, although it makes a new version.
+func (b *batching) configure(limits *relay.Batch, updatedAt int64) {
+	same := limits == b.limits || limits != nil && b.limits != nil && *limits == *b.limits
+	if !same || updatedAt != b.updatedAt {
+		*b = batching{limits: limits, updatedAt: updatedAt, open: b.open}
 	}
 }
 
@@ -71,11 +73,11 @@ func (b *batching) maxEvents() int {
 // join their batch, and then schedules the lane for the end of that wait.
 func (l *lane) requests() int {
 	limits, queued := l.batching.limits, l.queue.Len()
-	if limits == nil || queued == 0 {
+	if limits == nil || queued == 0 || l.endpoint.breakerOpen { // a probe has one event
 		return queued
 	}
 	n := l.nextBatch().n
-	if n == queued && n < cmp.Or(l.batching.partOf(l.queue.At(0)), limits.MaxEvents) {
+	if n == queued && n < cmp.Or(l.batching.partOf(l.queue.at(0)), limits.MaxEvents) {
 		if due := l.batchDue(); l.d.engine.opt.Now().Before(due) {
 			l.endpoint.wakeAt(due)
 			return 0
@@ -88,13 +90,13 @@ func (l *lane) requests() int {
 // nextBatch estimates which deliveries the next batch takes. The queue is not empty.
 func (l *lane) nextBatch() queueFront {
 	f, q, maxBytes := &l.batching.front, &l.queue, l.maxBatchBody()
-	if first := q.At(0).sequence; f.n == 0 || f.n > q.Len() || f.first != first || f.last != q.At(f.n-1).sequence {
+	if first := q.at(0).sequence; f.n == 0 || f.n > q.Len() || f.first != first || f.last != q.at(f.n-1).sequence {
 		*f = queueFront{first: first}
 	}
 
-	part := l.batching.partOf(q.At(0))
+	part := l.batching.partOf(q.at(0))
 	for f.n < min(q.Len(), cmp.Or(part, l.batching.limits.MaxEvents)) {
-		dl := q.At(f.n)
+		dl := q.at(f.n)
 		size := f.size + len(dl.body) + 1
 		if size >= maxBytes || l.batching.partOf(dl) != part {
 			break
@@ -115,7 +117,7 @@ func (l *lane) eventsPerBatch() int {
 
 // batchDue returns when the first delivery of the queue has waited long enough for others.
 func (l *lane) batchDue() time.Time {
-	first, wait := l.queue.At(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
+	first, wait := l.queue.at(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
 	if l.batching.partOf(first) != 0 {
 		return first.since.Add(partWait)
 	}
@@ -161,6 +163,7 @@ func (l *lane) openBatch(first *delivery) {
 		maxEvents: min(cmp.Or(part, limits.MaxEvents), limits.MaxEvents),
 		maxBytes:  l.maxBytes(),
 		part:      part,
+		source:    first.source,
 		size:      render.BatchOverhead(limits),
 		opened:    l.d.engine.opt.Now(),
 		owner:     first.slot.owner,
@@ -179,14 +182,14 @@ const maxFillTime = time.Second
 // returns nil if the batch must be sent now.
 func (l *lane) nextInBatch(last *delivery) *delivery {
 	b, now := last.batch, l.d.engine.opt.Now()
-	for l.queue.Len() > 0 && l.isExpired(l.queue.At(0)) {
-		l.countQueued(l.queue.Pop(), -1)
+	for l.queue.Len() > 0 && l.isExpired(l.queue.at(0)) {
+		l.popFirst()
 	}
 	if l.queue.Len() == 0 || len(b.attempts) == b.maxEvents || b.maxEvents == 1 || now.Sub(b.opened) > maxFillTime ||
 		l.d.stopped || l.paused || l.endpoint.draining || l.d.engine.draining || !l.d.partition.HasLease() {
 		return nil
 	}
-	dl := l.queue.At(0)
+	dl := l.queue.at(0)
 	l.countMemory(b, b.memory)
 	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) {
 		return nil
@@ -208,7 +211,7 @@ func (l *lane) putBack(dl *delivery) bool {
 	l.inFlight.remove(dl)
 	l.d.inFlight--
 	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
-	l.queue.PushFront(dl)
+	l.queue.pushFront(dl)
 	l.countQueued(dl, 1)
 	l.updateMaintenance()
 	return true
@@ -232,6 +235,10 @@ func (l *lane) sealBatch(newest *delivery) *delivery {
 func (l *lane) closeBatch(b *batch) {
 	if l.batching.open == b {
 		l.batching.open = nil
+		l.queue.endTurn(b.source, b.opened)
+		if l.wantsAnyRows() {
+			l.d.wake()
+		}
 		l.d.engine.schedule(l)
 	}
 }

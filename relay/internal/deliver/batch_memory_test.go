@@ -114,29 +114,6 @@ func TestBatchesThatHangShrinkOnlyThoseOfTheirWebhook(t *testing.T) {
 	})
 }
 
-func TestLaneKeepsFewRetriesOfLargeEventsInMemory(t *testing.T) {
-	withBatches(t, largestBatch, pausedAndSlow, func(t *testing.T, n *batchNode) {
-		n.publishLarge(1)
-		n.resume()
-		n.wantSizes(2*time.Second, 1) // the rate limit holds back all further deliveries
-
-		n.engine.mu.Lock()
-		d := n.engine.endpoints[n.webhook.Ordinal].lanes[0].d
-		n.engine.mu.Unlock()
-
-		e := simEvent("retried", 0).Event
-		e.Data = fmt.Appendf(nil, "%q", strings.Repeat("x", 1_000_000))
-		for i := range uint64(100) {
-			e.Sequence = 100 + i
-			d.unpark(newParked(e, n.webhook.Ordinal, 1, n.Registry.Revision(n.webhook.Ordinal), 0), n.webhook.Ordinal)
-		}
-
-		if rows := n.rowsInMemory(); rows < 60 || rows > 80 {
-			t.Errorf("%d retries of 1 MB are in memory, want about 64 MiB", rows)
-		}
-	})
-}
-
 func TestOrderedBacklogOfLargeEventsKeepsItsOrderInLittleMemory(t *testing.T) {
 	const keys, events = 80, 160
 

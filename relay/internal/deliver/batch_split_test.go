@@ -58,7 +58,7 @@ func TestHalvesDoNotWaitForMoreEvents(t *testing.T) {
 }
 
 func TestRefusalOfTheWholeRequestSplitsNothing(t *testing.T) {
-	for _, status := range []int{301, 401, 403, 404, 405, 415} {
+	for _, status := range []int{301, 401, 405, 415} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
 				n.status = func([]string) int { return status }
@@ -67,6 +67,21 @@ func TestRefusalOfTheWholeRequestSplitsNothing(t *testing.T) {
 				n.wantSizes(time.Minute, 8, 8, 8)
 				n.wantStates(relay.Dead, 3, ids...)
 			})
+		})
+	}
+}
+
+func TestGoodEventsDontFailWithTheirBatch(t *testing.T) {
+	for _, status := range []int{403, 404, 500} {
+		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
+			n.status = refuses("evt_2", status)
+			ids := n.publish(8, n.webhook)
+
+			n.after(time.Minute)
+			n.wantState(ids[0], relay.Dead)
+			for _, id := range ids[1:] {
+				n.wantState(id, relay.Succeeded)
+			}
 		})
 	}
 }

@@ -30,7 +30,7 @@ const (
 
 // inBurst reports whether the lane has so many deliveries waiting that a short rest delays none of them noticeably.
 func (l *lane) inBurst() bool {
-	return l.hasBacklog() || l.queuedNew+len(l.parked) >= l.maxParked()
+	return l.hasBacklog() || l.queuedNew+len(l.parked) >= l.longQueue()
 }
 
 // noteQuiet records that a lane with an empty queue has got a delivery.

@@ -233,7 +233,7 @@ func TestDeliveriesWithRowsDoNotFillTheWindow(t *testing.T) {
 	if !d.crowded() || d.full() {
 		t.Error("the window must be half full")
 	}
-	if l.spillAll(); d.queued != 0 || d.queuedNew != 0 {
+	if l.spillQueued(func(*delivery) bool { return true }); d.queued != 0 || d.queuedNew != 0 {
 		t.Errorf("%d deliveries are still counted, %d of them new", d.queued, d.queuedNew)
 	}
 }

@@ -48,6 +48,10 @@ func (l *lane) setFirstUnread(sequence uint64) {
 		}
 	}
 
+	if l.ordering != nil {
+		l.ordering.positionMoved()
+	}
+
 	if sequence > p.lastUnread {
 		p.firstUnread = 0
 		l.givenUp = nil
@@ -73,12 +77,12 @@ func (l *lane) wantsEvents() bool {
 // rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too.
 func (l *lane) rowsComeFirst() bool {
 	unreadNeedRows := l.position.isUnread(l.rowsThrough)
-	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && !l.blocked()
+	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && l.hold == nil && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.
 func (l *lane) lacksKeys() bool {
-	return l.ordering != nil && l.queue.Len() < max(l.eventsPerBatch(), 1)
+	return l.ordering != nil && l.queue.lenOf(fromLog) < max(l.eventsPerBatch(), 1)
 }
 
 // requestEvents asks for a read if the lane needs one.

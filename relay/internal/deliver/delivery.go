@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // delivery is a delivery in memory. Engine.mu guards its fields, except that the worker that has it reads and writes
@@ -14,9 +15,13 @@ import (
 type delivery struct {
 	*windowEvent
 	lane          *lane
-	orderingGroup uint64    // 0: it has no ordering key
-	attempts      int       // attempts made before
-	replayed      bool      // somebody replayed it after it had failed
+	orderingGroup uint64 // 0: it has no ordering key
+	attempts      int    // attempts made before
+	replayed      bool   // somebody replayed it after it had failed
+	retried       bool   // its last attempt has failed
+	source        source
+	dueAt         int64     // when its timer was due, unix ms; 0: it had none
+	parkedBytes   int32     // what lane.park has counted for it
 	since         time.Time // when it was queued, then when it started
 
 	stage         stage
@@ -105,17 +110,21 @@ func (dl *delivery) leave(what string, allowed ...stage) {
 
 // newParked returns a delivery that has a row. Its plugin revision is that of the row, if any, or else that of the
 // event.
-func newParked(e *relay.Event, webhook uint32, attempts int, revision uint32, group uint64) *delivery {
+func newParked(e *relay.Event, webhook uint32, row partitionstate.DeliveryRow, s source) *delivery {
 	dl := &delivery{
 		windowEvent:   newWindowEvent(e),
 		parked:        true,
-		attempts:      attempts,
-		revision:      revision,
-		orderingGroup: group,
-		reresolved:    revision != 0,
+		source:        s,
+		dueAt:         row.Due,
+		attempts:      row.Attempts,
+		replayed:      row.State == relay.Replaying || row.Failure != 0,
+		retried:       row.State == relay.Retrying || row.Attempts > 0,
+		revision:      row.Revision,
+		orderingGroup: row.OrderingGroup,
+		reresolved:    row.Revision != 0,
 	}
-	if revision&relay.RevisionAsAccepted != 0 {
-		dl.replayedAt = revision &^ relay.RevisionAsAccepted
+	if row.Revision&relay.RevisionAsAccepted != 0 {
+		dl.replayedAt = row.Revision &^ relay.RevisionAsAccepted
 		dl.reresolved = false
 	}
 

@@ -37,25 +37,27 @@ type Dispatcher struct {
 	lanes    map[uint32]*lane // by webhook
 	// lanesByAge includes some lanes that were dropped.
 	lanesByAge queue.Ring[*lane]
-	// needMaintenance has the lanes that are paused, have a backlog, or have ordered rows to read, unless they rest.
+	// needMaintenance has the lanes that are paused or have rows to read, unless they rest or are on hold.
 	// run goes through them.
 	needMaintenance map[*lane]bool
-	unknown         []*lane   // their webhooks are missing from the registry; run looks up whether they were deleted
-	checkedAt       time.Time // when checkLanes last ran
-	checking        bool      // run has set its timer for checkLanes
-	spillers        []*lane   // they have spills, whose rows run writes
-	spilling        int       // the spills of all lanes
+	held            queue.Ring[*lane] // the lanes whose hold needs another step
+	unknown         []*lane           // their webhooks are missing from the registry; run looks up whether they were deleted
+	checkedAt       time.Time         // when checkLanes last ran
+	checking        bool              // run has set its timer for checkLanes
+	spillers        []*lane           // they have spills, whose rows run writes
+	spilling        int               // the spills of all lanes
 	erasures        erasures
 	refusals        refusals
 	queued          int           // deliveries that wait in memory
 	queuedNew       int           // those of them without a row, which hold the window
+	parkedBytes     int64         // of the deliveries in memory that have a row
 	inFlight        int           // deliveries that workers have taken and not returned
 	stopped         bool          // set by Stop; no attempt starts any more
 	empty           chan struct{} // closed when stopped and nothing is in flight
 }
 
-// bounds limit what the engine keeps in memory: the window, the parked deliveries of one lane (laneParked), and the
-// lanes of one dispatcher before idle ones are dropped (idleLanes).
+// bounds limit what the engine keeps in memory: the window, the parked deliveries of one lane (laneParked) and of all
+// lanes (bytes again), and the lanes of one dispatcher before idle ones are dropped (idleLanes).
 type bounds struct {
 	events, deliveries int
 	bytes              int64
@@ -116,16 +118,19 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	for _, o := range r.Outcomes {
 		d.outcomeCommitted(o)
 	}
+	for _, erased := range r.ErasedEvents {
+		d.erase(erased)
+	}
 	for _, t := range r.Timers {
 		if l := d.lanes[t.Webhook]; l != nil {
 			delete(l.settledDuringRead, t.Sequence) // it was sent again, so its row is new
 		}
+		if d.erasures.recent[t.Sequence] {
+			d.erasures.rows = append(d.erasures.rows, t)
+		}
 		if d.timers.add(t) {
 			d.wake()
 		}
-	}
-	for _, erased := range r.ErasedEvents {
-		d.erase(erased)
 	}
 	if r.GiveUp != nil {
 		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)
@@ -185,7 +190,7 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	switch {
 	case erased || dl.givenUp:
 		d.erasures.cancel(l, dl)
-	case l.paused || ev.sequence <= l.rowsThrough:
+	case l.paused || l.hold != nil || ev.sequence <= l.rowsThrough:
 		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.enqueue(dl)
@@ -194,26 +199,6 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	default:
 		l.addAt(dl, now)
 	}
-}
-
-// unpark puts a delivery with a row into its lane. It returns false if the lane has no room.
-func (d *Dispatcher) unpark(dl *delivery, webhook uint32) bool {
-	d.engine.mu.Lock()
-	defer d.engine.mu.Unlock()
-	l := d.lane(webhook)
-	switch {
-	case l.parked[dl.sequence] != nil || l.settledDuringRead[dl.sequence]:
-	case d.erasures.includes(dl.windowEvent):
-		l.parked[dl.sequence] = dl
-		d.erasures.cancel(l, dl)
-	case l.isOrdered(dl.orderingGroup):
-		return l.ordering.resume(dl)
-	case l.paused || len(l.parked) >= l.maxParked():
-		return false
-	default:
-		l.add(dl)
-	}
-	return true
 }
 
 // outcomeCommitted updates lanes and window after an outcome was committed.
@@ -227,13 +212,9 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		delete(l.batching.suspects, o.Sequence)
 	}
 	if l != nil && (o.HadRow || o.Sequence <= d.cursor.at || o.State == relay.Cancelled) {
-		dl = l.parked[o.Sequence]
-		delete(l.parked, o.Sequence)
+		dl = l.unpark(o.Sequence)
 		if l.settledDuringRead != nil {
 			l.settledDuringRead[o.Sequence] = true
-		}
-		if (l.backlog.exists || l.ordering != nil) && len(l.parked) < l.maxParked()/2 {
-			d.wake()
 		}
 	}
 	if l != nil && o.State.Terminal() {

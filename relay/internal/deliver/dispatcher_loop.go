@@ -25,7 +25,11 @@ func (d *Dispatcher) run() {
 		again, err := d.runRound(&started)
 		if err != nil {
 			d.engine.opt.Logger.Error("dispatcher failed to read the partition", "error", err)
-			again = time.Second
+			select {
+			case <-time.After(time.Second): // lanes would ask for the same read again at once
+			case <-d.quit:
+				return
+			}
 		}
 		timer.Reset(again)
 	}
@@ -47,7 +51,8 @@ func (d *Dispatcher) runRound(started *bool) (again time.Duration, err error) {
 	d.lookUpDeleted()
 	d.checkLanes()
 	d.writeSpills()
-	for _, read := range []func() error{d.takeDueTimers, d.refillBacklogs, d.readOrderedRows, d.readEvents} {
+	reads := []func() error{d.takeDueTimers, d.readErasedRows, d.advanceHolds, d.refillLanes, d.readEvents}
+	for _, read := range reads {
 		if err := read(); err != nil {
 			return 0, err
 		}
@@ -63,7 +68,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 	if due := d.timers.nextDue; due != math.MaxInt64 {
 		wait = min(wait, time.Duration(due-d.clock.now().UnixMilli())*time.Millisecond)
 	}
-	if d.catchUp.wanting.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 {
+	if d.catchUp.wanting.Len() > 0 || d.held.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 {
 		return 0
 	}
 
@@ -85,31 +90,6 @@ func (d *Dispatcher) findBacklogs() error {
 		l := d.lane(w)
 		l.backlog.exists = true
 		l.updateMaintenance()
-	}
-	return nil
-}
-
-// refillBacklogs reads backlog rows for lanes that have few deliveries left in memory.
-func (d *Dispatcher) refillBacklogs() error {
-	e := d.engine
-	e.mu.Lock()
-	var short []*lane
-	now := e.opt.Now()
-	for l := range d.needMaintenance {
-		l.pace.measure(now)
-		switch {
-		case !l.backlog.exists || l.paused || len(l.parked) >= min(l.maxParked()/2, l.readAhead()+len(l.inFlight)):
-		case l.blocked():
-			l.rest()
-		default:
-			short = append(short, l)
-		}
-	}
-	e.mu.Unlock()
-	for _, l := range short {
-		if err := l.refill(); err != nil {
-			return err
-		}
 	}
 	return nil
 }

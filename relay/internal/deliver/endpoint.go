@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
 // endpoint is what the lanes of one webhook in all partitions share: its limits, and its host. Every lane asks it
@@ -25,18 +26,20 @@ type endpoint struct {
 	refusedSince, refusedAt time.Time // the first and the last of its waits for a semaphore since an answer
 	host                    *slots
 	hostName                string
-	waitingFor              *semaphore // the full semaphore that it waits for; nil: none
-	inFlight                int        // attempts on this node
-	maxInFlight             int        // of the webhook, on all nodes together
-	allowed                 int        // attempts at once that mayStart has allowed since it last refused one
-	sending                 int        // those that do not wait for their plugin chain
-	batchBytes              int        // its part of Engine.batchBytes
-	failed                  int        // failed attempts in a row on this node while the breaker was closed
-	failurePacing           time.Time  // next attempt on this node if the webhook only fails
-	disableCheckedAt        time.Time  // last check whether it has failed for too long
-	draining                bool       // the node is about to stop, and this receiver is slow
-	lastSuccess             int64      // see Dispatcher.lastSuccess
-	successReadAt           time.Time  // last time that lastSuccess was read
+	waitingFor              *semaphore    // the full semaphore that it waits for; nil: none
+	inFlight                int           // attempts on this node
+	maxInFlight             int           // of the webhook, on all nodes together
+	allowed                 int           // attempts at once that mayStart has allowed since it last refused one
+	sending                 int           // those that do not wait for their plugin chain
+	batchBytes              int           // its part of Engine.batchBytes
+	failed                  int           // failed attempts in a row on this node while the breaker was closed
+	failurePacing           time.Time     // next attempt on this node if the webhook only fails
+	disableCheckedAt        time.Time     // last check whether it has failed for too long
+	draining                bool          // the node is about to stop, and this receiver is slow
+	lastSuccess             int64         // see Dispatcher.lastSuccess
+	successReadAt           time.Time     // last time that lastSuccess was read
+	breakerOpen             bool          // as limits last said
+	lastFailure             sender.Result // on this node
 	wait                    limitWait
 	pluginErrors            pluginErrors
 
@@ -53,6 +56,7 @@ func (e *Engine) endpointOf(webhook uint32) *endpoint {
 	ep := e.endpoints[webhook]
 	if ep == nil {
 		ep = &endpoint{engine: e, webhook: webhook, limits: e.Quotas.Limits(webhook)}
+		ep.breakerOpen = ep.limits.BreakerOpen()
 		e.capacity.move(ep, "")
 		e.endpoints[webhook] = ep
 	}
@@ -104,19 +108,23 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 	ep.wait.since = time.Time{} // its limits may have changed
 }
 
-// queued counts the requests that wait in memory on this node. A lane whose backlog is still to be read counts as
-// one.
+// queued counts the requests that wait on this node.
 func (ep *endpoint) queued() (n int) {
 	for _, l := range ep.lanes {
-		switch {
-		case l.paused || l.d.stopped:
-		case l.queue.Len() == 0 && l.hasBacklog():
-			n++
-		default:
-			n += l.requests()
-		}
+		n += l.requestsWanted()
 	}
 	return n
+}
+
+// requestsWanted counts the requests that wait in memory. Rows that are still to be read count as one.
+func (l *lane) requestsWanted() int {
+	switch {
+	case l.paused || l.d.stopped:
+		return 0
+	case l.queue.Len() == 0 && l.hasBacklog():
+		return 1
+	}
+	return l.requests()
 }
 
 // waitingInOrder counts the deliveries that wait for others of their ordering key, up to quota.MaxPermits. A receiver
@@ -135,6 +143,45 @@ func (ep *endpoint) waitingInOrder() (n int) {
 	return n
 }
 
+// waitingSince returns this node's place in the line for the webhook's limits. Deliveries that could not start anyway
+// don't count, because other nodes would wait for them.
+func (ep *endpoint) waitingSince() time.Time {
+	now := ep.engine.opt.Now()
+	nodeIsBusy := ep.wait.limit == relay.LimitHost || ep.wait.limit == relay.LimitNode
+	if nodeIsBusy || ep.draining || ep.engine.draining {
+		return now
+	}
+
+	since := now.UnixMilli()
+	for _, l := range ep.lanes {
+		if l.requestsWanted() > 0 && l.d.partition.HasLease() {
+			since = min(since, l.waitingSince(now))
+		}
+	}
+	return time.UnixMilli(since)
+}
+
+// oldestLane returns the lane that gets the turn of l, which can start. Otherwise one partition could take all that
+// the webhook's limits allow.
+func (ep *endpoint) oldestLane(l *lane) *lane {
+	if len(ep.lanes) == 1 || l.chainsDone.Len() > 0 {
+		return l
+	}
+
+	now := ep.engine.opt.Now()
+	since := l.waitingSince(now)
+	for _, other := range ep.lanes {
+		if other == l || other.queue.Len() == 0 {
+			continue
+		}
+		if its := other.waitingSince(now); its < since && other.canStart() {
+			l = other
+			since = its
+		}
+	}
+	return l
+}
+
 // demand returns what waits for each of these webhooks.
 func (e *Engine) demand(webhooks []uint32) []quota.Demand {
 	e.mu.Lock()
@@ -142,7 +189,12 @@ func (e *Engine) demand(webhooks []uint32) []quota.Demand {
 	all := make([]quota.Demand, len(webhooks))
 	for i, webhook := range webhooks {
 		if ep := e.endpoints[webhook]; ep != nil {
-			all[i] = quota.Demand{Ready: ep.queued(), Ordered: ep.waitingInOrder()}
+			all[i] = quota.Demand{
+				Ready:   ep.queued(),
+				Ordered: ep.waitingInOrder(),
+				Since:   ep.waitingSince(),
+				Took:    ep.wait.took,
+			}
 		}
 	}
 	return all
@@ -232,9 +284,10 @@ func (ep *endpoint) wake() {
 // schedule schedules the endpoint's lanes, because its limits may allow another attempt.
 func (ep *endpoint) schedule() {
 	ep.wakesAt, ep.resting = time.Time{}, false
+	ep.setBreakerOpen(ep.limits.BreakerOpen())
 	for _, l := range ep.lanes {
 		ep.engine.schedule(l)
-		if l.backlog.exists || l.ordering != nil && len(l.ordering.wantRows) > 0 {
+		if l.hold == nil && l.hasAnyRows() {
 			l.updateMaintenance()
 			l.d.wake()
 		}
@@ -294,16 +347,28 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
+		ep.lastSuccess = max(ep.lastSuccess, o.StartedAt)
+		dl.lane.failures.succeeded(dl)
 		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
 	case r.BreakerOpen:
 		ep.resetFailures()
 		ep.wait.since = time.Time{}
+	case result.RefusesEvent(): // the next event may be a good one, and must not wait for the pacing
+		ep.resetFailures()
 	case o.Error != "":
 		ep.failed++
 		if ep.failed == failingAfter {
 			ep.engine.capacity.failing++
 		}
 	}
+
+	if o.Error != "" {
+		dl.lane.failures.add(dl, o.StartedAt)
+	}
+	if o.Error != "" && result.sent {
+		ep.lastFailure = result.Result.Result
+	}
+	ep.setBreakerOpen(r.BreakerOpen)
 
 	if ep.resting && (o.State == relay.Succeeded || result.Class.Has(relay.ClassUp)) { // the wait may have ended
 		ep.schedule()

@@ -4,14 +4,15 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // erasures has the deliveries of erased events that must be recorded as cancelled, and those that were given up.
 // Engine.mu guards it.
 type erasures struct {
 	cancels []*delivery
-	recent  map[uint64]bool // events erased since the current round of reads began
+	rows    []partitionstate.RetryTimer // an erasure has made them due, so that they are cancelled
+	recent  map[uint64]bool             // events erased since the current round of reads began
 }
 
 // erase removes the deliveries of an erased event from memory, so that they are cancelled. Attempts in flight finish.
@@ -79,23 +80,39 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 		return true
 	})
 
-	queues := []*queue.Ring[*delivery]{&l.queue}
+	isEvent := func(dl *delivery) bool { return dl.sequence == sequence }
+	queued := l.queue.remove(isEvent)
 	if l.ordering != nil {
 		for _, q := range l.ordering.byGroup {
-			queues = append(queues, &q.waiting)
+			queued = append(queued, q.waiting.Remove(isEvent)...)
 		}
 	}
-	for _, q := range queues {
-		for range q.Len() {
-			if dl := q.Pop(); dl.sequence == sequence {
-				l.countQueued(dl, -1)
-				deliveries = append(deliveries, dl)
-			} else {
-				q.Push(dl)
-			}
+	for _, dl := range queued {
+		l.countQueued(dl, -1)
+	}
+
+	l.updateHold()
+	return append(deliveries, queued...)
+}
+
+// readErasedRows has the rows of erased events cancelled at once, also in lanes that are paused or have much to do.
+// After an error or a change of leader, they are cancelled when their lane comes to them.
+func (d *Dispatcher) readErasedRows() error {
+	d.engine.mu.Lock()
+	rows := d.erasures.rows
+	d.erasures.rows = nil
+	d.engine.mu.Unlock()
+
+	for _, row := range rows {
+		d.engine.mu.Lock()
+		l := d.lane(row.Webhook)
+		d.engine.mu.Unlock()
+
+		if _, err := l.queueRows([]uint64{row.Sequence}, fromDue); err != nil {
+			return err
 		}
 	}
-	return deliveries
+	return nil
 }
 
 // includes reports whether an event is erased, including since it was read.

@@ -59,7 +59,9 @@ func (d *Dispatcher) restoreBreakers() {
 	defer d.engine.mu.Unlock()
 	for webhook, since := range down {
 		if w := d.engine.opt.Registry.Webhook(webhook); w != nil && w.Active {
-			d.lane(webhook).endpoint.limits.OpenBreaker(time.UnixMilli(since))
+			ep := d.lane(webhook).endpoint
+			ep.limits.OpenBreaker(time.UnixMilli(since))
+			ep.schedule()
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,19 +32,23 @@ type lane struct {
 	selected      map[uint64]uint32 // plugin revisions of unfinished deliveries that were resent, by sequence
 	spills        []*delivery       // they are in no queue and need a backlog row
 
-	queue     queue.Ring[*delivery]
+	queue     laneQueue
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
 	inFlight  inFlightSet
 	// parked has the deliveries in memory that have a row, by sequence. It prevents reading a row twice.
 	parked      map[uint64]*delivery
+	parkedBytes int64
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
+	due         queue.Numbers // the events whose retry, replay or resend is due and has not been read
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool
 	ordering          *orderQueues // nil: the webhook is not ordered
 	pace              pace
 	batching          batching
+	hold              *hold // nil: it doesn't search for a probe
+	failures          recentFailures
 
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
@@ -61,9 +66,9 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
-		l.batching.configure(w.Batch)
+		l.batching.configure(w.Batch, w.UpdatedAt)
 	} else {
-		l.batching.configure(nil)
+		l.batching.configure(nil, 0)
 		l.paused = !l.deleted
 		if l.deleted {
 			l.setOrdered(false) // cancellations need not wait for each other
@@ -77,9 +82,10 @@ func (l *lane) refresh() {
 	l.dropIfDeleted()
 }
 
-// updateMaintenance updates the lane's entry in Dispatcher.needMaintenance.
+// updateMaintenance tells Dispatcher.run whether it has anything to do for the lane.
 func (l *lane) updateMaintenance() {
-	if l.paused || l.backlog.exists || l.ordering != nil && (l.ordering.rowsUnknown || len(l.ordering.wantRows) > 0) {
+	l.updateHold()
+	if l.paused || l.hold == nil && l.hasAnyRows() || l.ordering != nil && l.ordering.rowsUnknown {
 		l.d.needMaintenance[l] = true
 	} else {
 		delete(l.d.needMaintenance, l)
@@ -119,8 +125,8 @@ func (l *lane) drop() {
 
 // idle reports whether the lane has nothing in memory and nothing to read.
 func (l *lane) idle() bool {
-	return l.position.oldest() == 0 && !l.backlog.exists && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
-		(l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
+	return l.position.oldest() == 0 && !l.hasBacklog() && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
+		l.settledDuringRead == nil && (l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
 }
 
 func (l *lane) blocked() bool {
@@ -192,14 +198,47 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 	dl.since = now
 	l.noteBody(dl)
 	if dl.parked {
-		l.parked[dl.sequence] = dl
+		l.park(dl)
 	}
-	l.queue.Push(dl)
+	l.queue.push(dl)
 	l.countQueued(dl, 1)
-	if l.paused {
+	if l.paused || l.hold != nil {
 		l.updateMaintenance()
 	}
 	l.d.engine.schedule(l)
+}
+
+// dequeue removes the deliveries that match from the queue, and returns those that have not expired.
+func (l *lane) dequeue(match func(*delivery) bool) []*delivery {
+	removed := l.queue.remove(match)
+	for _, dl := range removed {
+		l.countQueued(dl, -1)
+	}
+	return slices.DeleteFunc(removed, l.isExpired)
+}
+
+// popFirst removes and returns the first delivery of the queue, and asks for more if the lane runs low.
+func (l *lane) popFirst() *delivery {
+	dl := l.queue.pop()
+	l.countQueued(dl, -1)
+
+	l.requestEvents()
+	if l.hasRows(dl.source) && l.queue.lenOf(dl.source) <= min(l.pace.recent(), l.longQueue()/2)/2 {
+		l.d.wake()
+	}
+	return dl
+}
+
+// waitingSince returns the lane's place among those of its webhook, on all nodes: the lowest time (unix ms) is first.
+func (l *lane) waitingSince(now time.Time) int64 {
+	switch {
+	case l.hold != nil && l.hold.candidates.n > 0:
+		_, failedAt := l.hold.candidates.bestType(&l.failures)
+		return failedAt
+	case l.endpoint.breakerOpen: // its oldest delivery may be the one that keeps failing
+		return max(l.queue.servedAt.UnixMilli(), 0)
+	}
+	return l.queue.waitingSince(now)
 }
 
 // countQueued counts a delivery that begins (1) or ends (-1) to wait in memory.
@@ -221,13 +260,14 @@ func (l *lane) take() *delivery {
 		l.d.engine.capacity.acquire(l.endpoint, dl)
 		return dl
 	}
-	dl, now := l.queue.At(0), l.d.engine.opt.Now()
+	dl, now := l.queue.at(0), l.d.engine.opt.Now()
 	expired := l.isExpired(dl)
 	if !expired && !l.endpoint.start(dl, now, !l.deleted) {
 		return nil
 	}
 	if expired {
-		l.countQueued(l.queue.Pop(), -1)
+		l.popFirst()
+		l.updateHold()
 		return nil
 	}
 
@@ -236,13 +276,15 @@ func (l *lane) take() *delivery {
 	}
 	l.openBatch(dl)
 	l.startFirst(now)
+	if dl.batch == nil {
+		l.queue.endTurn(dl.source, now)
+	}
 	return dl
 }
 
 // startFirst starts the attempt of the first delivery in the queue.
 func (l *lane) startFirst(now time.Time) {
-	dl := l.queue.Pop()
-	l.countQueued(dl, -1)
+	dl := l.popFirst()
 	l.d.inFlight++
 	l.inFlight.add(dl)
 	dl.start(now)
@@ -250,9 +292,9 @@ func (l *lane) startFirst(now time.Time) {
 		dl.setRevision(revision)
 	}
 
-	l.requestEvents()
-	if l.backlog.exists && l.queue.Len() == 0 {
-		l.d.wake()
+	if l.hold != nil {
+		l.hold.probe = nil
+		l.hold.candidates.probed(dl)
 	}
 }
 
@@ -269,6 +311,7 @@ func (l *lane) finish(dl *delivery) {
 	l.endpoint.finish()
 	l.d.engine.capacity.release(l.endpoint, dl)
 	l.endAttempts(dl)
+	l.updateHold()
 	l.dropIfDeleted()
 }
 

@@ -73,7 +73,7 @@ func (l *life) footprint() (f footprint) {
 		for _, lane := range d.lanes {
 			f.remembered += lane.queue.Len() + len(lane.parked) + len(lane.inFlight) + len(lane.settledDuringRead)
 			if lane.ordering != nil {
-				f.remembered += len(lane.ordering.byGroup) + len(lane.ordering.groupOf) + len(lane.ordering.wantRows)
+				f.remembered += len(lane.ordering.byGroup) + len(lane.ordering.groupOf) + lane.ordering.wantRows.Len()
 			}
 		}
 	}

@@ -31,7 +31,9 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 }
 
 // hasBacklog reports whether some of the lane's deliveries wait on disk only.
-func (l *lane) hasBacklog() bool { return l.backlog.exists || l.position.behind() }
+func (l *lane) hasBacklog() bool {
+	return l.backlog.exists || l.due.Len() > 0 || l.position.behind() || l.hold != nil && l.hold.candidates.n > 0
+}
 
 // pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has
 // kept their attempts from failing. So their outcomes don't show the error.
@@ -110,7 +112,7 @@ func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
 	if l.queue.Len() == 0 {
 		return none
 	}
-	o := relay.Obstacle{Wait: l.waitsFor, Since: l.queue.At(0).since.UnixMilli()}
+	o := relay.Obstacle{Wait: l.waitsFor, Since: l.queue.at(0).since.UnixMilli()}
 	switch l.waitsFor {
 	case "", relay.WaitTurn, relay.WaitPaused, relay.WaitLimit: // see relay.Webhook.HeldBy and slowedBy
 		return none
@@ -120,7 +122,7 @@ func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
 			return o
 		}
 	}
-	if now.Sub(l.queue.At(0).since) < limitedAfter {
+	if now.Sub(l.queue.at(0).since) < limitedAfter {
 		return none
 	}
 	return o
@@ -135,7 +137,7 @@ func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
 	}
 	late, inFlight, hanging := false, 0, 0
 	for _, l := range ep.lanes {
-		late = late || !l.paused && (l.hasBacklog() || l.queue.Len() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
+		late = late || !l.paused && (l.hasBacklog() || l.queue.Len() > 0 && now.Sub(l.queue.at(0).since) > time.Second)
 		inFlight += len(l.inFlight) // with batches, there are more deliveries than requests
 		for _, dl := range l.inFlight {
 			if now.Sub(dl.since) > 2*w.took+time.Second {

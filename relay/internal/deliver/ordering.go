@@ -19,7 +19,7 @@ type orderQueue struct {
 	// spilling has the deliveries whose rows are being written. Rows behind the first of them must not be read yet.
 	spilling  []uint64
 	written   uint64 // rows written since the queue exists; shows whether one was written during a read
-	wantsRows bool   // it is in orderQueues.wantRows
+	wantsRows bool   // it is in one of the lists of orderQueues that wait for a read
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
@@ -28,10 +28,12 @@ type orderQueue struct {
 // orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
 // deliveries and outcomes, Dispatcher.run reads rows, and predecessorCheck.run confirms groups.
 type orderQueues struct {
-	lane     *lane
-	byGroup  map[uint64]*orderQueue
-	groupOf  map[uint64]uint64 // group of each head and each spilling delivery, by sequence
-	wantRows []uint64          // groups whose next rows must be read
+	lane    *lane
+	byGroup map[uint64]*orderQueue
+	groupOf map[uint64]uint64 // group of each head and each spilling delivery, by sequence
+	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
+	// next event the lane may not have taken from the log yet.
+	wantRows, wantResentRows, wantLog queue.Ring[uint64]
 	// hasPredecessors is set while partitions of older partition sets may have pending deliveries in order. Until they
 	// have confirmed that they have none of a group, the group is in unconfirmed. They may have resent events at any
 	// time.
@@ -63,25 +65,20 @@ func (l *lane) setOrdered(ordered bool) {
 				l.ordering.markSpilling(dl)
 			}
 		}
-		for range l.queue.Len() {
-			if dl := l.queue.Pop(); dl.orderingGroup != 0 {
-				l.countQueued(dl, -1)
-				l.spill(dl)
-			} else {
-				l.queue.Push(dl)
-			}
+		for _, dl := range l.dequeue(func(dl *delivery) bool { return dl.orderingGroup != 0 }) {
+			l.spill(dl)
 		}
 		l.d.wake()
 	default:
 		for _, q := range l.ordering.byGroup {
 			for q.waiting.Len() > 0 {
-				l.queue.Push(q.waiting.Pop())
+				l.queue.push(q.waiting.Pop())
 			}
 		}
 		l.ordering = nil
 		// Rows of ordering keys, and timers, were skipped before.
 		l.backlog.exists, l.d.timers.reread = true, true
-		l.backlog.rescan(1)
+		l.backlog.restart = true
 		l.d.wake()
 	}
 }
@@ -119,7 +116,7 @@ func (o *orderQueues) enqueue(dl *delivery) {
 func (o *orderQueues) wait(q *orderQueue, dl *delivery) {
 	dl.lane, dl.since = o.lane, o.lane.d.engine.opt.Now()
 	if dl.parked {
-		o.lane.parked[dl.sequence] = dl
+		o.lane.park(dl)
 		o.lane.noteBody(dl)
 	}
 	q.waiting.Push(dl)
@@ -173,7 +170,7 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 		switch {
 		case o.lane.isExpired(dl):
 		case dl.parked:
-			delete(o.lane.parked, dl.sequence)
+			o.lane.unpark(dl.sequence)
 			q.hasRows, moved = true, true
 		case moved:
 			o.lane.spill(dl)
@@ -187,24 +184,10 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 	}
 }
 
-// resume queues a retry that is due if it is the active delivery of its ordering key. Otherwise its row is read later,
-// in order. It returns false if the lane has no room for the active delivery.
-func (o *orderQueues) resume(dl *delivery) bool {
-	q := o.queue(dl.orderingGroup)
-	if q.head == dl.sequence && !o.lane.paused {
-		if o.lane.holdsTooManyBytes() {
-			return false
-		}
-		o.lane.add(dl)
-		return true
-	}
-
-	if q.head == dl.sequence {
-		q.head = 0
-		delete(o.groupOf, dl.sequence)
-	}
-	o.addRow(dl.orderingGroup)
-	return true
+// isHead reports whether a delivery is the active one of its ordering key.
+func (o *orderQueues) isHead(dl *delivery) bool {
+	q := o.byGroup[dl.orderingGroup]
+	return q != nil && q.head == dl.sequence
 }
 
 // addRow records that an ordering group has another row.
@@ -298,6 +281,6 @@ func (o *orderQueues) startNext(q *orderQueue) {
 // requestRows lets the next round read a queue's rows.
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
-	o.wantRows = append(o.wantRows, q.group)
+	o.wanting(sourceOf(q.group)).Push(q.group)
 	o.lane.updateMaintenance()
 }

@@ -1,49 +1,49 @@
 package deliver
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// readOrderedRows finds out which ordering groups have rows, and reads the rows of those that can continue.
-func (d *Dispatcher) readOrderedRows() error {
-	e := d.engine
-	e.mu.Lock()
-	var unread []*lane
-	toRead := map[*lane][]uint64{}
-	for l := range d.needMaintenance {
-		switch {
-		case l.ordering == nil:
-		case l.ordering.rowsUnknown:
-			unread = append(unread, l)
-		case l.paused:
-		case l.blocked():
-			l.rest()
-		case len(l.parked) < l.maxParked():
-			n := min(len(l.ordering.wantRows), l.maxParked()-len(l.parked))
-			toRead[l] = slices.Clone(l.ordering.wantRows[:n])
-			l.ordering.wantRows = slices.Delete(l.ordering.wantRows, 0, n)
-			if len(l.ordering.wantRows) > 0 && !l.position.behind() {
-				d.wake()
-			}
-			l.updateMaintenance()
+// sourceOf returns the source of the rows of an ordering group.
+func sourceOf(group uint64) source {
+	if relay.IsResentGroup(group) {
+		return fromResentKey
+	}
+	return fromKey
+}
+
+// wanting returns the groups of a source whose next rows must be read.
+func (o *orderQueues) wanting(s source) *queue.Ring[uint64] {
+	if s == fromResentKey {
+		return &o.wantResentRows
+	}
+	return &o.wantRows
+}
+
+// positionMoved has the groups read again that have waited for the lane to take events from the log.
+func (o *orderQueues) positionMoved() {
+	for o.wantLog.Len() > 0 {
+		o.wantRows.Push(o.wantLog.Pop())
+	}
+	o.lane.updateMaintenance()
+}
+
+// readKeys reads the next rows of at most n ordering groups.
+func (l *lane) readKeys(n int, s source) error {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+
+	for ; n > 0 && l.hasRows(s) && l.hasMemoryFor(s); n-- {
+		if err := l.readNextOfGroup(l.ordering.wanting(s).Pop()); err != nil {
+			return err
 		}
 	}
-	e.mu.Unlock()
-	var failed error
-	for _, l := range unread {
-		failed = cmp.Or(failed, l.findOrderedRows())
-	}
-	for l, groups := range toRead {
-		for _, group := range groups {
-			failed = cmp.Or(failed, l.readNextOfGroup(group))
-		}
-	}
-	return failed
+	return nil
 }
 
 // findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
@@ -72,6 +72,7 @@ func (l *lane) findOrderedRows() error {
 		}
 	}
 	l.updateMaintenance()
+	l.d.wake()
 	l.d.engine.schedule(l)
 	l.dropIfDeleted()
 	return nil
@@ -88,28 +89,24 @@ type groupRows struct {
 	whole         bool        // there are no more rows
 }
 
-// readNextOfGroup reads the next rows of an ordering group into memory.
+// readNextOfGroup reads the next rows of an ordering group into memory. It releases Engine.mu meanwhile.
 func (l *lane) readNextOfGroup(group uint64) error {
-	e := l.d.engine
-	e.mu.Lock()
-	if l.ordering != nil && l.holdsTooManyBytes() {
-		l.ordering.wantRows = append(l.ordering.wantRows, group)
-		l.updateMaintenance()
-		e.mu.Unlock()
+	if l.ordering.byGroup[group] == nil {
 		return nil
 	}
-
+	written := l.ordering.byGroup[group].written
 	l.settledDuringRead = map[uint64]bool{}
-	written, inFlight := uint64(0), 0
-	if l.ordering != nil && l.ordering.byGroup[group] != nil {
-		written = l.ordering.byGroup[group].written
-		// A batch counts once, because it has only one delivery of the group, unless it began before the ordering.
-		inFlight = min(len(l.inFlight), max(l.endpoint.inFlight, l.ordering.startedBefore))
+
+	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
+	if l.hold != nil {
+		limit = 1 // only the first can be a probe
 	}
-	e.mu.Unlock()
-	rows, err := l.readGroup(group, groupRowsAtOnce+inFlight)
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
+
+	l.d.engine.mu.Unlock()
+	rows, err := l.readGroup(group, limit)
+	l.d.engine.mu.Lock()
+
 	settled := l.settledDuringRead
 	l.settledDuringRead = nil
 	if l.ordering == nil || l.ordering.byGroup[group] == nil {
@@ -137,6 +134,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	// An earlier leader may have written rows for events that are not read yet.
 	resent := relay.IsResentGroup(q.group)
 	unread := !resent && o.lane.position.isUnread(first)
+	next := rows.later // the first delivery that is not taken
 	if unread {
 		first = o.lane.position.firstUnread
 	}
@@ -145,7 +143,9 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		if settled[dl.sequence] || o.lane.parked[dl.sequence] != nil {
 			continue
 		}
-		if dl.sequence >= first || o.lane.paused || q.head != 0 && d.erasures.includes(dl.windowEvent) {
+		mayWait := !d.erasures.includes(dl.windowEvent) && o.lane.hasMemoryFor(dl.source)
+		if dl.sequence >= first || o.lane.paused || q.head != 0 && !mayWait {
+			next = dl.sequence
 			rows.whole = false // the rest is read again
 			break
 		}
@@ -159,8 +159,11 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		q.hasRows = false
 	}
 	switch {
-	case q.head == 0 && (unread && q.hasRows || failed):
+	case q.head == 0 && failed:
 		o.requestRows(q) // the next round reads it again
+	case q.head == 0 && unread && next >= first:
+		q.wantsRows = true
+		o.wantLog.Push(q.group)
 	case q.head == 0 && len(q.spilling) == 0:
 		o.startNext(q)
 		o.lane.dropIfDeleted()
@@ -173,7 +176,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 		o.wait(q, dl)
 	case o.lane.d.erasures.includes(dl.windowEvent):
 		o.setHead(q, dl.sequence)
-		o.lane.parked[dl.sequence] = dl
+		o.lane.park(dl)
 		o.lane.d.erasures.cancel(o.lane, dl)
 	default:
 		o.makeHead(q, dl)
@@ -188,7 +191,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 		return groupRows{}, err
 	}
 	for _, row := range rows {
-		if row.State != relay.Backlog && row.Due > now {
+		if waitsForTimer(row.DeliveryRow, now) {
 			found.later, found.laterAccepted, found.whole = row.Sequence, row.Accepted, true
 			return found, nil
 		}
@@ -197,9 +200,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 			return groupRows{}, err
 		}
 		if e != nil {
-			dl := newParked(e, l.webhook, row.Attempts, row.Revision, group)
-			dl.replayed = row.State == relay.Replaying || row.Failure != 0
-			found.deliveries = append(found.deliveries, dl)
+			found.deliveries = append(found.deliveries, newParked(e, l.webhook, row.DeliveryRow, sourceOf(group)))
 		}
 	}
 	found.whole = len(rows) < limit

@@ -28,7 +28,7 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		return
 	}
 	if result.Class.Has(relay.ClassFinal) ||
-		usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result.Class)) {
+		usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result)) {
 		o.State = relay.Dead
 		e.stats.dead.Add(1)
 		return

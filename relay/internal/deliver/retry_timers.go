@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -61,8 +60,8 @@ func timerBefore(a, b partitionstate.RetryTimer) bool {
 	return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Webhook, b.Webhook)) < 0
 }
 
-// takeDueTimers starts the next retries that are due. It reads once in a round, so that a large replay does not keep
-// other lanes from their reads.
+// takeDueTimers tells the lanes which of their deliveries have become due. It reads once in a round, so that a large
+// replay does not keep other lanes from their reads.
 func (d *Dispatcher) takeDueTimers() (err error) {
 	e := d.engine
 	defer func() {
@@ -89,28 +88,12 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 		due = append(due, rows...)
 	}
 
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for _, t := range due {
-		if err := d.takeDue(t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// takeDue starts one retry if the delivery's own row still has this due time.
-func (d *Dispatcher) takeDue(t partitionstate.RetryTimer) error {
-	p, ok, err := partitionstate.LoadDeliveryRow(d.partition.Reader(), t.Sequence, t.Webhook)
-	if err != nil || !ok || p.State == relay.Dead || p.State == relay.Backlog || p.Due != t.Due {
-		return err
-	}
-	e, err := partitionstate.LoadEvent(d.partition.Reader(), t.Sequence)
-	if err != nil || e == nil {
-		return err
-	}
-	dl := newParked(e, t.Webhook, p.Attempts, p.Revision, p.OrderingGroup)
-	dl.replayed = p.State == relay.Replaying || p.Failure != 0
-	if !d.unpark(dl, t.Webhook) {
-		d.partition.RecordOutcome(backlogOutcome(dl, t.Webhook, true))
+		l := d.lane(t.Webhook)
+		l.due.Push(t.Sequence)
+		l.updateMaintenance()
 	}
 	return nil
 }

@@ -66,11 +66,11 @@ func (l *lane) spillLongWaiting(now time.Time) {
 	switch {
 	case l.queuedNew == 0:
 		return
-	case l.queue.Len() == 0:
+	case l.queue.lenOf(fromLog) == 0:
 	case l.waitsFor == relay.WaitBatch:
 		l.d.engine.schedule(l) // an overdue lane waits less for a full batch
-	case l.heldTooLong(l.queue.At(0), now):
-		l.spillAll()
+	case l.heldTooLong(l.queue.bySource[fromLog].At(0), now):
+		l.spillQueued(func(dl *delivery) bool { return !dl.parked })
 	}
 
 	if l.ordering == nil || l.queuedNew == 0 {
@@ -90,21 +90,17 @@ func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
 	for _, dl := range l.inFlight {
 		if dl.stage == stageAttempting && !dl.parked && l.heldTooLong(dl, now) {
 			dl.beginRow()
-			l.parked[dl.sequence] = dl
+			l.park(dl)
 			deliveries = append(deliveries, dl)
 		}
 	}
 	return deliveries
 }
 
-// spillAll gives rows to all waiting deliveries, except those that have ended already.
-func (l *lane) spillAll() {
-	for l.queue.Len() > 0 {
-		dl := l.queue.Pop()
-		l.countQueued(dl, -1)
-		if !l.isExpired(dl) {
-			l.spill(dl)
-		}
+// spillQueued gives rows to the deliveries in the queue that match, and to all that wait behind ordering keys.
+func (l *lane) spillQueued(match func(*delivery) bool) {
+	for _, dl := range l.dequeue(match) {
+		l.spill(dl)
 	}
 
 	if l.ordering != nil {
@@ -131,7 +127,7 @@ func (d *Dispatcher) writeSpills() {
 	d.engine.mu.Lock()
 	for l := range d.needMaintenance {
 		if l.paused {
-			l.spillAll()
+			l.spillQueued(func(*delivery) bool { return true })
 			l.rest()
 		}
 	}

@@ -103,7 +103,7 @@ func (l *lane) hasRoom() bool {
 	switch waiting := l.waiting(); {
 	case !l.d.crowded():
 		return true
-	case !l.d.full() && waiting < l.maxParked():
+	case !l.d.full() && waiting < l.longQueue():
 		return true
 	default:
 		return waiting < 2*l.supply()

@@ -46,6 +46,18 @@ func (r *Ring[T]) Pop() T {
 // At returns the i-th item from the head.
 func (r *Ring[T]) At(i int) T { return r.items[(r.head+i)&(len(r.items)-1)] }
 
+// Remove takes out the items that match, and returns them.
+func (r *Ring[T]) Remove(match func(T) bool) (removed []T) {
+	for range r.n {
+		if v := r.Pop(); match(v) {
+			removed = append(removed, v)
+		} else {
+			r.Push(v)
+		}
+	}
+	return removed
+}
+
 func (r *Ring[T]) resize(size int) {
 	items := make([]T, size)
 	for i := range r.n {

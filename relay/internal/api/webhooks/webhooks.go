@@ -216,6 +216,9 @@ func (h Handler) Test(w *relay.Webhook) error {
 	}
 	if a.State == relay.Succeeded {
 		h.Waits.For(h.Request).AfterSuccessfulTest(w)
+		if a.ReceiverUp() {
+			h.Tester.EndHold(w)
+		}
 	}
 	return h.Succeed(200, attempts.Shown(h.Request, w, a, details).HideInternals(h.Request))
 }
@@ -231,4 +234,6 @@ func NewUUID(random io.Reader) string {
 type Tester interface {
 	Test(ctx context.Context, w *relay.Webhook, eventType, eventID string, data []byte) (*relay.Attempt,
 		*relay.AttemptDetails, error)
+	// EndHold closes the webhook's circuit breaker.
+	EndHold(w *relay.Webhook)
 }

@@ -12,7 +12,7 @@ type Outcomes struct {
 	Failed        int       // since the last success
 	First, Last   time.Time // first and last of these failures
 	Sent          bool      // at least one of them sent a request
-	Up            bool      // at least one of them had relay.ClassUp
+	Up            bool      // at least one of them had relay.ClassUp, or a test event has succeeded at Last
 	Overloaded    time.Time // start of an attempt that found the receiver overloaded
 	Pause         time.Time // the receiver asked for a pause until then
 	Probed        ProbeResult
@@ -61,7 +61,10 @@ func (o *Outcomes) Add(newer *Outcomes) {
 	sum := *newer
 	if sum.Succeeded == 0 && o.Failed > 0 {
 		sum.Failed, sum.First, sum.Sent = sum.Failed+o.Failed, o.First, sum.Sent || o.Sent
-		sum.Last, sum.Up = Later(sum.Last, o.Last), sum.Up || o.Up
+		sum.Last = Later(sum.Last, o.Last)
+	}
+	if sum.Succeeded == 0 {
+		sum.Up = sum.Up || o.Up
 	}
 	sum.Succeeded += o.Succeeded
 	sum.FailingRaised = sum.FailingRaised || o.FailingRaised

@@ -14,7 +14,7 @@ type Streak struct {
 	First, Last time.Time // first and last failure
 	Raised      bool      // webhook.failing was raised
 
-	// The failures up to the last one with a 2xx status don't count for the circuit breaker. Only the owner of the
+	// The failures up to the last one with relay.ClassUp don't count for the circuit breaker. Only the owner of the
 	// webhook's quota knows them.
 	upFailures int
 	upAt       time.Time
@@ -43,7 +43,8 @@ func (s *Streak) Apply(o *Outcomes) {
 		s.Failures, s.Last = s.Failures+o.Failed, o.Last
 	}
 	if o.Up {
-		s.upFailures, s.upAt = s.Failures, s.Last
+		s.upFailures = s.Failures
+		s.upAt = Later(s.Last, o.Last)
 	}
 	s.Raised = s.Raised || o.FailingRaised
 }

@@ -20,9 +20,11 @@ type ownerConn struct {
 	validUntil     time.Time // borrowed quota may be used until then
 	lastRefresh    time.Time // last time that all wanted quota was requested again
 	pendingReports []*Limits
-	unconfirmed    []sentUsage // usage sent in the current request
-	returned       []uint32    // webhooks whose quota this node returns
-	requestContact bool        // ask the other node to send a request to this one
+	unconfirmed    []sentUsage   // usage sent in the current request
+	returned       []uint32      // webhooks whose quota this node returns
+	requestContact bool          // ask the other node to send a request to this one
+	readsClaims    bool          // as its last response said
+	roundTrip      time.Duration // of the last request
 	kick           chan struct{}
 }
 
@@ -269,7 +271,15 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 	borrowed, n, queued := limits.borrowed, limits.borrowed.unreported, limits.demand.Ready
 	borrowed.unreported, borrowed.reportPending = health.Outcomes{}, false
 	conn.unconfirmed = append(conn.unconfirmed, sentUsage{limits.webhook, n})
+
+	var c claim
+	if conn.readsClaims {
+		slots := max(borrowed.slots, 1) // the first slot comes with its permit
+		c = limits.claim(slots, &borrowed.permits, conn.m.opt.Now())
+		c.delay = min(conn.roundTrip*3/2, permitLead)
+	}
 	return usageReport{
+		claim:    c,
 		webhook:  limits.webhook,
 		inFlight: limits.inFlight,
 		wants:    limits.inFlight + queued,
@@ -280,6 +290,7 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 
 // resendUsage queues the usage of a lost request again. Attempts may be counted twice.
 func (conn *ownerConn) resendUsage(now time.Time) {
+	conn.readsClaims = false // the owner may run an older release by now
 	for _, t := range conn.unconfirmed {
 		limits := conn.m.webhooks[t.webhook]
 		if t.outcomes != (health.Outcomes{}) {
@@ -315,6 +326,8 @@ func (conn *ownerConn) handleResponse(b []byte, sentAt, now time.Time) error {
 		return err
 	}
 	conn.lastResponse, conn.validUntil, conn.unconfirmed = r.number, sentAt.Add(grantTime), conn.unconfirmed[:0]
+	conn.readsClaims = r.readsClaims
+	conn.roundTrip = now.Sub(sentAt)
 	for _, rs := range r.shards {
 		shard := conn.m.shardOfPartition(rs.partition)
 		if shard == nil || shard.owner != conn {
@@ -367,7 +380,7 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 	if g.permits.left > 0 && g.permits.spacing > 0 {
 		// The response was made between the request and now. Subtracting this time keeps the permits from being used
 		// too late.
-		g.permits.late -= now.Sub(sentAt)
+		g.permits.late = min(g.permits.late-now.Sub(sentAt), maxLateness(g.permits.spacing))
 		borrowed.permits.runs = append(borrowed.permits.runs, g.permits)
 	}
 	limits.receiver = g.receiver

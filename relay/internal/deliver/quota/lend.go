@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 const (
@@ -43,7 +44,7 @@ type lentQuota struct {
 	oversubscribed  bool       // nodes want more slots than there are, so ownSlots applies
 	short           bool       // slots that borrowers have but don't want are needed
 	plannedAt       time.Time  // when it was last planned
-	ownTurn         rateTurn   // of this node
+	ownPermits      permits    // of this node
 	failingReporter *borrower  // node that must raise webhook.failing
 }
 
@@ -58,7 +59,8 @@ type loan struct {
 	inFlight     int // as last reported
 	wantsPermits int // as last reported
 	wantedAt     time.Time
-	turn         rateTurn
+	claim        claim     // as last reported, without the permits issued since
+	servedAt     time.Time // when it last got permits
 	grantPending bool
 }
 
@@ -166,7 +168,7 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 	if v.requestContact {
 		m.connTo(b.node).wake()
 	}
-	r := &response{seq: v.seq, number: b.lastResponse + 1}
+	r := &response{seq: v.seq, number: b.lastResponse + 1, readsClaims: true}
 	for i := range v.shards {
 		r.shards = append(
 			r.shards,
@@ -249,8 +251,10 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 		lent.failingReporter = b
 	}
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
-	if loan.wantsPermits > 0 {
-		lent.wait(&loan.turn, now)
+	loan.claim = r.claim
+	if r.claim.since.IsZero() { // older releases send no claim
+		loan.claim.since = health.Later(loan.servedAt, loan.since)
+		loan.claim.permits = min(r.permits, max(0, loan.has-r.inFlight))
 	}
 	limits.notifyBorrowers(was)
 	limits.queueGrant(loan, false)
@@ -300,10 +304,12 @@ func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 			breaker.Probe = now.Add(breaker.Wait + grantTime) // in case the result of the probe is never reported
 		}
 	case l.rate.Interval > 0 && g.slots > 0 && loan.wantsPermits > 0:
-		g.permits, g.again = l.issuePermits(loan, now)
+		g.permits, g.again = l.issuePermits(loan, loan.claim, loan.wantsPermits, now)
 	}
-	if loan.wantsPermits -= g.permits.left; loan.wantsPermits <= 0 {
-		loan.turn.waitedAt = time.Time{}
+	if n := g.permits.left; n > 0 {
+		loan.wantsPermits -= n
+		loan.claim.permits = max(0, loan.claim.permits-n)
+		loan.servedAt = now
 	}
 	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
 		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)

@@ -21,7 +21,8 @@ type Limits struct {
 	receiver health.Receiver
 	rate     ratelimit.Limiter
 
-	lastTryNow int64 // the request that Manager.TryNow has last applied
+	startedAt  time.Time // of the last attempt on this node
+	lastTryNow int64     // the request that Manager.TryNow has last applied
 
 	shard      *ownerShard    // nil: there are no other nodes, or the owner is not known yet
 	shardIndex int            // index in shard.webhooks
@@ -84,17 +85,14 @@ func (l *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
 		return false, false
 	}
 	l.inFlight++
+	l.startedAt = now
 	l.demand.Ready = max(0, l.demand.Ready-1)
 	l.asked++
 	switch {
+	case l.lent != nil && l.lent.ownPermits.left() > 0:
+		l.lent.ownPermits.take()
 	case l.borrowed == nil:
 		l.rate.Take(1, now)
-		if l.lent != nil {
-			l.lent.ownTurn.taken++
-			if l.demand.Ready == 0 {
-				l.lent.ownTurn.waitedAt = time.Time{}
-			}
-		}
 	case l.needsPermits() && l.borrowed.permits.left() > 0: // there may be none if the webhook was deleted
 		l.borrowed.permits.take()
 	}
@@ -110,7 +108,7 @@ func (l *Limits) Finish() {
 	switch {
 	case l.borrowed != nil:
 		n := &l.borrowed.unreported
-		if n.Failed == 0 && !n.Urgent() && !l.receiver.Degraded() {
+		if n.Failed == 0 && !n.Up && !n.Urgent() && !l.receiver.Degraded() {
 			*n = health.Outcomes{} // the owner already knows that the receiver is healthy
 		} else {
 			l.queueReport(n.Urgent())
@@ -163,12 +161,31 @@ func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Re
 func (l *Limits) OpenBreaker(since time.Time) {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
-	now, was := l.m.opt.Now(), l.summary()
+
+	now := l.m.opt.Now()
 	if l.receiver.Streak.Failing() || now.Sub(since) < health.FailingFor {
 		return
 	}
-	of := health.Outcomes{Failed: health.FailingAttempts, First: since, Last: now, Sent: true, FailingRaised: true}
-	l.receiver.Apply(&of, l.config.MaxInFlight, now)
+	l.announce(health.Outcomes{Failed: health.FailingAttempts, First: since, Last: now, Sent: true, FailingRaised: true})
+}
+
+// CloseBreaker closes the breaker of a webhook on all nodes, because its receiver has accepted a test event.
+func (m *Manager) CloseBreaker(webhook uint32) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if l := m.find(webhook); l != nil {
+		m.shardOf(l)
+		l.announce(health.Outcomes{Up: true, Last: m.opt.Now()})
+		m.wakeWebhook(l)
+		m.dropIfUnused(l)
+	}
+}
+
+// announce applies outcomes that belong to no attempt of a delivery, and tells the other nodes.
+func (l *Limits) announce(of health.Outcomes) {
+	was := l.summary()
+	l.receiver.Apply(&of, l.config.MaxInFlight, l.m.opt.Now())
 	if l.borrowed != nil {
 		l.borrowed.unreported.Add(&of)
 		l.queueReport(true)

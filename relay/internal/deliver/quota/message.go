@@ -39,6 +39,7 @@ type shardRequest struct {
 type usageReport struct {
 	webhook                  uint32
 	inFlight, wants, permits int
+	claim                    claim // only for an owner with response.readsClaims
 	outcomes                 health.Outcomes
 	receiver                 health.Receiver // in a full sync
 }
@@ -46,6 +47,7 @@ type usageReport struct {
 type response struct {
 	seq, number uint64
 	more        bool // more grants wait; send another request
+	readsClaims bool // older releases refuse a report with a claim
 	shards      []shardResponse
 }
 
@@ -74,7 +76,7 @@ type fields struct {
 }
 
 // numberOfFields is how many fields a report and a grant have at most.
-const numberOfFields = 23
+const numberOfFields = 26
 
 func (r *usageReport) visit(f *fields) {
 	o := &r.outcomes
@@ -92,6 +94,9 @@ func (r *usageReport) visit(f *fields) {
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
 	f.bool(&o.Up) // older releases lack this field, but webhooks get rules only when all nodes know them
+	f.past(&r.claim.since)
+	f.int(&r.claim.permits)
+	f.duration(&r.claim.delay)
 }
 
 func (g *grant) visit(f *fields) {
@@ -281,7 +286,8 @@ func decodeRequest(b []byte, now time.Time) (v request, err error) {
 }
 
 func (r *response) encode(now time.Time) []byte {
-	b := codec.AppendUints(nil, messageVersion, r.seq, r.number, uint64(codec.Flags(r.more)), uint64(len(r.shards)))
+	flags := codec.Flags(r.more, r.readsClaims)
+	b := codec.AppendUints(nil, messageVersion, r.seq, r.number, uint64(flags), uint64(len(r.shards)))
 	for _, s := range r.shards {
 		b = codec.AppendUints(b, s.partition, s.term, uint64(codec.Flags(s.synced)), uint64(len(s.grants)))
 		for i := range s.grants {
@@ -294,7 +300,9 @@ func (r *response) encode(now time.Time) []byte {
 func decodeResponse(b []byte, now time.Time) (r response, err error) {
 	n := readVersion(b)
 	r.seq, r.number = n.Uint(), n.Uint()
-	r.more = n.Uint()&1 != 0
+	flags := n.Uint()
+	r.more = flags&1 != 0
+	r.readsClaims = flags&2 != 0
 	for range readCount(&n, maxShards) {
 		s := shardResponse{partition: n.Uint(), term: n.Uint(), synced: n.Uint()&1 != 0}
 		s.grants = make([]grant, readCount(&n, maxGrants))

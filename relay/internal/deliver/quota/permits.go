@@ -1,6 +1,9 @@
 package quota
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 const (
 	// permitLead is how long before its time a permit can be issued.
@@ -9,73 +12,127 @@ const (
 	MaxPermits = 4096
 )
 
-// rateTurn counts what a node has had of a webhook's rate limit. Nodes that wait at the same time get the same number
-// of starts.
-type rateTurn struct {
-	taken    int
-	waitedAt time.Time // last time that the node waited for the rate limit; zero: it has nothing to start
+// claim is what a node needs of a webhook's rate limit. Older claims are served first.
+type claim struct {
+	since   time.Time     // see Demand.Since
+	permits int           // that the node lacks, and would certainly use
+	delay   time.Duration // that a response to the node may take
 }
 
-// othersWaiting returns how many other nodes wait for the rate limit, and the lowest count among them.
-func (lent *lentQuota) othersWaiting(self *rateTurn, now time.Time) (n, least int) {
-	count := func(other *rateTurn) {
-		if other == self || now.Sub(other.waitedAt) >= demandTTL {
-			return
+// claim returns the claim of this node, which has some slots and permits. If its slots can't keep up with the rate, it
+// claims only for the free ones, because the permits that an older claim leaves unused are lost for all nodes.
+func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
+	d := &l.demand
+	if d.Ready == 0 {
+		return claim{since: now}
+	}
+
+	usable := min(slots-l.inFlight, d.Ready)
+	atOnce := min(slots, l.inFlight+d.Ready)
+	keepsUp := d.Took > 0 && d.Took <= time.Duration(atOnce)*l.rate.Interval
+	hangs := usable <= 0 && now.Sub(l.startedAt) > 2*d.Took
+	switch {
+	case keepsUp && !hangs:
+		usable = MaxPermits
+	case d.Took > 0:
+		usable *= int(min(max(permitLead/d.Took, 1), MaxPermits))
+	}
+
+	held.next(now) // drops those that have expired
+	lacking := min(usable, d.Ready+d.Ordered, MaxPermits) - held.left()
+	return claim{since: cmp.Or(d.Since, now), permits: max(0, lacking)}
+}
+
+// ownClaim returns the claim of this node as the owner.
+func (l *Limits) ownClaim(now time.Time) claim {
+	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
+}
+
+// claimedByOthers returns how many permits the other nodes claim: those that have waited since before a time, and all.
+// self is nil for the owner.
+func (l *Limits) claimedByOthers(self *loan, since, now time.Time) (older, all int) {
+	count := func(c claim, madeAt time.Time) {
+		all += c.permits
+
+		// If all claims were from "just now" and counted, each node would wait for the one that has asked before it.
+		if c.since.Before(since) && madeAt.Sub(c.since) > time.Millisecond {
+			older += c.permits
 		}
-		if n++; n == 1 || other.taken < least {
-			least = other.taken
+	}
+
+	if self != nil {
+		count(l.ownClaim(now), now)
+	}
+	for _, loan := range l.lent.loans {
+		if loan != self && loan.has > 0 && loan.wantedSlots(now) > 0 {
+			count(loan.claim, loan.wantedAt)
 		}
 	}
-	count(&lent.ownTurn)
-	for _, l := range lent.loans {
-		count(&l.turn)
-	}
-	return n, least
+	return older, all
 }
 
-// wait records that a node waits for the rate limit. If it begins to wait, it starts with the lowest count of the
-// others. Otherwise it would get everything until it has caught up.
-func (lent *lentQuota) wait(self *rateTurn, now time.Time) {
-	if n, least := lent.othersWaiting(self, now); n > 0 && now.Sub(self.waitedAt) >= demandTTL {
-		self.taken = max(self.taken, least)
-	}
-	self.waitedAt = now
-}
-
-// issuePermits returns permits for a borrower according to its queue, and when it should ask for more.
-func (l *Limits) issuePermits(loan *loan, now time.Time) (r permitRun, again time.Duration) {
+// issuePermits returns permits for a node, and when it should ask for more. to is nil for the owner. A node that wants
+// more than it claims gets a part of what nobody claims.
+func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r permitRun, again time.Duration) {
 	early := l.rate.Used(now) - l.rate.Tolerance
 	if early > permitLead {
 		return permitRun{}, early - permitLead/2
 	}
-	others, least := l.lent.othersWaiting(&loan.turn, now)
-	part := max(1, (int((permitLead-early)/l.rate.Interval)+1)/(others+1))
-	n := min(loan.wantsPermits, part, MaxPermits)
-	if others > 0 {
-		n = min(n, least+part-loan.turn.taken)
+
+	free := int((permitLead-early)/l.rate.Interval) + 1
+	older, all := l.claimedByOthers(to, c.since, now)
+	unclaimed := free
+	if all > 0 {
+		unclaimed = (free - all) / (len(l.lent.loans) + 1)
 	}
+
+	n := max(min(c.permits, free-older), min(wants, unclaimed, MaxPermits))
 	if n <= 0 {
 		return permitRun{}, permitLead / 6
 	}
-	loan.turn.taken += n
+
+	// A permit is valid for less time by the delay of its response. If little would be left, some starts after the run
+	// stay unused, so that the whole run may be late.
+	gap := 0
+	if c.delay > l.rate.Tolerance+l.rate.Interval/2 {
+		gap = int(c.delay/l.rate.Interval) + 1
+	}
 	return permitRun{
-		first:   l.rate.Take(n, now),
+		first:   l.rate.Take(n+gap, now),
 		left:    n,
 		spacing: l.rate.Interval,
 		early:   l.rate.Tolerance,
-		late:    l.rate.Interval / 8 * 7,
+		late:    maxLateness(l.rate.Interval) + time.Duration(gap)*l.rate.Interval,
 	}, permitLead / 2
 }
 
-// deferToPeer reports whether this node must leave the next start of the rate limiter to a borrower that has had fewer.
-func (l *Limits) deferToPeer(now time.Time) bool {
-	if l.lent == nil || l.rate.Interval == 0 {
-		return false
+// maxLateness returns how long after its time a permit may be used, so that it still comes before the next one.
+func maxLateness(spacing time.Duration) time.Duration { return spacing / 8 * 7 }
+
+// nextOwnStart is nextStart for the owner. Borrowers reserve starts ahead of time, so the owner would never find a free
+// one. Unless a start is free and unclaimed, it takes permits as they do.
+func (l *Limits) nextOwnStart(now time.Time) time.Time {
+	if l.lent == nil || l.rate.Interval == 0 || l.receiver.Breaker.Open || now.Before(l.receiver.PausedUntil) {
+		return l.nextStart()
 	}
-	own := &l.lent.ownTurn
-	l.lent.wait(own, now)
-	others, least := l.lent.othersWaiting(own, now)
-	return others > 0 && own.taken >= least+max(1, int(permitLead/l.rate.Interval)/(others+1))
+
+	own := &l.lent.ownPermits
+	if from, ok := own.next(now); ok {
+		return from
+	}
+
+	c := l.ownClaim(now)
+	_, claimed := l.claimedByOthers(nil, now, now)
+	if at := l.nextStart(); claimed == 0 && !now.Before(at) {
+		return at
+	}
+
+	run, again := l.issuePermits(nil, c, 0, now)
+	if run.left == 0 {
+		return now.Add(again)
+	}
+	own.runs = append(own.runs, run)
+	return run.first.Add(-run.early)
 }
 
 // permits are start times for attempts, taken from the owner's rate limiter. No two nodes get the same one.

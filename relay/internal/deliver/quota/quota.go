@@ -34,6 +34,9 @@ type Options struct {
 type Demand struct {
 	Ready   int // deliveries that could start now
 	Ordered int // deliveries that wait for others of their ordering key
+	// Since is when the oldest of the ready deliveries began to wait; zero: just now.
+	Since time.Time
+	Took  time.Duration // of a recent attempt; 0: not known
 }
 
 // Peers are the other nodes. All methods except SendQuotaRequest are called with Manager.mu held and must return at

@@ -216,12 +216,7 @@ func (m *Manager) nextStart(limits *Limits, now time.Time) (at time.Time, ok boo
 			return now.Add(planEvery), true
 		}
 	}
-	at = limits.nextStart()
-	// Another node gets no slot for the probe.
-	if !now.Before(at) && !limits.receiver.Breaker.Open && limits.deferToPeer(now) {
-		return now.Add(planEvery), true
-	}
-	return at, true
+	return limits.nextOwnStart(now), true
 }
 
 // stillAllows reports whether a webhook may still start an attempt that Check has allowed.
@@ -232,7 +227,7 @@ func (m *Manager) stillAllows(limits *Limits, now time.Time) bool {
 		return ok && !now.Before(at)
 	}
 	return shard != nil && m.owns(shard, now) &&
-		limits.inFlight < limits.localSlots(now) && !now.Before(limits.nextStart())
+		limits.inFlight < limits.localSlots(now) && !now.Before(limits.nextOwnStart(now))
 }
 
 // leaveShard removes dropped limits from their shard and returns the quota that was borrowed for them.

@@ -51,8 +51,10 @@ type simPeer struct {
 type simQueue struct {
 	limits                    *Limits
 	waiting, inFlight, probes int
-	ask                       bool      // Check may have a new answer
-	askAt                     time.Time // when to ask again; zero: not set
+	published                 []time.Time   // of the waiting deliveries
+	took                      time.Duration // of the last attempt
+	ask                       bool          // Check may have a new answer
+	askAt                     time.Time     // when to ask again; zero: not set
 }
 
 // simLeader is the leader of one partition.
@@ -69,6 +71,7 @@ type simWebhook struct {
 	*relay.Webhook
 	inFlight, probes, most int
 	starts                 []time.Time
+	published              []time.Time    // of the delivery of each start
 	by                     map[string]int // attempts by node
 	done                   int
 	respond                func() (status, retryAfter int, took time.Duration)
@@ -207,7 +210,11 @@ func (s *simulation) newPeer(name string) *simPeer {
 		Demand: func(webhooks []uint32) []Demand {
 			all := make([]Demand, len(webhooks))
 			for i, webhook := range webhooks {
-				all[i].Ready = n.queues[webhook].waiting
+				q := n.queues[webhook]
+				all[i] = Demand{Ready: q.waiting, Took: q.took}
+				if len(q.published) > 0 {
+					all[i].Since = q.published[0]
+				}
 			}
 			return all
 		},
@@ -264,6 +271,9 @@ func (p *simPeer) startAttempts(webhook uint32, q *simQueue) {
 		reached, askAgain := q.limits.Check(q.waiting)
 		if reached == "" {
 			q.waiting--
+			h := p.sim.webhooks[webhook]
+			h.published = append(h.published, q.published[0])
+			q.published = q.published[1:]
 			p.attempt(webhook, q)
 			continue
 		}
@@ -306,6 +316,7 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 			return // the attempt ended with the node
 		}
 		h.done++
+		q.took = took
 		if probe {
 			q.probes--
 			h.probes--
@@ -317,6 +328,7 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 		if status != http.StatusOK {
 			o.State, o.Error, o.Probe = relay.Retrying, fmt.Sprint("status_", status), probe
 			q.waiting++ // the retry
+			q.published = append(q.published, s.now)
 		}
 		attempt := health.Attempt{Started: started, Probe: probe, Sent: true, Class: relay.HTTPClass(status)}
 		q.limits.Record(o, attempt, true)
@@ -351,6 +363,7 @@ func (p *simPeer) publish(webhook uint32, count int) {
 		p.queues[webhook] = q
 	}
 	q.waiting += count
+	q.published = append(q.published, slices.Repeat([]time.Time{p.sim.now}, count)...)
 	q.ask = true
 	p.step()
 }

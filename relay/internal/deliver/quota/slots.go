@@ -21,15 +21,14 @@ func (m *Manager) maxPerNode(size int) int {
 
 // slotDemand is what one node has and wants of a webhook's slots.
 type slotDemand struct {
-	wants, has  int
-	since, left time.Time // when it last got its first slot, and when it last lost all
+	wants, has   int
+	since        time.Time // when it last got its first slot
+	waitingSince time.Time // see Demand.Since
 }
 
 func (d *slotDemand) set(has int, now time.Time) {
 	if has > 0 && d.has == 0 {
 		d.since = now
-	} else if has == 0 && d.has > 0 {
-		d.left = now
 	}
 	d.has = has
 }
@@ -72,20 +71,19 @@ func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 }
 
 // compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn. Then the node
-// that has waited longest gets it.
+// with the oldest delivery gets it.
 func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
-	rank := func(d *slotDemand) (int, time.Time) {
-		switch {
-		case d.has == 0:
-			return 1, d.left
-		case now.Sub(d.since) < slotTurn:
-			return 0, d.since
+	rank := func(d *slotDemand) int {
+		if d.has > 0 && now.Sub(d.since) < slotTurn {
+			return 0
 		}
-		return 2, d.since
+		return 1
 	}
-	a, since := rank(d)
-	b, otherSince := rank(other)
-	return cmp.Or(cmp.Compare(a, b), since.Compare(otherSince))
+	return cmp.Or(
+		cmp.Compare(rank(d), rank(other)),
+		d.waitingSince.Compare(other.waitingSince),
+		d.since.Compare(other.since),
+	)
 }
 
 // lentSlots returns how many slots other nodes may be using. Those in silent can't be returned, because their nodes are
@@ -119,13 +117,12 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 	lentSlots, silent := l.lentSlots(now)
 	size := max(0, l.clusterSlots()-silent) // the slots that can be divided
 	lent.ownSlots.wants = l.inFlight + l.demand.Ready
+	lent.ownSlots.waitingSince = l.ownClaim(now).since
 	claims, wanted := []slotDemand{lent.ownSlots}, lent.ownSlots.wants
 	for _, loan := range lent.loans {
 		c := loan.slotDemand
 		c.wants = loan.wantedSlots(now)
-		if l.receiver.Breaker.Open && lent.ownSlots.wants > 0 {
-			c.wants = 0 // any node can make the probe, and this one needs no message for it
-		}
+		c.waitingSince = loan.claim.since
 		claims = append(claims, c)
 		wanted += c.wants
 	}

@@ -20,17 +20,17 @@ func TestSplitSlots(t *testing.T) {
 		"spare slots are divided": {64, []slotDemand{{wants: 4}, {wants: 1}, {wants: 2}}, []int{23, 20, 21}},
 		"one slot, nobody has it": {
 			1,
-			[]slotDemand{{wants: 9, left: ago(time.Second)}, {wants: 9, left: ago(2 * time.Second)}},
+			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, waitingSince: ago(2 * time.Second)}},
 			[]int{0, 1},
 		},
 		"one slot, the turn continues": {
 			1,
-			[]slotDemand{{wants: 9, left: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn / 2)}},
+			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn / 2)}},
 			[]int{0, 1},
 		},
 		"one slot, its turn is over": {
 			1,
-			[]slotDemand{{wants: 9, left: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn)}},
+			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn), waitingSince: now}},
 			[]int{1, 0},
 		},
 		"one slot, nobody else wants": {1, []slotDemand{{}, {wants: 9, has: 1, since: ago(time.Hour)}}, []int{0, 1}},

@@ -40,6 +40,17 @@ func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
 // TimedOut reports whether the time ran out before the receiver responded.
 func (r Result) TimedOut() bool { return strings.HasPrefix(r.Error, wire.CodeTimeout) }
 
+// RefusesEvent reports whether the receiver has said that it works, and that the event is at fault.
+func (r Result) RefusesEvent() bool {
+	return r.Class.Has(relay.ClassRejected|relay.ClassUp) && r.unreadable == ""
+}
+
+// MayBeAboutEvent reports whether another event might have succeeded instead of this failure.
+func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
+
+// Unreachable reports whether the attempt has failed before the receiver could see the event.
+func (r Result) Unreachable() bool { return r.Error != "" && !r.Answered() && !r.MayBeAboutEvent() }
+
 // AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in
 // trouble. It is valid only after Rules.Apply.
 func (r Result) AcceptedFault() bool {
@@ -60,10 +71,7 @@ type Cause int
 const (
 	// CauseReceiver means that any other message would have failed too.
 	CauseReceiver Cause = iota
-	// CauseUnlikely means that an event is rarely the cause. A firewall answers 403 for the text of one event, but far
-	// more often a permission is missing.
-	CauseUnlikely
-	// CauseUnknown means that an event may be the cause, but more often is not, as with the status 500 or a timeout.
+	// CauseUnknown means that an event may be the cause, but more often is not, as with 403, 404, 500 or a timeout.
 	CauseUnknown
 	// CauseEvent means that the receiver refuses at least one of the events.
 	CauseEvent
@@ -73,7 +81,7 @@ const (
 	CauseItem
 )
 
-// BatchCause returns why a batch has failed. Batches are only sent by HTTP.
+// BatchCause returns why a batch has failed.
 func (r Result) BatchCause() Cause {
 	askedToWait := r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusServiceUnavailable
 
@@ -82,15 +90,13 @@ func (r Result) BatchCause() Cause {
 		return CauseSize
 	case r.ofItem && r.unreadable == "":
 		return CauseItem
-	case refusesRequest(r.StatusCode):
+	case relay.HTTPRefusesRequest(r.StatusCode):
 		return CauseReceiver
 	case r.Class.Has(relay.ClassFinal):
 		return CauseEvent
 	case askedToWait:
 		return CauseReceiver
-	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusNotFound, r.unreadable != "":
-		return CauseUnlikely
-	case r.Class.Has(relay.ClassRejected):
+	case r.RefusesEvent():
 		return CauseEvent
 	case r.Answered():
 		return CauseUnknown
@@ -101,19 +107,6 @@ func (r Result) BatchCause() Cause {
 		return CauseUnknown
 	}
 	return CauseReceiver
-}
-
-// refusesRequest reports whether a status is about the address, the login, the method or the headers of a request.
-func refusesRequest(status int) bool {
-	switch status {
-	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusMethodNotAllowed, http.StatusNotAcceptable,
-		http.StatusProxyAuthRequired, http.StatusGone, http.StatusLengthRequired, http.StatusRequestURITooLong,
-		http.StatusUnsupportedMediaType, http.StatusMisdirectedRequest, http.StatusUpgradeRequired,
-		http.StatusPreconditionRequired, http.StatusRequestHeaderFieldsTooLarge, http.StatusNotImplemented,
-		http.StatusHTTPVersionNotSupported, http.StatusNetworkAuthenticationRequired:
-		return true
-	}
-	return status >= 300 && status < 400
 }
 
 // SizeError returns the error of a batch that has failed with CauseSize.

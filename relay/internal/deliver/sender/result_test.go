@@ -15,7 +15,7 @@ func TestCauseOfABatchWithAResponse(t *testing.T) {
 		{302, CauseReceiver, CauseReceiver},
 		{400, CauseEvent, CauseEvent},
 		{401, CauseReceiver, CauseReceiver},
-		{404, CauseUnlikely, CauseEvent},
+		{404, CauseUnknown, CauseEvent},
 		{408, CauseUnknown, CauseEvent},
 		{410, CauseReceiver, CauseReceiver},
 		{413, CauseSize, CauseSize},

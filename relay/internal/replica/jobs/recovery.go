@@ -52,12 +52,23 @@ func (w *worker) isOver(o *partitionstate.Recovery) (bool, error) {
 		return false, nil
 	}
 	streak, err := partitionstate.LoadStreak(w.p.Reader(), o.Webhook)
-	if err != nil || streak.Failures == 0 {
-		return err == nil, err
+	if err != nil {
+		return false, err
 	}
-	if w.jobs.within(recoveryMaxWait, o.Last) {
+	if streak.Failures == 0 || streak.Since > o.First { // bad events may have begun another streak since the success
+		return true, nil
+	}
+
+	last, succeeded := w.recentAttempts(o)
+	switch {
+	case succeeded:
+		return true, nil
+	case last.ReceiverUp(): // it has refused the event, so a replay would fail instead of waiting
+		return false, nil
+	case w.jobs.within(recoveryMaxWait, o.Last):
 		return false, nil
 	}
+
 	for _, p := range append([]*partition.Partition{w.p}, w.jobs.partitions.Started()...) {
 		pending, err := partitionstate.SummarizePending(p.Reader(), o.Webhook)
 		if err != nil || pending.Pending > 0 {
@@ -65,6 +76,26 @@ func (w *worker) isOver(o *partitionstate.Recovery) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// maxAttemptsRead bounds the attempts that recentAttempts reads of each partition.
+const maxAttemptsRead = 100
+
+// recentAttempts returns the last attempt of a webhook in any partition, and whether one of the last few has succeeded
+// since an outage began. This partition may get only bad events, or none. It skips partitions that it can't read.
+func (w *worker) recentAttempts(o *partitionstate.Recovery) (last relay.Attempt, succeeded bool) {
+	for _, p := range w.jobs.partitions.Started() {
+		read := 0
+		_ = partitionstate.Attempts(p.Reader(), o.Webhook, 0, 0, func(a *relay.Attempt) bool {
+			if a.StartedAt > last.StartedAt {
+				last = *a
+			}
+			succeeded = succeeded || a.State == relay.Succeeded && a.StartedAt > o.First
+			read++
+			return !succeeded && a.StartedAt > o.First && read < maxAttemptsRead
+		})
+	}
+	return last, succeeded
 }
 
 // within reports whether less than d has passed since a time (unix ms). A time in the future comes from a clock that

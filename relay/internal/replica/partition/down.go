@@ -26,8 +26,11 @@ func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 // wasUpAfter reports whether the last attempt of a webhook began after a time (unix ms) and found the receiver up.
 func wasUpAfter(r state.Reader, webhook uint32, at int64) (up bool) {
 	_ = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool { // if it can't be read, a probe finds out
-		up = !a.Test && a.ReceiverUp() && a.StartedAt > at
-		return a.Test
+		if a.Test && a.State != relay.Succeeded {
+			return true
+		}
+		up = a.ReceiverUp() && a.StartedAt > at
+		return false
 	})
 	return up
 }

@@ -125,25 +125,6 @@ func ReadBacklog(r state.Reader, webhook uint32, after uint64, limit int) (entri
 	return entries, err
 }
 
-// ReadBacklogAt returns the deliveries of some events in a webhook's backlog. Events without such a delivery are left
-// out.
-func ReadBacklogAt(r state.Reader, webhook uint32, sequences []uint64) (entries []BacklogEntry, err error) {
-	for _, sequence := range sequences {
-		v, ok, err := r.Get(state.KeyByWebhook(tableBacklog, webhook, sequence))
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			w, err := decodeBacklogEntry(sequence, v)
-			if err != nil {
-				return nil, err
-			}
-			entries = append(entries, w)
-		}
-	}
-	return entries, nil
-}
-
 // OrderedEntry is a delivery of an ordering group that has a row.
 type OrderedEntry struct {
 	Sequence uint64

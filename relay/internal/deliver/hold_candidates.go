@@ -1,0 +1,136 @@
+package deliver
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// recentFailures tells which events of a lane its receiver may not want.
+type recentFailures struct {
+	ofType map[string]int64 // the last failure of each event type that has not succeeded since, in unix ms
+	keys   []uint64         // the ordering groups of the last failures
+}
+
+// keysKept limits recentFailures.keys and typeCandidates.untried.
+const keysKept = 64
+
+func (f *recentFailures) add(dl *delivery, at int64) {
+	if f.ofType == nil {
+		f.ofType = map[string]int64{}
+	}
+	f.ofType[dl.eventType] = at
+
+	if dl.orderingGroup != 0 && !f.hasKey(dl.orderingGroup) {
+		f.keys = appendKept(f.keys, dl.orderingGroup)
+	}
+}
+
+func (f *recentFailures) succeeded(dl *delivery) {
+	if f.ofType == nil {
+		return
+	}
+
+	delete(f.ofType, dl.eventType)
+	f.keys = nil
+}
+
+func (f *recentFailures) hasKey(group uint64) bool { return slices.Contains(f.keys, group) }
+
+// appendKept appends an item, and drops the first one if there are more than keysKept.
+func appendKept[T any](items []T, item T) []T {
+	items = append(items, item)
+	return items[max(0, len(items)-keysKept):]
+}
+
+// candidates are the deliveries from which a lane on hold chooses its probes.
+type candidates struct {
+	byType map[string]*typeCandidates
+	n      int
+}
+
+type typeCandidates struct {
+	all     queue.Numbers // sequences, the oldest first
+	untried []candidate   // the newest of them that have not failed, one for each ordering key
+	probes  int
+}
+
+type candidate struct{ sequence, group uint64 }
+
+// oldestEvery is how often the probe of a type is its oldest candidate, so that each has its turn in the end.
+const oldestEvery = 4
+
+func (c *candidates) add(dl *delivery, failures *recentFailures) {
+	of := c.byType[dl.eventType]
+	if of == nil {
+		if c.byType == nil {
+			c.byType = map[string]*typeCandidates{}
+		}
+		of = &typeCandidates{}
+		c.byType[dl.eventType] = of
+	}
+	of.all.Push(dl.sequence)
+	c.n++
+
+	group := dl.orderingGroup
+	if !dl.retried && !failures.hasKey(group) {
+		of.untried = slices.DeleteFunc(of.untried, func(u candidate) bool { return group != 0 && u.group == group })
+		of.untried = appendKept(of.untried, candidate{dl.sequence, group})
+	}
+}
+
+// bestType returns the event type whose last failure is the oldest, and the time of that failure, or 0.
+func (c *candidates) bestType(failures *recentFailures) (best string, failedAt int64) {
+	for eventType := range c.byType {
+		at := failures.ofType[eventType]
+		if best == "" || at < failedAt || at == failedAt && eventType < best {
+			best = eventType
+			failedAt = at
+		}
+	}
+	return best, failedAt
+}
+
+// best returns the candidate that differs most from the deliveries that have failed.
+func (c *candidates) best(failures *recentFailures) (eventType string, sequence uint64, ok bool) {
+	if c.n == 0 {
+		return "", 0, false
+	}
+	eventType, failedAt := c.bestType(failures)
+	of := c.byType[eventType]
+
+	if failedAt != 0 && (of.probes+1)%oldestEvery != 0 {
+		for _, u := range slices.Backward(of.untried) {
+			if !failures.hasKey(u.group) {
+				return eventType, u.sequence, true
+			}
+		}
+	}
+	return eventType, of.all.Peek(1)[0], true
+}
+
+// probed removes a candidate that has started. If it fails, its retry becomes a new one.
+func (c *candidates) probed(dl *delivery) {
+	if of := c.byType[dl.eventType]; of != nil {
+		of.probes++
+		c.remove(dl.eventType, dl.sequence)
+	}
+}
+
+// remove keeps best from returning a candidate again. Unless it is the oldest, its sequence stays in the list of all.
+// That is harmless, because the delivery's row decides.
+func (c *candidates) remove(eventType string, sequence uint64) {
+	of := c.byType[eventType]
+	if of == nil {
+		return
+	}
+
+	of.untried = slices.DeleteFunc(of.untried, func(u candidate) bool { return u.sequence == sequence })
+	if of.all.Peek(1)[0] == sequence {
+		of.all.Pop()
+		c.n--
+	}
+	if of.all.Len() == 0 {
+		delete(c.byType, eventType)
+	}
+}

@@ -1,0 +1,87 @@
+package quota
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// One of five nodes gets most of the traffic, which is twice what the limit allows.
+func TestRateLimitServesTheOldestFirstAndIsUsedUp(t *testing.T) {
+	for _, c := range []struct {
+		rate, burst, slots int
+		took               time.Duration
+	}{
+		{1, 1, 64, 20 * time.Millisecond},
+		{2, 2, 1, 20 * time.Millisecond},
+		{10, 1, 64, 20 * time.Millisecond},
+		{10, 10, 4, 100 * time.Millisecond},
+		{50, 1, 64, 200 * time.Millisecond},
+		{50, 50, 64, 200 * time.Millisecond},
+		{500, 1, 64, 5 * time.Millisecond}, // messages take longer than the time between two starts
+		{500, 500, 64, 5 * time.Millisecond},
+	} {
+		for busy, role := range []string{"owner", "borrower"} {
+			t.Run(fmt.Sprintf("%v busy %s", c, role), func(t *testing.T) {
+				limit := &relay.RateLimit{PerSecond: float64(c.rate), Burst: c.burst}
+				s := newSimulation(t, 1, 5, 1, &relay.Webhook{MaxInFlight: c.slots, RateLimit: limit})
+				s.noFaults = true
+				h := s.webhooks[1]
+				h.respond = func() (int, int, time.Duration) { return 200, 0, c.took }
+				s.run(time.Second)
+
+				const seconds = 30
+				for range 2 * c.rate * seconds {
+					node := []int{busy, s.rng.IntN(len(s.nodes))}[s.rng.IntN(2)]
+					s.nodes[node].publish(1, 1)
+					s.run(time.Second / time.Duration(2*c.rate))
+				}
+				if used := float64(len(h.starts)) / float64(c.rate*seconds); used < 0.85 {
+					t.Errorf("only %.2f of the rate was used", used)
+				}
+
+				s.run(2 * seconds * time.Second)
+				h.checkRate(t)
+
+				// Each of the other nodes may be ahead by about one run of permits.
+				if most := mostOvertakers(h.published); most > 2*c.rate+4 || s.queued() > 0 {
+					t.Errorf("%d newer deliveries have overtaken one, and %d still wait", most, s.queued())
+				}
+			})
+		}
+	}
+}
+
+func mostOvertakers(published []time.Time) (most int) {
+	var sorted []time.Time
+	for _, at := range published {
+		i, _ := slices.BinarySearchFunc(sorted, at, time.Time.Compare)
+		most = max(most, len(sorted)-i)
+		sorted = slices.Insert(sorted, i, at)
+	}
+	return most
+}
+
+func TestOnlyAnOwnerThatReadsClaimsGetsThem(t *testing.T) {
+	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1, RateLimit: &relay.RateLimit{PerSecond: 1, Burst: 1}})
+	s.noFaults = true
+	s.nodes[1].publish(1, 10)
+	s.run(time.Second)
+
+	limits := s.nodes[1].m.webhooks[1]
+	conn := limits.shard.owner
+	if conn.takeReport(limits).claim == (claim{}) {
+		t.Error("a current owner gets no claim")
+	}
+
+	ofOlderRelease := response{seq: conn.seq}
+	if err := conn.handleResponse(ofOlderRelease.encode(s.now), s.now, s.now); err != nil {
+		t.Fatal(err)
+	}
+	if c := conn.takeReport(limits).claim; c != (claim{}) {
+		t.Errorf("an older owner gets %+v", c)
+	}
+}

@@ -1,0 +1,95 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+func TestRetriesOfAllLanesShareOneLimitOfMemory(t *testing.T) {
+	const lanes, events, size, limit = 8, 18, 50_000, 400_000
+
+	for _, ordered := range []bool{false, true} {
+		withBatches(t, relay.Batch{}, nil, func(t *testing.T, n *batchNode) {
+			n.engine.mu.Lock()
+			n.engine.bounds.bytes = limit
+			n.engine.mu.Unlock()
+
+			began := time.Now()
+			n.status = func([]string) int {
+				if time.Since(began) < time.Minute/2 {
+					return 500
+				}
+				time.Sleep(time.Second)
+				return 200
+			}
+
+			var targets []relay.Target
+			for range lanes {
+				w := n.subscribe(n.webhook.URL, func(w *relay.Webhook) {
+					everyMinute(w)
+					w.MaxInFlight = 1
+					w.Ordered = ordered
+				})
+				targets = append(targets, relay.Target{Webhook: w.Ordinal})
+			}
+			for i := range events {
+				e := simEvent(fmt.Sprint("large_", i), 0)
+				e.Event.OrderingKey = fmt.Sprint(i % 6)
+				e.Event.Data = fmt.Appendf(nil, "%q", strings.Repeat("x", size))
+				e.Event.Targets = targets
+				n.accept([]partitionstate.NewEvent{e})
+			}
+
+			// Beyond the limit, each lane has one delivery in flight and the next one of two sources.
+			for range 120 {
+				n.after(time.Second)
+				if parked := n.countParked(); parked > limit/size+3*lanes {
+					t.Fatalf("ordered %v: %d deliveries are in memory", ordered, parked)
+				}
+			}
+			if got := n.engine.Stats().Succeeded; got != lanes*events {
+				t.Errorf("ordered %v: %d deliveries have succeeded", ordered, got)
+			}
+		})
+	}
+}
+
+func (n *batchNode) countParked() (parked int) {
+	n.engine.mu.Lock()
+	defer n.engine.mu.Unlock()
+	for _, ep := range n.engine.endpoints {
+		parked += len(ep.lanes[0].parked)
+	}
+	return parked
+}
+
+func TestReplayDuringAPauseStillOutlastsAnOutage(t *testing.T) {
+	oneAttempt := func(w *relay.Webhook) {
+		w.Batch = nil
+		w.AutoReplay = true
+		w.MaxRetries = 1
+	}
+	withBatches(t, relay.Batch{}, oneAttempt, func(t *testing.T, n *batchNode) {
+		n.status = func([]string) int { return 503 }
+		id := n.publish(1, n.webhook)[0]
+		n.awaitState(id, relay.Dead)
+
+		paused := *n.webhook
+		paused.Paused = true
+		n.webhook = n.put(&paused)
+		failure := relay.FailureID(1, "", id, n.webhook.Ordinal)
+		if _, err := n.Service.Events.Replay(context.Background(), n.webhook, []string{failure}, false); err != nil {
+			t.Fatal(err)
+		}
+		n.resume()
+
+		n.after(5 * time.Second)
+		n.wantState(id, relay.Retrying)
+	})
+}
