@@ -27,7 +27,7 @@ test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagg
 # atexit_sleep_ms: by default, each process waits for a second before it ends.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd
 # Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
-concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% \
+concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% ./relay/server/arrivaltest/ \
 	$(addprefix ./relay/,internal/state/% canonical/ filter/ catalogue/ docs/), \
 	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
 	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
@@ -111,6 +111,7 @@ slow: bin/edgerelay-$(PREVIOUS_RELEASE) $(older) vet-systems ## Run the checks t
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
+	$(TEST) ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 	$(RACE) $(concurrent)
@@ -183,6 +184,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
 	go test -C cluster/clustertest -count=1 -timeout 9h -run Simulation -sim.total 100000
 	GOGC=800 go test -C relay/internal/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
+	go test -C relay/server/arrivaltest -count=1 -timeout 60m -run ArriveSoon -sim.time 30m
 	go test -tags e2e -count=1 ./cluster/nettest
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5

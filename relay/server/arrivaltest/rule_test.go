@@ -1,0 +1,369 @@
+package arrivaltest
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"time"
+)
+
+// These figures are the manual's.
+const (
+	holdAfter     = 20 // failed requests in a row,
+	holdAfterTime = 30 * time.Second
+	probeEvery    = 30 * time.Second
+	// autoReplayWithin is the time from the first success after an outage to its replay, if one has just run.
+	autoReplayWithin = 75 * time.Second
+)
+
+// slack is the wait that needs no explanation.
+const slack = 5 * time.Second
+
+// verdict judges a shop by what its receiver has seen.
+type verdict struct {
+	*shop
+	partitions int
+	listed     map[string]bool // failures, by event id
+	holds      []period        // in which the circuit breaker may have been open
+	excused    []period        // in which nothing needs to arrive
+	faults     []string
+}
+
+func (s *shop) check(partitions int) {
+	v := verdict{shop: s, partitions: partitions, listed: s.failures()}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	v.findHolds()
+	v.excused = []period{s.Pause, s.Outage}
+	if s.Down == asksToWait {
+		v.excused[1].to += retryAfter
+	}
+
+	keyFreeAt := map[string]time.Duration{}
+	for n, e := range s.events[:s.published] {
+		ready := max(e.at, keyFreeAt[e.key])
+		var ended time.Duration
+		if e.bad {
+			ended = v.checkBadEvent(n, ready)
+		} else {
+			ended = v.checkGoodEvent(n, ready)
+		}
+		if s.Ordered && e.key != "" {
+			keyFreeAt[e.key] = ended
+		}
+	}
+	v.checkResend()
+	v.report()
+}
+
+func (v *verdict) fail(format string, args ...any) {
+	v.faults = append(v.faults, fmt.Sprintf(format, args...))
+}
+
+func (v *verdict) report() {
+	if len(v.faults) > 0 {
+		v.t.Errorf("-arrival.only %d: %s; %d faults in all\n%+v\n%+v\nholds: %v",
+			v.number, v.faults[0], len(v.faults), v.settings, v.troubles, v.holds)
+	}
+	if *only < 0 {
+		return
+	}
+
+	for _, r := range v.requests {
+		line := fmt.Sprintf("%.2f s: %d for", r.from.Seconds(), r.answer)
+		for _, e := range r.events {
+			line += fmt.Sprintf(" #%d(%s %s)", slices.Index(v.events, e), e.kind, e.key)
+		}
+		v.t.Log(line)
+	}
+}
+
+// findHolds finds the runs of failures that look like an outage.
+func (v *verdict) findHolds() {
+	byEnd := slices.SortedStableFunc(slices.Values(v.requests), func(a, b *request) int { return int(a.to - b.to) })
+	var first time.Duration
+	failed, open := 0, false
+
+	for _, r := range byEnd {
+		if r.accepted() || r.answer.blamesEvent() {
+			if open {
+				v.holds[len(v.holds)-1].to = r.to
+			}
+			failed = 0
+			open = false
+			continue
+		}
+
+		if failed == 0 {
+			first = r.to
+		}
+		failed++
+
+		// Nodes report their results a moment late, so the cluster may count a few failures from before a success.
+		if !open && failed >= holdAfter-2 && r.to-first >= holdAfterTime-timeout {
+			v.holds = append(v.holds, period{r.to, runTime})
+			open = true
+		}
+	}
+}
+
+// checkGoodEvent checks the wait before each request of an event that may be sent from the time ready on. It returns
+// when the event has freed its ordering key.
+func (v *verdict) checkGoodEvent(n int, ready time.Duration) time.Duration {
+	e := v.events[n]
+	inOutage, withBadEvents := 0, 0
+
+	for i := 0; ; i++ {
+		// Only an outage may use up the attempts of a good event, and only until the breaker opens.
+		mayHaveFailed := inOutage > 0 && i >= v.Attempts && !v.isHeld(e.requests[0].from)
+		replayed := v.AutoReplay && v.Down != 401 // the first 20 such answers are not taken for an outage
+		switch {
+		case mayHaveFailed && !replayed:
+			return v.endOfSchedule(e, ready)
+		case mayHaveFailed:
+			ready = max(ready, v.firstSuccessAfter(v.Outage.to)) + autoReplayWithin
+		}
+
+		if i == len(e.requests) {
+			v.checkWait(n, period{ready, runTime}, i > 0)
+			return runTime
+		}
+
+		r := e.requests[i]
+		v.checkWait(n, period{ready, r.from}, i > 0)
+		switch {
+		case r.accepted():
+			return r.to
+		case r.inOutage:
+			inOutage++
+		default:
+			withBadEvents++
+		}
+
+		if withBadEvents > v.maxRequests()*(1+min(inOutage, 1)) {
+			v.fail("event %d was sent %d times together with bad ones", n, withBadEvents)
+		}
+		ready = r.to + v.RetryDelay
+	}
+}
+
+// endOfSchedule returns the latest time at which a delivery that may have failed can have ended.
+func (v *verdict) endOfSchedule(e *event, ready time.Duration) time.Duration {
+	if i := slices.IndexFunc(e.requests, (*request).accepted); i >= 0 {
+		return e.requests[i].to
+	}
+	if !v.listed[v.eventID(slices.Index(v.events, e))] {
+		return runTime
+	}
+	return max(ready, e.requests[len(e.requests)-1].to)
+}
+
+// maxRequests returns how often a delivery is sent at most, including the halves of its batch.
+func (v *verdict) maxRequests() int {
+	n := v.Attempts + bits.Len(uint(v.Batch))
+	if v.Pause.to > 0 {
+		n += bits.Len(uint(v.Batch)) // a changed webhook starts with full batches again
+	}
+	if v.Bad == closesConnection {
+		return 2 * n // a request is repeated if its connection was not new
+	}
+	return n
+}
+
+// checkBadEvent checks that a bad event becomes a listed failure, unless the receiver may be down. It returns when the
+// event has freed its ordering key.
+func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
+	e := v.events[n]
+	ended := v.endOfSchedule(e, ready)
+	mayBeDown := !v.Bad.blamesEvent() && (len(v.holds) > 0 || v.AutoReplay)
+	if mayBeDown {
+		return ended
+	}
+
+	counted := 0
+	for _, r := range e.requests {
+		ready = r.to + v.RetryDelay
+		if !r.inOutage {
+			counted++
+		}
+	}
+
+	schedules := 1
+	if v.Job != "" {
+		schedules++
+	}
+	if v.AutoReplay {
+		schedules++
+	}
+	if counted > schedules*v.maxRequests() {
+		v.fail("bad event %d was sent %d times", n, counted)
+	}
+
+	mayBeReplayed := schedules > 1 && len(e.requests) >= v.Attempts
+	if !v.listed[v.eventID(n)] && !mayBeReplayed {
+		v.checkWait(n, period{ready, runTime}, len(e.requests) > 0)
+	}
+	return ended
+}
+
+// isHeld reports whether the breaker has certainly been open for some time.
+func (v *verdict) isHeld(at time.Duration) bool {
+	first := slices.IndexFunc(v.requests, func(r *request) bool { return r.inOutage })
+	certain := first + 2*holdAfter // an attempt may make two requests
+	if first < 0 || certain >= len(v.requests) || !v.Outage.has(at) {
+		return false
+	}
+
+	return slices.ContainsFunc(v.requests[certain:], func(r *request) bool {
+		return r.from > v.requests[first].to+holdAfterTime && r.to+time.Second < at
+	})
+}
+
+func (v *verdict) firstSuccessAfter(at time.Duration) time.Duration {
+	for _, r := range v.requests {
+		if r.from >= at && r.answer == 200 {
+			return r.to
+		}
+	}
+	return runTime
+}
+
+// checkWait checks one wait of an event for its next request.
+func (v *verdict) checkWait(n int, wait period, isRetry bool) {
+	if wait.to-wait.from <= slack {
+		return
+	}
+
+	// A retry queues behind everything that waits when it is due, also behind resent events.
+	older := func(r *request, e *event) bool {
+		return e.at <= wait.from && (isRetry || !v.isResend(r, e))
+	}
+	if bound := v.bound(wait, older); wait.to-wait.from > bound {
+		v.fail("event %d waited %v, which is more than %v", n, wait, bound)
+	}
+}
+
+func (v *verdict) isResend(r *request, e *event) bool {
+	first := slices.IndexFunc(e.requests, (*request).accepted)
+	return !e.bad && first >= 0 && e.requests[first].from < r.from
+}
+
+// bound returns how long a wait may last. older reports whether an event in a request is work that came before.
+func (v *verdict) bound(wait period, older func(*request, *event) bool) time.Duration {
+	overlap := func(p period) time.Duration { return max(0, min(p.to, wait.to)-max(p.from, wait.from)) }
+
+	// Each partition may have a turn first, and each of these requests may hang.
+	work := time.Duration(v.partitions) * v.cost(v.Latency)
+	if v.Bad == hangs {
+		work = time.Duration(v.partitions) * v.cost(timeout)
+	}
+	for _, r := range v.requests {
+		if overlap(r.period) > 0 && slices.ContainsFunc(r.events, func(e *event) bool { return older(r, e) }) {
+			work += v.cost(r.to - r.from)
+		}
+	}
+
+	bound := slack + v.shares()*work
+	for _, p := range v.excused {
+		bound += overlap(p)
+	}
+	for _, hold := range v.holds {
+		bound += min(overlap(hold), v.probesToFindGoodEvent()*(probeEvery+timeout))
+	}
+	return bound
+}
+
+// cost returns for how long a request uses the webhook's limits.
+func (v *verdict) cost(took time.Duration) time.Duration {
+	slots := v.MaxInFlight
+	if v.Down != 0 || v.Pause.to > 0 || len(v.holds) > 0 {
+		slots = min(slots, 2) // deliveries start slowly after these
+	}
+
+	const handover = 20 * time.Millisecond // of a slot to another node
+	cost := (took + handover) / time.Duration(slots)
+	if v.Rate > 0 {
+		cost += time.Second / time.Duration(v.Rate)
+	}
+	return cost
+}
+
+// shares returns how many kinds of deliveries take turns.
+func (v *verdict) shares() time.Duration {
+	n := time.Duration(1)
+	if v.Bad != 0 || v.Down != 0 || v.Job != "" {
+		n = 2 // new events and those that are sent again
+		if v.partitions > 1 {
+			n = 4 // in each partition, and between them
+		}
+	}
+	if v.Ordered {
+		n *= 2 // ordering keys take turns too
+	}
+	return n
+}
+
+// probesToFindGoodEvent returns how many probes a hold lasts at most while a good event waits.
+func (v *verdict) probesToFindGoodEvent() time.Duration {
+	goodTypeHasFailed := v.BadByKey || v.Down != 0 || v.Batch > 0
+	if v.Bad != 0 && goodTypeHasFailed {
+		return time.Duration(2 + v.partitions)
+	}
+	return 2
+}
+
+// checkResend checks that new events don't hold a resend up, and that a paced one is even.
+func (v *verdict) checkResend() {
+	if v.Job != "resend" {
+		return
+	}
+
+	var resent []time.Duration
+	expected := 0
+	for _, e := range v.events {
+		first := slices.IndexFunc(e.requests, (*request).accepted)
+		if e.bad || first < 0 || e.requests[first].to > v.JobAt-time.Second {
+			continue
+		}
+		expected++
+		if first+1 < len(e.requests) {
+			resent = append(resent, e.requests[first+1].from)
+		}
+	}
+	slices.Sort(resent)
+
+	times := append([]time.Duration{v.JobAt}, resent...)
+	if len(resent) < expected {
+		times = append(times, runTime)
+	}
+	for i := 1; i < len(times); i++ {
+		gap := period{times[i-1], times[i]}
+		bound := v.bound(gap, func(_ *request, e *event) bool { return e.at <= gap.from })
+		if v.JobRate > 0 {
+			bound += 2 * time.Duration(v.partitions+v.countSentAgain(gap)) * time.Second
+		}
+		// In an ordered webhook, a resent event may wait for the retries of the one before.
+		retries := v.Ordered && (v.Down != 0 || v.Bad != 0)
+		if gap.to-gap.from > bound && !retries {
+			v.fail("the resend sent nothing in %v, which is more than %v", gap, bound)
+		}
+	}
+
+	unhindered := v.Rate == 0 && v.Batch == 0 && v.MaxInFlight > 1 && v.Bad != hangs && v.Down == 0 && len(v.holds) == 0
+	for i := 2; v.JobRate == 1 && unhindered && i < len(resent); i++ {
+		if resent[i]-resent[i-2] < time.Second/2 {
+			v.fail("a resend of one event a second sent three at %v", resent[i])
+		}
+	}
+}
+
+// countSentAgain counts the events in a period that may be the job's, which also resends those that had failed.
+func (v *verdict) countSentAgain(p period) (n int) {
+	for _, e := range v.events {
+		if e.at <= v.JobAt && slices.ContainsFunc(e.requests, func(r *request) bool { return p.has(r.from) }) {
+			n++
+		}
+	}
+	return n
+}
