@@ -43,31 +43,15 @@ func HTTPClass(status int) Class {
 		return ClassRejected | ClassGone
 	case status == 429: // too many requests
 		return ClassOverloaded
-	case status == 403 || status == 404: // sometimes about the event, but more often about a permission or the URL
-		return ClassRejected
-	case status < 500 && HTTPRefusesRequest(status):
-		return ClassRejected
-	case status >= 400 && status < 500:
+	case status == 400 || status == 409 || status == 412 || status == 413 || status == 422:
+		// These blame the event. Others, such as 403 and 404, are more often about the account or the URL.
 		return ClassRejected | ClassUp
+	case status >= 300 && status < 500:
+		return ClassRejected
 	case status >= 502 && status <= 504: // bad gateway, service unavailable, gateway timeout
 		return ClassUnavailable | ClassOverloaded
 	}
 	return 0
-}
-
-// HTTPRefusesRequest reports whether a status is about the address, the login, the method or the headers of a request.
-func HTTPRefusesRequest(status int) bool {
-	switch status {
-	case 401, 402, 407, 511: // login or payment
-		return true
-	case 410, 414, 421: // address
-		return true
-	case 405, 426, 501, 505: // method or protocol
-		return true
-	case 406, 411, 415, 428, 431: // headers
-		return true
-	}
-	return status >= 300 && status < 400
 }
 
 // HTTPFault reports whether a receiver says with a status that it is in trouble: 408, 429 or 5xx.

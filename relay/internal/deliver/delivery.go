@@ -17,7 +17,7 @@ type delivery struct {
 	lane          *lane
 	orderingGroup uint64 // 0: it has no ordering key
 	attempts      int    // attempts made before
-	replayed      bool   // somebody replayed it after it had failed
+	replayed      bool   // somebody has replayed or resent it
 	retried       bool   // its last attempt has failed
 	source        source
 	dueAt         int64     // when its timer was due, unix ms; 0: it had none
@@ -117,7 +117,7 @@ func newParked(e *relay.Event, webhook uint32, row partitionstate.DeliveryRow, s
 		source:        s,
 		dueAt:         row.Due,
 		attempts:      row.Attempts,
-		replayed:      row.State == relay.Replaying || row.Failure != 0,
+		replayed:      isResent(row),
 		retried:       row.State == relay.Retrying || row.Attempts > 0,
 		revision:      row.Revision,
 		orderingGroup: row.OrderingGroup,
@@ -132,4 +132,9 @@ func newParked(e *relay.Event, webhook uint32, row partitionstate.DeliveryRow, s
 		dl.revision = e.Targets[at].Revision
 	}
 	return dl
+}
+
+// isResent reports whether a row is that of a replay or a resend.
+func isResent(row partitionstate.DeliveryRow) bool {
+	return row.State == relay.Replaying || row.Failure != 0 || row.Job != 0
 }

@@ -41,7 +41,7 @@ type Dispatcher struct {
 	// run goes through them.
 	needMaintenance map[*lane]bool
 	held            queue.Ring[*lane] // the lanes whose hold needs another step
-	unknown         []*lane           // their webhooks are missing from the registry; run looks up whether they were deleted
+	unknown         []*lane           // the registry lacks their webhooks; run looks up whether they were deleted
 	checkedAt       time.Time         // when checkLanes last ran
 	checking        bool              // run has set its timer for checkLanes
 	spillers        []*lane           // they have spills, whose rows run writes

@@ -26,20 +26,21 @@ type endpoint struct {
 	refusedSince, refusedAt time.Time // the first and the last of its waits for a semaphore since an answer
 	host                    *slots
 	hostName                string
-	waitingFor              *semaphore    // the full semaphore that it waits for; nil: none
-	inFlight                int           // attempts on this node
-	maxInFlight             int           // of the webhook, on all nodes together
-	allowed                 int           // attempts at once that mayStart has allowed since it last refused one
-	sending                 int           // those that do not wait for their plugin chain
-	batchBytes              int           // its part of Engine.batchBytes
-	failed                  int           // failed attempts in a row on this node while the breaker was closed
-	failurePacing           time.Time     // next attempt on this node if the webhook only fails
-	disableCheckedAt        time.Time     // last check whether it has failed for too long
-	draining                bool          // the node is about to stop, and this receiver is slow
-	lastSuccess             int64         // see Dispatcher.lastSuccess
-	successReadAt           time.Time     // last time that lastSuccess was read
-	breakerOpen             bool          // as limits last said
-	lastFailure             sender.Result // on this node
+	waitingFor              *semaphore     // the full semaphore that it waits for; nil: none
+	inFlight                int            // attempts on this node
+	maxInFlight             int            // of the webhook, on all nodes together
+	allowed                 int            // attempts at once that mayStart has allowed since it last refused one
+	sending                 int            // those that do not wait for their plugin chain
+	batchBytes              int            // its part of Engine.batchBytes
+	failed                  int            // failed attempts in a row on this node while the breaker was closed
+	failurePacing           time.Time      // next attempt on this node if the webhook only fails
+	disableCheckedAt        time.Time      // last check whether it has failed for too long
+	draining                bool           // the node is about to stop, and this receiver is slow
+	lastSuccess             int64          // see Dispatcher.lastSuccess
+	successReadAt           time.Time      // last time that lastSuccess was read
+	breakerOpen             bool           // as limits last said
+	failures                recentFailures // on this node
+	lastFailure             sender.Result  // on this node
 	wait                    limitWait
 	pluginErrors            pluginErrors
 
@@ -348,7 +349,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
 		ep.lastSuccess = max(ep.lastSuccess, o.StartedAt)
-		dl.lane.failures.succeeded(dl)
+		ep.failures.succeeded(dl)
 		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
 	case r.BreakerOpen:
 		ep.resetFailures()
@@ -363,7 +364,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	}
 
 	if o.Error != "" {
-		dl.lane.failures.add(dl, o.StartedAt)
+		ep.failures.add(dl, o.StartedAt)
 	}
 	if o.Error != "" && result.sent {
 		ep.lastFailure = result.Result.Result

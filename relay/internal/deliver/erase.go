@@ -108,7 +108,7 @@ func (d *Dispatcher) readErasedRows() error {
 		l := d.lane(row.Webhook)
 		d.engine.mu.Unlock()
 
-		if _, err := l.queueRows([]uint64{row.Sequence}, fromDue); err != nil {
+		if _, err := l.queueRows([]uint64{row.Sequence}, fromRetry); err != nil {
 			return err
 		}
 	}

@@ -7,8 +7,8 @@ import (
 )
 
 // This file keeps the right probe in the queue of a lane whose circuit breaker is open. A run of bad events opens the
-// breaker as an outage does, and only a good event can show the difference. So the lane goes through all deliveries that
-// could start, and sets them aside as candidates. Their rows don't change, so a new leader needs to know nothing of it.
+// breaker as an outage does, and only a good event can show the difference. So the lane goes through all deliveries
+// that could start, and sets them aside as candidates. Their rows don't change, so a new leader just starts again.
 
 // hold is the state of that search. Engine.mu guards it. Only Dispatcher.run ends it.
 type hold struct {
@@ -22,7 +22,7 @@ const (
 	// holdStepEvery is how often a lane that has a probe looks at new deliveries.
 	holdStepEvery = time.Second
 	// holdStepsPerRound lets the reads of other lanes continue while many are on hold.
-	holdStepsPerRound = 4
+	holdStepsPerRound = 16
 	// maxCandidates limits the time to sort them when a hold ends.
 	maxCandidates = 1 << 20
 )
@@ -113,7 +113,7 @@ func (l *lane) searchProbe() (err error) {
 		err = l.chooseProbe()
 	}
 
-	if !l.hasAnyRows() {
+	if !l.wantsAnyRows() {
 		h.nextStepAt = e.opt.Now().Add(holdStepEvery)
 	}
 	h.listed = false
@@ -131,17 +131,37 @@ func (l *lane) setAside() {
 		}
 
 		l.unpark(dl.sequence)
-		h.candidates.add(dl, &l.failures)
-		if l.isOrdered(dl.orderingGroup) { // it stays the active delivery of its key
-			l.ordering.spillBehindHead(l.ordering.queue(dl.orderingGroup))
-		}
+		l.addCandidate(dl)
 	}
+}
+
+// addCandidate leaves a delivery on disk until it is chosen or the hold ends. It stays the active one of its key.
+func (l *lane) addCandidate(dl *delivery) {
+	l.hold.candidates.add(dl, &l.endpoint.failures)
+	if l.isOrdered(dl.orderingGroup) {
+		l.ordering.spillBehindHead(l.ordering.queue(dl.orderingGroup))
+	}
+}
+
+// probeRank is waitingSince while the breaker is open. A lane with a type that has not failed is first. For the others,
+// the last failure of the type counts as much as the lane's last request, so that both take turns.
+func (l *lane) probeRank() int64 {
+	servedAt := max(l.queue.servedAt.UnixMilli(), 1)
+	if l.hold == nil || l.hold.candidates.n == 0 {
+		return servedAt
+	}
+
+	_, failedAt := l.hold.candidates.bestType(&l.endpoint.failures)
+	if failedAt == 0 {
+		return 0
+	}
+	return (failedAt + servedAt) / 2
 }
 
 // chooseProbe replaces the probe if there is a better candidate. It releases Engine.mu while it reads.
 func (l *lane) chooseProbe() error {
 	h := l.hold
-	eventType, sequence, ok := h.candidates.best(&l.failures)
+	eventType, sequence, ok := h.candidates.best(&l.endpoint.failures)
 	if !ok || len(l.inFlight) > 0 || l.hasProbe() && h.probe.sequence == sequence {
 		return nil
 	}
@@ -151,12 +171,13 @@ func (l *lane) chooseProbe() error {
 	}
 
 	l.d.engine.mu.Unlock()
-	taken, err := l.queueRows([]uint64{sequence}, fromDue)
+	taken, err := l.queueRows([]uint64{sequence}, fromHold)
 	l.d.engine.mu.Lock()
 
-	h.probe = l.parked[sequence]
-	queued := l.queue.remove(func(dl *delivery) bool { return dl == h.probe })
+	h.probe = nil
+	queued := l.queue.remove(func(dl *delivery) bool { return dl == l.parked[sequence] })
 	if len(queued) > 0 {
+		h.probe = queued[0]
 		l.queue.pushFront(h.probe)
 	} else if taken > 0 { // it has ended, or is not due
 		h.candidates.remove(eventType, sequence)
@@ -164,32 +185,34 @@ func (l *lane) chooseProbe() error {
 	return err
 }
 
-// endHold returns the candidates to the lane, in the order of their events. If their type may be the cause of the
-// failures, they take turns with new events instead of coming before them.
+// endHold returns the candidates to the lane, in the order of their events. Resends take turns with new events again,
+// and so do the deliveries of a type that may have caused the failures. All others come before new events.
 func (l *lane) endHold() error {
 	e := l.d.engine
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	var suspected, others []uint64
+	var inTurns, first []uint64
 	for eventType, c := range l.hold.candidates.byType {
-		all := c.all.Peek(c.all.Len())
-		if l.failures.ofType[eventType] != 0 && l.endpoint.lastFailure.MayBeAboutEvent() {
-			suspected = append(suspected, all...)
-		} else {
-			others = append(others, all...)
+		suspected := l.endpoint.failures.ofType[eventType] != 0 && l.endpoint.lastFailure.MayBeAboutEvent()
+		for _, packed := range c.all.Peek(c.all.Len()) {
+			if sequence, resent := unpackCandidate(packed); resent || suspected {
+				inTurns = append(inTurns, sequence)
+			} else {
+				first = append(first, sequence)
+			}
 		}
 	}
 
 	e.mu.Unlock()
-	slices.Sort(suspected)
-	slices.Sort(others)
+	slices.Sort(inTurns)
+	slices.Sort(first)
 	e.mu.Lock()
 
-	for _, sequence := range suspected {
-		l.due.Push(sequence)
+	for _, sequence := range inTurns {
+		l.dueResends.Push(sequence)
 	}
-	for _, sequence := range others {
+	for _, sequence := range first {
 		l.backlog.late.Push(sequence)
 		l.backlog.exists = true
 	}

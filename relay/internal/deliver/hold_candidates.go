@@ -6,7 +6,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
-// recentFailures tells which events of a lane its receiver may not want.
+// recentFailures tells which events of a webhook its receiver may not want.
 type recentFailures struct {
 	ofType map[string]int64 // the last failure of each event type that has not succeeded since, in unix ms
 	keys   []uint64         // the ordering groups of the last failures
@@ -50,12 +50,27 @@ type candidates struct {
 }
 
 type typeCandidates struct {
-	all     queue.Numbers // sequences, the oldest first
+	all     queue.Numbers // the oldest first; see packCandidate
 	untried []candidate   // the newest of them that have not failed, one for each ordering key
 	probes  int
 }
 
 type candidate struct{ sequence, group uint64 }
+
+// packCandidate returns a delivery's sequence, with one more bit that tells whether it is resent.
+func packCandidate(dl *delivery) uint64 {
+	if dl.replayed {
+		return dl.sequence<<1 | 1
+	}
+	return dl.sequence << 1
+}
+
+func unpackCandidate(packed uint64) (sequence uint64, resent bool) { return packed >> 1, packed&1 != 0 }
+
+func (c *typeCandidates) oldest() uint64 {
+	sequence, _ := unpackCandidate(c.all.Peek(1)[0])
+	return sequence
+}
 
 // oldestEvery is how often the probe of a type is its oldest candidate, so that each has its turn in the end.
 const oldestEvery = 4
@@ -69,7 +84,7 @@ func (c *candidates) add(dl *delivery, failures *recentFailures) {
 		of = &typeCandidates{}
 		c.byType[dl.eventType] = of
 	}
-	of.all.Push(dl.sequence)
+	of.all.Push(packCandidate(dl))
 	c.n++
 
 	group := dl.orderingGroup
@@ -106,7 +121,7 @@ func (c *candidates) best(failures *recentFailures) (eventType string, sequence 
 			}
 		}
 	}
-	return eventType, of.all.Peek(1)[0], true
+	return eventType, of.oldest(), true
 }
 
 // probed removes a candidate that has started. If it fails, its retry becomes a new one.
@@ -126,7 +141,7 @@ func (c *candidates) remove(eventType string, sequence uint64) {
 	}
 
 	of.untried = slices.DeleteFunc(of.untried, func(u candidate) bool { return u.sequence == sequence })
-	if of.all.Peek(1)[0] == sequence {
+	if of.oldest() == sequence {
 		of.all.Pop()
 		c.n--
 	}

@@ -40,7 +40,8 @@ type lane struct {
 	parkedBytes int64
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
-	due         queue.Numbers // the events whose retry, replay or resend is due and has not been read
+	// These have the events whose delivery is due and has not been read.
+	dueRetries, dueResends queue.Numbers
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool
@@ -48,7 +49,6 @@ type lane struct {
 	pace              pace
 	batching          batching
 	hold              *hold // nil: it doesn't search for a probe
-	failures          recentFailures
 
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
@@ -231,12 +231,8 @@ func (l *lane) popFirst() *delivery {
 
 // waitingSince returns the lane's place among those of its webhook, on all nodes: the lowest time (unix ms) is first.
 func (l *lane) waitingSince(now time.Time) int64 {
-	switch {
-	case l.hold != nil && l.hold.candidates.n > 0:
-		_, failedAt := l.hold.candidates.bestType(&l.failures)
-		return failedAt
-	case l.endpoint.breakerOpen: // its oldest delivery may be the one that keeps failing
-		return max(l.queue.servedAt.UnixMilli(), 0)
+	if l.endpoint.breakerOpen {
+		return l.probeRank()
 	}
 	return l.queue.waitingSince(now)
 }

@@ -14,8 +14,10 @@ const (
 	fromLog       source = iota // it is new, and has no row
 	fromBacklog                 // it is new, and has waited as a row
 	fromKey                     // it has waited as a row behind its ordering key
-	fromDue                     // it is a retry, a replay or a resend
-	fromResentKey               // it is a replay or a resend, and has waited behind its ordering key
+	fromRetry                   // it is the retry of a new event
+	fromResend                  // it is a replay or a resend, or the retry of one
+	fromResentKey               // the same, and it has waited behind its ordering key
+	fromHold                    // it was chosen as a probe
 	sources
 )
 
@@ -104,7 +106,7 @@ func (q *laneQueue) waitingSince(now time.Time) int64 {
 
 		first := q.bySource[s].At(0)
 		switch {
-		case s != fromDue && s != fromResentKey:
+		case s == fromLog || s == fromBacklog || s == fromKey:
 			since = min(since, first.acceptedAt, first.since.UnixMilli())
 		case retriesComeFirst(now):
 			since = min(since, max(first.dueAt, first.acceptedAt)-olderThanAnyEvent.Milliseconds())

@@ -32,7 +32,8 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 
 // hasBacklog reports whether some of the lane's deliveries wait on disk only.
 func (l *lane) hasBacklog() bool {
-	return l.backlog.exists || l.due.Len() > 0 || l.position.behind() || l.hold != nil && l.hold.candidates.n > 0
+	return l.backlog.exists || l.dueRetries.Len()+l.dueResends.Len() > 0 || l.position.behind() ||
+		l.hold != nil && l.hold.candidates.n > 0
 }
 
 // pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has

@@ -113,7 +113,8 @@ func (l *lane) readNextOfGroup(group uint64) error {
 		return err
 	}
 	q := l.ordering.byGroup[group]
-	switch q.wantsRows = false; {
+	q.wantsRows = false
+	switch {
 	case q.head != 0:
 	case q.written != written: // a row that was written meanwhile may belong before those that were read
 		l.ordering.startNext(q)

@@ -88,12 +88,30 @@ func (d *Dispatcher) takeDueTimers() (err error) {
 		due = append(due, rows...)
 	}
 
-	e.mu.Lock()
-	defer e.mu.Unlock()
 	for _, t := range due {
-		l := d.lane(t.Webhook)
-		l.due.Push(t.Sequence)
-		l.updateMaintenance()
+		if err := d.listDue(t); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// listDue adds a delivery to those that its lane reads when it has room.
+func (d *Dispatcher) listDue(t partitionstate.RetryTimer) error {
+	row, ok, err := partitionstate.LoadDeliveryRow(d.partition.Reader(), t.Sequence, t.Webhook)
+	if err != nil || !ok {
+		return err
+	}
+
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	l := d.lane(t.Webhook)
+	if isResent(row) {
+		l.dueResends.Push(t.Sequence)
+	} else {
+		l.dueRetries.Push(t.Sequence)
+	}
+	l.updateMaintenance()
 	return nil
 }

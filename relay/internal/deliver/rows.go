@@ -79,17 +79,19 @@ func (l *lane) hasRows(s source) bool {
 	switch s {
 	case fromBacklog:
 		return l.backlog.exists
-	case fromDue:
-		return l.due.Len() > 0
+	case fromRetry:
+		return l.dueRetries.Len() > 0
+	case fromResend:
+		return l.dueResends.Len() > 0
 	case fromKey, fromResentKey:
 		return l.ordering != nil && l.ordering.wanting(s).Len() > 0
 	}
 	return false
 }
 
-func (l *lane) hasAnyRows() bool {
-	return l.hasRows(fromBacklog) || l.hasRows(fromDue) || l.hasRows(fromKey) || l.hasRows(fromResentKey)
-}
+var sourcesOfRows = []source{fromBacklog, fromRetry, fromResend, fromKey, fromResentKey}
+
+func (l *lane) hasAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.hasRows) }
 
 // wantsRows reports whether the lane is about to run out of the deliveries of a source.
 func (l *lane) wantsRows(s source) bool {
@@ -100,9 +102,7 @@ func (l *lane) wantsRows(s source) bool {
 	return low && l.hasMemoryFor(s)
 }
 
-func (l *lane) wantsAnyRows() bool {
-	return l.wantsRows(fromBacklog) || l.wantsRows(fromDue) || l.wantsRows(fromKey) || l.wantsRows(fromResentKey)
-}
+func (l *lane) wantsAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.wantsRows) }
 
 // refillLanes reads rows for the lanes that have few deliveries left in memory.
 func (d *Dispatcher) refillLanes() (err error) {
@@ -132,7 +132,7 @@ func (d *Dispatcher) refillLanes() (err error) {
 
 // refill reads once from each source that runs low.
 func (l *lane) refill() error {
-	for s := range sources {
+	for _, s := range sourcesOfRows {
 		if err := l.refillFrom(s); err != nil {
 			return err
 		}
@@ -159,8 +159,10 @@ func (l *lane) refillFrom(s source) error {
 	switch {
 	case !wanted:
 		return nil
-	case s == fromDue:
-		return l.queueListed(&l.due, n, s)
+	case s == fromRetry:
+		return l.queueListed(&l.dueRetries, n, s)
+	case s == fromResend:
+		return l.queueListed(&l.dueResends, n, s)
 	case s == fromBacklog && hasLateRows:
 		return l.queueListed(&l.backlog.late, n, s)
 	case s == fromBacklog:
@@ -195,20 +197,21 @@ func (l *lane) queueRows(sequences []uint64, s source) (taken int, err error) {
 	l.settledDuringRead = map[uint64]bool{}
 	defer func() { l.settledDuringRead = nil }()
 
+	asCandidates := l.hold != nil && s != fromHold
 	for taken < len(sequences) {
 		n := min(len(sequences)-taken, rowsPerLoad, 1+bytesPerLoad/max(l.typicalBody, 1))
 		next := sequences[taken : taken+n]
 		onDisk := slices.DeleteFunc(slices.Clone(next), func(sequence uint64) bool { return l.parked[sequence] != nil })
 
 		e.mu.Unlock()
-		loaded, err := l.loadDue(onDisk, s)
+		loaded, err := l.loadDue(onDisk, s, !asCandidates)
 		e.mu.Lock()
 		if err != nil {
 			return taken, err
 		}
 
 		for _, sequence := range next {
-			if dl := loaded[sequence]; dl != nil && !l.admitParked(dl) {
+			if dl := loaded[sequence]; dl != nil && !l.admitParked(dl, asCandidates) {
 				return taken, nil
 			}
 			taken++
@@ -218,7 +221,7 @@ func (l *lane) queueRows(sequences []uint64, s source) (taken int, err error) {
 }
 
 // loadDue returns those deliveries of some events that may start now, by sequence.
-func (l *lane) loadDue(sequences []uint64, s source) (map[uint64]*delivery, error) {
+func (l *lane) loadDue(sequences []uint64, s source, withData bool) (map[uint64]*delivery, error) {
 	r := l.d.partition.Reader()
 	rows := make(map[uint64]partitionstate.DeliveryRow, len(sequences))
 	now := l.d.clock.now().UnixMilli()
@@ -232,7 +235,11 @@ func (l *lane) loadDue(sequences []uint64, s source) (map[uint64]*delivery, erro
 		}
 	}
 
-	events, err := partitionstate.LoadEvents(r, slices.Sorted(maps.Keys(rows)), l.webhook)
+	load := partitionstate.LoadHeaders
+	if withData {
+		load = partitionstate.LoadEvents
+	}
+	events, err := load(r, slices.Sorted(maps.Keys(rows)), l.webhook)
 	loaded := make(map[uint64]*delivery, len(events))
 	for _, ev := range events {
 		loaded[ev.Sequence] = newParked(ev, l.webhook, rows[ev.Sequence], s)
@@ -245,7 +252,7 @@ func waitsForTimer(row partitionstate.DeliveryRow, now int64) bool {
 }
 
 // admitParked takes a delivery that was read from its row. It returns false if the lane has no room.
-func (l *lane) admitParked(dl *delivery) bool {
+func (l *lane) admitParked(dl *delivery, asCandidate bool) bool {
 	switch {
 	case l.parked[dl.sequence] != nil || l.settledDuringRead[dl.sequence]:
 	case l.d.erasures.includes(dl.windowEvent):
@@ -253,6 +260,8 @@ func (l *lane) admitParked(dl *delivery) bool {
 		l.d.erasures.cancel(l, dl)
 	case l.isOrdered(dl.orderingGroup) && !l.ordering.isHead(dl):
 		l.ordering.addRow(dl.orderingGroup) // it is read again when its key has come to it
+	case asCandidate:
+		l.addCandidate(dl)
 	case l.paused || !l.hasMemoryFor(dl.source):
 		return false
 	default:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -91,5 +92,47 @@ func TestReplayDuringAPauseStillOutlastsAnOutage(t *testing.T) {
 
 		n.after(5 * time.Second)
 		n.wantState(id, relay.Retrying)
+	})
+}
+
+func TestNewEventAndItsRetryPassALargeReplayAlsoAfterAHold(t *testing.T) {
+	twoAttempts := func(w *relay.Webhook) {
+		w.Batch = nil
+		w.MaxRetries = 2
+	}
+	withBatches(t, relay.Batch{}, twoAttempts, func(t *testing.T, n *batchNode) {
+		var status atomic.Int32
+		var failsOnce atomic.Value
+		n.status = func(ids []string) int {
+			if failsOnce.CompareAndSwap(ids[0], "") {
+				return 500
+			}
+			return int(status.Load())
+		}
+
+		status.Store(422)
+		n.publish(300, n.webhook)
+		n.after(time.Second)
+
+		status.Store(503)
+		limited := *n.webhook
+		limited.RateLimit = &relay.RateLimit{PerSecond: 1, Burst: 1}
+		n.put(&limited)
+		job := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: limited.Ordinal, Kind: relay.JobReplay}
+		if _, err := n.Service.Jobs.StartJob(context.Background(), job); err != nil {
+			t.Fatal(err)
+		}
+		n.after(40 * time.Second)
+		if !n.engine.Quotas.Limits(limited.Ordinal).BreakerOpen() {
+			t.Fatal("the webhook is not on hold")
+		}
+
+		status.Store(200)
+		n.after(30 * time.Second)
+		failsOnce.Store(fmt.Sprint("evt_", n.published.Load()+1))
+		id := n.publish(1, n.webhook)[0]
+
+		n.after(6 * time.Second)
+		n.wantStates(relay.Succeeded, 2, id)
 	})
 }

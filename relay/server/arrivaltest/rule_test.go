@@ -235,9 +235,9 @@ func (v *verdict) checkWait(n int, wait period, isRetry bool) {
 		return
 	}
 
-	// A retry queues behind everything that waits when it is due, also behind resent events.
+	// An automatic replay queues behind the resent events that wait already.
 	older := func(r *request, e *event) bool {
-		return e.at <= wait.from && (isRetry || !v.isResend(r, e))
+		return e.at <= wait.from && (isRetry && v.AutoReplay || !v.isResend(r, e))
 	}
 	if bound := v.bound(wait, older); wait.to-wait.from > bound {
 		v.fail("event %d waited %v, which is more than %v", n, wait, bound)
@@ -292,11 +292,16 @@ func (v *verdict) cost(took time.Duration) time.Duration {
 // shares returns how many kinds of deliveries take turns.
 func (v *verdict) shares() time.Duration {
 	n := time.Duration(1)
-	if v.Bad != 0 || v.Down != 0 || v.Job != "" {
-		n = 2 // new events and those that are sent again
-		if v.partitions > 1 {
-			n = 4 // in each partition, and between them
-		}
+	fails := v.Bad != 0 || v.Down != 0
+	if fails {
+		n++
+	}
+	if v.Job != "" || fails && v.AutoReplay || len(v.holds) > 0 {
+		n++
+	}
+
+	if n > 1 && v.partitions > 1 {
+		n *= 2 // they take turns in each partition, and between them
 	}
 	if v.Ordered {
 		n *= 2 // ordering keys take turns too

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 const (
@@ -252,9 +251,8 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 	}
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
 	loan.claim = r.claim
-	if r.claim.since.IsZero() { // older releases send no claim
-		loan.claim.since = health.Later(loan.servedAt, loan.since)
-		loan.claim.permits = min(r.permits, max(0, loan.has-r.inFlight))
+	if r.claim.since.IsZero() {
+		loan.claim = limits.assumedClaim(loan, now)
 	}
 	limits.notifyBorrowers(was)
 	limits.queueGrant(loan, false)

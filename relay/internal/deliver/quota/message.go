@@ -93,7 +93,7 @@ func (r *usageReport) visit(f *fields) {
 	f.int((*int)(&o.Probed))
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
-	f.bool(&o.Up) // older releases lack this field, but webhooks get rules only when all nodes know them
+	f.bool(&o.Up)
 	f.past(&r.claim.since)
 	f.int(&r.claim.permits)
 	f.duration(&r.claim.delay)

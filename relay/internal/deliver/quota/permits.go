@@ -3,6 +3,8 @@ package quota
 import (
 	"cmp"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 const (
@@ -46,6 +48,17 @@ func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
 // ownClaim returns the claim of this node as the owner.
 func (l *Limits) ownClaim(now time.Time) claim {
 	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
+}
+
+// assumedClaim returns a claim for a borrower of an older release, which sends none. It is the oldest one when every
+// other node could have had a turn since its last one.
+func (l *Limits) assumedClaim(loan *loan, now time.Time) claim {
+	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight))}
+	round := time.Duration(len(l.lent.loans)+1) * max(l.rate.Interval, permitLead)
+	if now.Sub(health.Later(loan.servedAt, loan.since)) >= round {
+		c.since = time.Unix(1, 0)
+	}
+	return c
 }
 
 // claimedByOthers returns how many permits the other nodes claim: those that have waited since before a time, and all.

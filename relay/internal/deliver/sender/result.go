@@ -81,7 +81,7 @@ const (
 	CauseItem
 )
 
-// BatchCause returns why a batch has failed.
+// BatchCause returns why a request has failed, whether it had one event or several.
 func (r Result) BatchCause() Cause {
 	askedToWait := r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusServiceUnavailable
 
@@ -90,13 +90,15 @@ func (r Result) BatchCause() Cause {
 		return CauseSize
 	case r.ofItem && r.unreadable == "":
 		return CauseItem
-	case relay.HTTPRefusesRequest(r.StatusCode):
+	case refusesRequest(r.StatusCode):
 		return CauseReceiver
 	case r.Class.Has(relay.ClassFinal):
 		return CauseEvent
 	case askedToWait:
 		return CauseReceiver
-	case r.RefusesEvent():
+	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusNotFound, r.unreadable != "":
+		return CauseUnknown
+	case r.Class.Has(relay.ClassRejected):
 		return CauseEvent
 	case r.Answered():
 		return CauseUnknown
@@ -107,6 +109,19 @@ func (r Result) BatchCause() Cause {
 		return CauseUnknown
 	}
 	return CauseReceiver
+}
+
+// refusesRequest reports whether a status is about the address, the login, the method or the headers of a request.
+func refusesRequest(status int) bool {
+	switch status {
+	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusMethodNotAllowed, http.StatusNotAcceptable,
+		http.StatusProxyAuthRequired, http.StatusGone, http.StatusLengthRequired, http.StatusRequestURITooLong,
+		http.StatusUnsupportedMediaType, http.StatusMisdirectedRequest, http.StatusUpgradeRequired,
+		http.StatusPreconditionRequired, http.StatusRequestHeaderFieldsTooLarge, http.StatusNotImplemented,
+		http.StatusHTTPVersionNotSupported, http.StatusNetworkAuthenticationRequired:
+		return true
+	}
+	return status >= 300 && status < 400
 }
 
 // SizeError returns the error of a batch that has failed with CauseSize.

@@ -233,7 +233,7 @@ func (s *Source) MayBeRefused(status int) bool {
 // knowsLifetime reports whether the provider has said when the token expires. The caller holds s.mu.
 func (s *Source) knowsLifetime() bool { return !s.token.expires.IsZero() && s.noTimeLeftSince.IsZero() }
 
-// suspectEvery limits how often Suspect renews tokens that should still be valid, because providers may charge for them.
+// suspectEvery limits how often Suspect renews tokens that should still be valid. Providers may charge for them.
 const suspectEvery = time.Hour
 
 // Suspect renews a token in the background after an attempt with it has failed with a status. Receivers report an

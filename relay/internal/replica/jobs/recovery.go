@@ -25,6 +25,11 @@ const (
 
 // replayOutages starts a replay job for each webhook with AutoReplay whose receiver works again after an outage.
 func (w *worker) replayOutages(ctx context.Context) error {
+	if time.Since(w.polledAt) < recoveryPoll/2 { // every step of a job comes here
+		return nil
+	}
+	w.polledAt = time.Now()
+
 	outages, err := partitionstate.Recoveries(w.p.Reader())
 	if err != nil {
 		return err
@@ -81,18 +86,22 @@ func (w *worker) isOver(o *partitionstate.Recovery) (bool, error) {
 // maxAttemptsRead bounds the attempts that recentAttempts reads of each partition.
 const maxAttemptsRead = 100
 
-// recentAttempts returns the last attempt of a webhook in any partition, and whether one of the last few has succeeded
-// since an outage began. This partition may get only bad events, or none. It skips partitions that it can't read.
+// recentAttempts returns the last attempt of a webhook in the partitions of this node, and whether one of the last few
+// has succeeded since an outage began. This partition may get only bad events, or none.
 func (w *worker) recentAttempts(o *partitionstate.Recovery) (last relay.Attempt, succeeded bool) {
 	for _, p := range w.jobs.partitions.Started() {
+		if !p.IsLocal() {
+			continue
+		}
+
 		read := 0
-		_ = partitionstate.Attempts(p.Reader(), o.Webhook, 0, 0, func(a *relay.Attempt) bool {
+		_ = partitionstate.Attempts(p.Reader(), o.Webhook, 0, 0, func(a *relay.Attempt) bool { // the next poll retries
 			if a.StartedAt > last.StartedAt {
 				last = *a
 			}
 			succeeded = succeeded || a.State == relay.Succeeded && a.StartedAt > o.First
 			read++
-			return !succeeded && a.StartedAt > o.First && read < maxAttemptsRead
+			return !succeeded && w.jobs.within(recoveryMaxWait, a.StartedAt) && read < maxAttemptsRead
 		})
 	}
 	return last, succeeded

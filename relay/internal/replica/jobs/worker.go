@@ -25,6 +25,8 @@ type worker struct {
 	jobs  *Jobs
 	p     *partition.Partition
 	parts map[uint64]*part // by job number
+
+	polledAt time.Time // when replayOutages last looked
 }
 
 // Run processes the replay jobs of a partition, which this node leads, until ctx ends.

@@ -45,15 +45,15 @@ func dense(sequences []uint64) bool {
 // LoadEvents returns events with their data and only the target of one webhook, or all targets if webhook is 0.
 // sequences must be ascending. Events that no longer exist are left out.
 func LoadEvents(r state.Reader, sequences []uint64, webhook uint32) ([]*relay.Event, error) {
-	events, err := loadHeaders(r, sequences, webhook)
+	events, err := LoadHeaders(r, sequences, webhook)
 	if err != nil {
 		return nil, err
 	}
 	return events, loadData(r, events)
 }
 
-// loadHeaders is LoadEvents without the data.
-func loadHeaders(r state.Reader, sequences []uint64, webhook uint32) (events []*relay.Event, err error) {
+// LoadHeaders is LoadEvents without the data.
+func LoadHeaders(r state.Reader, sequences []uint64, webhook uint32) (events []*relay.Event, err error) {
 	if !dense(sequences) {
 		for _, s := range sequences {
 			e, err := loadHeaderFor(r, s, webhook)

@@ -92,7 +92,7 @@ func (c *referenceCursor) readIndex() (rest uint64, err error) {
 			first = sequences[0]
 		}
 
-		events, err := loadHeaders(c.r, sequences, 0)
+		events, err := LoadHeaders(c.r, sequences, 0)
 		if err != nil {
 			return 0, err
 		}

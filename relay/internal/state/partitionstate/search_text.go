@@ -86,7 +86,7 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 		if err != nil {
 			return 0, err
 		}
-		events, err := loadHeaders(c.r, m.Sequences, 0)
+		events, err := LoadHeaders(c.r, m.Sequences, 0)
 		if err != nil {
 			return 0, err
 		}
