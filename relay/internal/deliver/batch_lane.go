@@ -36,11 +36,14 @@ type queueFront struct {
 }
 
 // configure applies the webhook's limits. A changed webhook starts with full batches again, because the change may have
-// removed the cause of a rejection. The refresh of a login is not such a change, although it makes a new version.
-func (b *batching) configure(limits *relay.Batch, updatedAt int64) {
-	same := limits == b.limits || limits != nil && b.limits != nil && *limits == *b.limits
-	if !same || updatedAt != b.updatedAt {
-		*b = batching{limits: limits, updatedAt: updatedAt, open: b.open}
+// removed the cause of a rejection.
+func (b *batching) configure(w *relay.Webhook) {
+	// The refresh of a login makes a new version too, but must not restart the search for a bad event.
+	onlyRefreshed := w.Auth != nil && w.UpdatedAt == b.updatedAt &&
+		w.Batch != nil && b.limits != nil && *w.Batch == *b.limits
+
+	if w.Batch != b.limits && !onlyRefreshed {
+		*b = batching{limits: w.Batch, updatedAt: w.UpdatedAt, open: b.open}
 	}
 }
 

@@ -66,9 +66,9 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
-		l.batching.configure(w.Batch, w.UpdatedAt)
+		l.batching.configure(w)
 	} else {
-		l.batching.configure(nil, 0)
+		l.batching = batching{open: l.batching.open}
 		l.paused = !l.deleted
 		if l.deleted {
 			l.setOrdered(false) // cancellations need not wait for each other
