@@ -183,14 +183,8 @@ func (w *worker) step(
 		return 0, w.propose(ctx, c)
 	}
 
-	if !j.AllWebhooks {
-		if err := s.fill(); err != nil {
-			return 0, w.resetOnError(j, err)
-		}
-	}
 	late, wait := pace.turn(time.Duration(w.jobs.stamp()-j.CreatedAt) * time.Millisecond)
-	sends := len(s.pending) > 0 || j.AllWebhooks && row.Done < row.Count
-	if sends && wait > 0 {
+	if wait > 0 && row.Done < row.Count { // a part that has nothing left ends at once
 		return wait, nil
 	}
 
