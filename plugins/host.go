@@ -92,8 +92,8 @@ type Host struct {
 	closed   atomic.Bool // running guests read it without mu
 }
 
-// maxPreparing limits the modules that are loaded at once after a start, because each needs memory and a core. It
-// leaves room for cached modules while others wait for the compiler.
+// maxPreparing limits the modules that are loaded at once after a start, because each needs memory and a core.
+// Modules that wait for the compiler count too.
 const maxPreparing = 8
 
 // releasedTTL is longer than any attempt that still has the version in its chain.

@@ -40,7 +40,7 @@ type lane struct {
 	parkedBytes int64
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
-	// These have the events whose delivery is due and has not been read.
+	// The sequences of the deliveries that are due and have not been read.
 	dueRetries, dueResends queue.Numbers
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
