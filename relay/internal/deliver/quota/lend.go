@@ -58,8 +58,9 @@ type loan struct {
 	inFlight     int // as last reported
 	wantsPermits int // as last reported
 	wantedAt     time.Time
-	claim        claim     // as last reported, without the permits issued since
-	servedAt     time.Time // when it last got permits
+	claim        claim         // as last reported, without the permits issued since
+	servedAt     time.Time     // when its last turn ended; see assumedClaim
+	served       time.Duration // the time that its permits have covered since
 	grantPending bool
 }
 
@@ -307,7 +308,7 @@ func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 	if n := g.permits.left; n > 0 {
 		loan.wantsPermits -= n
 		loan.claim.permits = max(0, loan.claim.permits-n)
-		loan.servedAt = now
+		loan.countServed(g.permits, now)
 	}
 	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
 		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)

@@ -53,12 +53,23 @@ func (l *Limits) ownClaim(now time.Time) claim {
 // assumedClaim returns a claim for a borrower of an older release, which sends none. It is the oldest one when every
 // other node could have had a turn since its last one.
 func (l *Limits) assumedClaim(loan *loan, now time.Time) claim {
-	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight))}
+	const delayBetweenZones = 5 * time.Millisecond
+
+	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight)), delay: delayBetweenZones}
 	round := time.Duration(len(l.lent.loans)+1) * max(l.rate.Interval, permitLead)
 	if now.Sub(health.Later(loan.servedAt, loan.since)) >= round {
 		c.since = time.Unix(1, 0)
 	}
 	return c
+}
+
+// countServed ends a borrower's turn when it has got a whole run of permits. At a high rate, they come a few at a time.
+func (l *loan) countServed(run permitRun, now time.Time) {
+	l.served += time.Duration(run.left) * run.spacing
+	if l.served >= permitLead {
+		l.served = 0
+		l.servedAt = now
+	}
 }
 
 // claimedByOthers returns how many permits the other nodes claim: those that have waited since before a time, and all.

@@ -85,3 +85,29 @@ func TestOnlyAnOwnerThatReadsClaimsGetsThem(t *testing.T) {
 		t.Errorf("an older owner gets %+v", c)
 	}
 }
+
+func TestBorrowerWithoutClaimsSharesTheRate(t *testing.T) {
+	for _, rate := range []int{1, 10, 200} {
+		limit := &relay.RateLimit{PerSecond: float64(rate), Burst: 1}
+		s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 64, RateLimit: limit})
+		s.noFaults = true
+		s.nodes[2].older = true
+		h := s.webhooks[1]
+		h.respond = func() (int, int, time.Duration) { return 200, 0, 5 * time.Millisecond }
+
+		const seconds = 60
+		for range seconds {
+			for _, n := range s.nodes {
+				n.publish(1, rate)
+			}
+			s.run(time.Second)
+		}
+
+		h.checkRate(t)
+		for _, n := range s.nodes {
+			if h.by[n.name] < rate*seconds/10 {
+				t.Errorf("at %d a second, %s has less than a tenth: %v", rate, n.name, h.by)
+			}
+		}
+	}
+}

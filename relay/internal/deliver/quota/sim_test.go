@@ -43,7 +43,8 @@ type simPeer struct {
 	alive  bool
 	stops  bool // it starts nothing, because it is about to stop
 	cut    bool
-	first  int // first partition of the newest set that it knows
+	older  bool // it sends no claims, like release 0.4.0
+	first  int  // first partition of the newest set that it knows
 	busy   map[*ownerConn]bool
 }
 
@@ -372,6 +373,7 @@ func (p *simPeer) publish(webhook uint32, count int) {
 func (p *simPeer) exchange(conn *ownerConn) {
 	s := p.sim
 	p.busy[conn] = true
+	conn.readsClaims = conn.readsClaims && !p.older
 	request, sentAt := conn.nextRequest()
 	open := true
 	end := func(response []byte, err error) {
