@@ -133,6 +133,8 @@ func (notPaused) Pauses() *relay.Pauses { return &relay.Pauses{} }
 // noDeliveries leaves the outcomes to the benchmark, which gives them times of the past.
 type noDeliveries struct{ replica.Deliveries }
 
+func (noDeliveries) Stalled(uint32) bool { return false }
+
 func (d noDeliveries) StartDispatcher(partitionstate.Leader, uint64) partitionstate.Dispatcher {
 	return idle{}
 }

@@ -36,6 +36,21 @@ func (l *lane) hasBacklog() bool {
 		l.hold != nil && l.hold.candidates.n > 0
 }
 
+// Stalled implements partitionstate.Dispatcher.
+func (d *Dispatcher) Stalled(webhook uint32) bool {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	l := d.lanes[webhook]
+	if l == nil || !l.blocked() {
+		return false
+	}
+
+	// If bad events have caused a hold, only a further delivery can end it.
+	needsGoodEvent := l.needsHold() && l.endpoint.lastFailure.MayBeAboutEvent()
+	return !needsGoodEvent && (l.queue.Len() > 0 || l.hasBacklog() || l.hasAnyRows())
+}
+
 // pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has
 // kept their attempts from failing. So their outcomes don't show the error.
 type pluginErrors struct {

@@ -188,6 +188,12 @@ func (w *worker) step(
 		return wait, nil
 	}
 
+	// Deliveries that pile up would later be sent all at once. An automatic job must end, so that users can start theirs.
+	keepsPace := j.PerSecond > 0 && !j.Automatic && !j.AllWebhooks
+	if keepsPace && row.Done < row.Count && w.p.Stalled(j.Webhook) {
+		return jobRetryEvery, nil
+	}
+
 	take := s.take
 	if j.AllWebhooks {
 		take = s.takeOfAll

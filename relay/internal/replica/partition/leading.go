@@ -95,6 +95,15 @@ func (l *leading) dispatcherStopped() bool {
 	return l.dispatcher == nil
 }
 
+// Stalled reports whether this node leads, and deliveries of a webhook wait for the end of a pause or an outage.
+func (p *Partition) Stalled(webhook uint32) bool {
+	p.leading.applying.Lock()
+	d := p.leading.dispatcher
+	p.leading.applying.Unlock()
+
+	return d != nil && d.Stalled(webhook)
+}
+
 // resumeDispatcher starts a stopped dispatcher again if this node still leads in the given term. If it has just lost
 // the leadership, onLeadershipChange is about to run. mu must be held.
 func (l *leading) resumeDispatcher(term uint64) {

@@ -136,6 +136,9 @@ func (d *Dispatcher) run() {
 	}
 }
 
+// Stalled implements partitionstate.Dispatcher.
+func (d *Dispatcher) Stalled(uint32) bool { return false }
+
 // StopForTransfer implements partitionstate.Dispatcher.
 func (d *Dispatcher) StopForTransfer() { d.Stop() }
 

@@ -43,4 +43,6 @@ type Dispatcher interface {
 	Stop()
 	// StopForTransfer is Stop for the case that another node leads next.
 	StopForTransfer()
+	// Stalled reports whether deliveries of a webhook wait for the end of a pause or an outage.
+	Stalled(webhook uint32) bool
 }
