@@ -1,11 +1,5 @@
 package relay
 
-import (
-	"slices"
-	"strconv"
-	"strings"
-)
-
 // Class says what the result of an attempt means, whatever protocol was used. It is a set, because a result can mean
 // two things: a receiver that answers 503 is unavailable and overloaded. The empty set is a failure that means none of
 // them, such as the status 500 or an invalid certificate. Classes are not stored.
@@ -57,9 +51,6 @@ func HTTPClass(status int) Class {
 // HTTPFault reports whether a receiver says with a status that it is in trouble: 408, 429 or 5xx.
 func HTTPFault(status int) bool { return HTTPClass(status)&(ClassAccepted|ClassRejected) == 0 }
 
-// SMTPError starts the error of an attempt that a mail server has refused. The reply code follows.
-const SMTPError = "smtp_"
-
 // SMTPClass returns the class of the reply with which a mail server has refused a mail. By RFC 5321, section 4.2, 4xx
 // replies are temporary and 5xx replies are permanent.
 func SMTPClass(code int) Class {
@@ -74,36 +65,16 @@ func SMTPClass(code int) Class {
 	return 0
 }
 
-// networkErrors lists the starts of the errors that mean that the receiver, or the network to it, was down.
-var networkErrors = []string{
-	"connection_refused", "connection_reset", "connection_failed", "timeout", "dns", "proxy",
-	"tls: the peer ended the connection",
-}
-
-// ErrorClass returns the class of an attempt that got no response, by its Outcome.Error.
-func ErrorClass(err string) Class {
-	if detail, ok := strings.CutPrefix(err, "token: "); ok {
-		return tokenErrorClass(detail)
+// Unavailable reports whether a stored attempt or failure has ClassUnavailable. Rows have no class, so it is derived
+// again from their status code and error.
+func Unavailable(statusCode int, err string) bool {
+	switch e := ParseAttemptError(err); {
+	case e.GaveUp():
+		return false
+	case statusCode == 0:
+		return e.Class().Has(ClassUnavailable)
+	case e.Code == AttemptSMTP:
+		return SMTPClass(statusCode).Has(ClassUnavailable)
 	}
-	if slices.ContainsFunc(networkErrors, func(start string) bool { return strings.HasPrefix(err, start) }) {
-		return ClassUnavailable
-	}
-	return 0
-}
-
-// tokenErrorClass is ErrorClass for a failed token request. detail has the token URL and a reason. An identity provider
-// that is down makes the receiver unavailable. Its other responses say nothing about the receiver.
-func tokenErrorClass(detail string) Class {
-	_, reason, _ := strings.Cut(detail, " ")
-	if cause, ok := strings.CutPrefix(reason, "failed: "); ok {
-		return ErrorClass(cause)
-	}
-	if rest, ok := strings.CutPrefix(reason, "answered "); ok && len(rest) >= 3 {
-		status, _ := strconv.Atoi(rest[:3])
-		return HTTPClass(status) & ClassUnavailable
-	}
-	if reason == "did not answer in time" {
-		return ClassUnavailable
-	}
-	return 0
+	return HTTPClass(statusCode).Has(ClassUnavailable)
 }

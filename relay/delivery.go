@@ -43,11 +43,9 @@ type Outcome struct {
 	State      State
 	// HadRow reports whether the delivery had a row of its own (timer, backlog or replay). The outcome removes that row.
 	HadRow bool `json:"Parked"`
-	// Probe marks a failed attempt that doesn't count as one of the delivery's attempts: the circuit breaker was open,
-	// a node has caused the failure, or the event was in a batch and is sent in a smaller one next.
-	Probe bool
-	// NodeFault is set with Probe if a node has caused the failure, so that it doesn't count for the receiver.
-	NodeFault bool `json:",omitempty" since:"9,gateway"`
+	// SetUncounted sets these two.
+	UncountedForDelivery bool `json:"Probe"`
+	UncountedForReceiver bool `json:"NodeFault,omitempty" since:"9,gateway"`
 	// LaterInBatch is set for all events of a batch but one, so that the request counts once for the receiver.
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
 	// Judged is set if a rule, and not the status code, decided whether the attempt succeeded.
@@ -65,7 +63,7 @@ type Outcome struct {
 	Batch      *SentBatch `json:",omitempty" since:"8,gateway"`
 	Attempt    int        // from 1; 0: no request was made
 	StatusCode int        // of the response; 0: there was none
-	Error      string     // starts with a stable code; "" on success
+	Error      string     // the text of an AttemptError; "" on success
 	StartedAt  int64      // unix ms
 	DurationUS int64
 	NextAt     int64 // of the next attempt, unix ms; only if State is Retrying
@@ -174,7 +172,7 @@ type Failure struct {
 func (f *Failure) Open() bool { return f.State == Dead && !f.Dismissed }
 
 // GivenUp is the error of a failure that a user has made of a waiting delivery.
-const GivenUp = "given_up: a user gave it up"
+const GivenUp = string(AttemptGivenUp) + ": a user gave it up"
 
 // DeletedFailures counts failures that were deleted although nobody had replayed them, so their events never arrive.
 // The count starts again after a day without such a deletion.

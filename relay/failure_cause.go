@@ -24,11 +24,12 @@ func (c FailureCause) Matches(f *Failure) bool {
 	if c.Error == "" || c.Error == f.Error {
 		return true
 	}
-	code, detail, _ := strings.Cut(c.Error, ": ")
-	if other, _, _ := strings.Cut(f.Error, ": "); other != code {
+
+	wanted := ParseAttemptError(c.Error)
+	if ParseAttemptError(f.Error).FullCode() != wanted.FullCode() {
 		return false
 	}
-	return detail == "" || CommonError(c.Error) == CommonError(f.Error)
+	return wanted.Explanation() == "" || CommonError(c.Error) == CommonError(f.Error)
 }
 
 func errorDigest(err string) string {
@@ -40,42 +41,27 @@ func errorDigest(err string) string {
 // instead of each word that has a digit, such as an address, a duration or an id. The detail of an HTTP status is
 // left out, because it is only advice.
 func CommonError(err string) string {
-	code, detail, _ := strings.Cut(WithoutAdvice(WithoutItemResult(err)), ": ")
-	if detail == "" || strings.HasPrefix(code, "status_") {
-		return code
+	e := ParseAttemptError(err).WithoutItemResult()
+	e.Advice = ""
+	explanation := e.Explanation()
+	if explanation == "" || e.Code == AttemptStatus {
+		return e.FullCode()
 	}
-	words := strings.Fields(detail)
+
+	words := strings.Fields(explanation)
 	for i, word := range words {
-		plugin := i == 0 && strings.HasPrefix(err, PluginError) // its name and version
+		plugin := i == 0 && e.InPlugin() // its name and version
 		if !plugin && strings.ContainsAny(word, "0123456789") {
 			words[i] = "#"
 		}
 	}
-	return code + ": " + strings.Join(words, " ")
+	return e.FullCode() + ": " + strings.Join(words, " ")
 }
 
-// WithoutAdvice returns an error without the advice at its end that only the operator of the nodes can follow.
-func WithoutAdvice(err string) string {
-	err, _, _ = strings.Cut(err, "; to allow it, start edgerelay ")
-	return err
-}
-
-// ErrorForCustomer returns an attempt's error for the customer who owns the webhook: without the name and text of a
-// plugin, without parts of a rule, and without advice to the operator.
-func ErrorForCustomer(err string) string {
-	if strings.HasPrefix(err, PluginError) {
-		return strings.TrimSuffix(PluginError, ": ")
-	}
-	if mayQuoteRule(err) {
-		err, _, _ = strings.Cut(err, ": ") // a code selects failures, but a part of an error would not
-	}
-	return WithoutAdvice(err)
-}
-
-// WithoutQuotes returns an attempt's error without the text of a plugin or a receiver, which may quote event data.
+// WithoutQuotes is AttemptError.WithoutQuote for a stored error.
 func WithoutQuotes(err string) string {
-	if strings.HasPrefix(err, SMTPError) {
-		err, _, _ = strings.Cut(err, ": ")
+	if e := ParseAttemptError(err); e.Quote != nil {
+		return e.WithoutQuote().String()
 	}
-	return RedactPluginReason(WithoutItemResult(err))
+	return err
 }

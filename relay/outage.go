@@ -20,20 +20,6 @@ func (o *Outage) Add(other Outage) {
 	o.Deliveries, o.More, o.Until = o.Deliveries+other.Deliveries, o.More || other.More, max(o.Until, other.Until)
 }
 
-// Unavailable reports whether a stored attempt or failure has ClassUnavailable. Rows have no class, so it is derived
-// again from their status code and error.
-func Unavailable(statusCode int, err string) bool {
-	switch {
-	case GaveUp(err):
-		return false
-	case statusCode == 0:
-		return ErrorClass(err).Has(ClassUnavailable)
-	case strings.HasPrefix(err, SMTPError):
-		return SMTPClass(statusCode).Has(ClassUnavailable)
-	}
-	return HTTPClass(statusCode).Has(ClassUnavailable)
-}
-
 // ReplayCommand returns the command line that replays a webhook's failures since a time (unix ms).
 func ReplayCommand(webhookID, tenant string, since int64) string {
 	return "edgerelay webhooks replay " + webhookID + " --since " + FormatTime(since/1000) + storeFlag(tenant)

@@ -195,20 +195,6 @@ type PluginStep struct {
 	Output []byte `json:"-"`
 }
 
-// PluginError is the start of an attempt's error if a plugin failed before the request was sent. The version's Ref and
-// the reason follow.
-const PluginError = "plugin: "
-
-// RedactPluginReason removes the plugin's own text from an attempt's error, because it may contain event data.
-func RedactPluginReason(err string) string {
-	rest, ok := strings.CutPrefix(err, PluginError)
-	if !ok {
-		return err
-	}
-	ref, _, _ := strings.Cut(rest, ": ")
-	return PluginError + ref
-}
-
 // PluginLog is a log line of a plugin.
 type PluginLog struct {
 	Level   string `json:"level"` // debug info warn error

@@ -216,3 +216,6 @@ type DeliveryHealth struct {
 
 // Timeout returns the timeout of one attempt.
 func (w *Webhook) Timeout() time.Duration { return time.Duration(w.TimeoutSeconds) * time.Second }
+
+// DisabledAdvice may end a webhook's stored DisabledReason. It is for users of the API.
+const DisabledAdvice = ": fix the receiver, then set is_active to true"

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // Policy has the operator's rules. The zero value allows only public addresses.
@@ -32,9 +34,16 @@ func (p Policy) loopback() bool { return p.AllowLoopback != nil && p.AllowLoopba
 type RefusedError struct {
 	Addr   netip.Addr
 	Reason string
+	Advice string // as in relay.AttemptError
 }
 
-func (r *RefusedError) Error() string { return r.Addr.String() + " is " + r.Reason }
+func (r *RefusedError) Error() string { return r.AttemptError().Explanation() }
+
+// AttemptError returns the refusal as the error of an attempt.
+func (r *RefusedError) AttemptError() relay.AttemptError {
+	detail := r.Addr.String() + " is " + r.Reason
+	return relay.AttemptError{Code: relay.AttemptDestinationRefused, Detail: detail, Advice: r.Advice}
+}
 
 // nonPublic lists the address ranges that are not public: those of the IANA special-purpose address registries for IPv4
 // and IPv6 (RFC 6890 and its updates), multicast, and formerly reserved ones. Metadata services have link-local or
@@ -95,32 +104,34 @@ var embedsIPv4 = []struct {
 // what the policy allows, but not extend it.
 func (p Policy) Check(addr netip.Addr, whitelist []netip.Prefix) error {
 	if addr.Zone() != "" {
-		return &RefusedError{addr, "an address with a zone, which is not supported"}
+		return &RefusedError{Addr: addr, Reason: "an address with a zone, which is not supported"}
 	}
 	if inner := embeddedIPv4(addr); inner.IsValid() && !p.allowed(addr) {
 		if err := p.check(inner); err != nil {
-			return &RefusedError{addr, "a form of " + strings.Replace(err.Error(), " is ", ", which is ", 1)}
+			reason := "a form of " + inner.String() + ", which is " + err.Reason
+			return &RefusedError{Addr: addr, Reason: reason, Advice: err.Advice}
 		}
 	} else if err := p.check(addr); err != nil {
 		return err
 	}
 	addr = addr.Unmap()
 	if len(whitelist) > 0 && !contains(whitelist, addr) {
-		return &RefusedError{addr, "not in the webhook's ip_whitelist"}
+		return &RefusedError{Addr: addr, Reason: "not in the webhook's ip_whitelist"}
 	}
 	return nil
 }
 
-func (p Policy) check(addr netip.Addr) error {
+func (p Policy) check(addr netip.Addr) *RefusedError {
 	if !addr.IsValid() {
-		return &RefusedError{addr, "not an address"}
+		return &RefusedError{Addr: addr, Reason: "not an address"}
 	}
 	if p.allowed(addr) || addr.IsLoopback() && p.loopback() {
 		return nil
 	}
 	for _, s := range nonPublic {
 		if s.prefix.Contains(addr) {
-			return &RefusedError{addr, fmt.Sprintf("not a public address (%s); to allow it, start edgerelay with --allow-destinations %s/%d", s.name, addr, addr.BitLen())}
+			advice := fmt.Sprintf("with --allow-destinations %s/%d", addr, addr.BitLen())
+			return &RefusedError{Addr: addr, Reason: "not a public address (" + s.name + ")", Advice: advice}
 		}
 	}
 	return nil

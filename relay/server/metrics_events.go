@@ -1,7 +1,7 @@
 package server
 
 import (
-	"strings"
+	"fmt"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -75,9 +75,10 @@ func (m *eventMetrics) Delivered(took time.Duration) { m.deliverySeconds.Observe
 
 // AttemptFailed implements deliver.Metrics.
 func (m *eventMetrics) AttemptFailed(err string) {
-	reason, _, _ := strings.Cut(err, ":")
-	if status, ok := strings.CutPrefix(reason, "status_"); ok && len(status) == 3 {
-		reason = "status_" + status[:1] + "xx"
+	e := relay.ParseAttemptError(err)
+	reason := e.FullCode()
+	if e.Code == relay.AttemptStatus {
+		reason = fmt.Sprintf("status_%dxx", e.Status/100)
 	}
 	m.attemptErrors.WithLabelValues(reason).Inc()
 }

@@ -32,6 +32,11 @@ type attemptResult struct {
 	method, contentType string // as in render.Request
 }
 
+var errNotLoaded = relay.AttemptError{
+	Code:   relay.AttemptInternal,
+	Detail: "the node could not load the webhook; the node's log says why",
+}
+
 // prepare runs a delivery's plugins, if the current version of the webhook allows an attempt. If it returns a webhook,
 // the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
 func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
@@ -51,9 +56,9 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	if ready == nil {
 		o.Attempt, o.StartedAt = dl.attempts+1, e.opt.Now().UnixMilli()
 		o.RequestVersion = webhook.Requests.Version
-		o.Error = "internal: the node could not load the webhook; the node's log says why"
+		o.Error = errNotLoaded.String()
 		o.OrderingGroup = dl.orderingGroup
-		nothingSent := &attemptResult{Result: egress.Result{NodeFault: true}}
+		nothingSent := &attemptResult{Result: egress.Result{Uncounted: relay.UncountedNodeFault}}
 		w.setNextState(o, webhook, dl, nothingSent)
 		w.onFailure(o, webhook, dl, nothingSent)
 		return o, nil
@@ -117,7 +122,9 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		}
 
 		dl, o := a.dl, a.o
-		o.Probe = dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp)
+		if dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp) {
+			o.SetUncounted(relay.UncountedProbe)
+		}
 		if o.State != relay.Filtered {
 			w.setNextState(o, webhook.Webhook, dl, &result)
 		}
@@ -178,14 +185,16 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 
 		a.o.Node = cmp.Or(r.Via, a.o.Node)
 		a.o.StatusCode = own.StatusCode
-		a.o.Error = own.Error
+		a.o.Error = own.Error.String()
 		a.o.ResponseBytes = own.ResponseBytes
 		a.o.DurationUS = min(own.Duration.Microseconds(), math.MaxInt32)
 		a.o.Judged = judged && webhook.Success != "" || refusedItem
 		a.o.AcceptedFault = judged && own.AcceptedFault()
 		a.o.LaterInBatch = i != counted
 	}
-	return attemptResult{Result: r, items: items, sent: !r.NodeFault, method: m.Method, contentType: m.ContentType()}
+
+	sent := !r.Uncounted.ForReceiver()
+	return attemptResult{Result: r, items: items, sent: sent, method: m.Method, contentType: m.ContentType()}
 }
 
 // route sends a message from a node that reaches the receiver. A test event shows what this node reaches.
@@ -197,7 +206,7 @@ func (w *worker) route(webhook *sender.Webhook, m sender.Message, attempts []att
 	last := slices.ContainsFunc(attempts, func(a attempt) bool { return a.o.Attempt >= webhook.MaxRetries })
 	result := w.engine.Egress.Send(webhook, m, &w.buffers, last)
 	if result.AwaitsLogin() {
-		result.NodeFault = true // the receiver is not the cause, so the attempt doesn't count
+		result.Uncounted = relay.UncountedLogin
 	}
 	return result
 }
@@ -230,16 +239,20 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 		w.engine.stats.filtered.Add(1)
 	case relay.ChainFail:
 		ref, reason, _ := strings.Cut(dl.chain.Reason, ": ")
-		o.Error = relay.PluginError + ref + ": " + w.engine.maskerOf(dl, webhook).PluginText(reason)
+		o.Error = pluginError(ref, w.engine.maskerOf(dl, webhook).PluginText(reason))
 	default:
 		err := render.Check(webhook.Webhook, dl.chain.ChainResult)
 		if err == nil {
 			return false
 		}
 		last := dl.chain.Steps[len(dl.chain.Steps)-1]
-		o.Error = fmt.Sprintf("%s%s@%d: %v", relay.PluginError, last.Name, last.Version, err)
+		o.Error = pluginError(fmt.Sprintf("%s@%d", last.Name, last.Version), err.Error())
 	}
 	return true
+}
+
+func pluginError(ref, reason string) string {
+	return relay.AttemptError{Code: relay.AttemptPlugin, Plugin: ref, Quote: &reason}.String()
 }
 
 // traced describes an attempt that starts now, for its span.

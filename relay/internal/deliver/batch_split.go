@@ -43,17 +43,17 @@ func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult, 
 
 	if cause == sender.CauseSize {
 		dl.lane.shrinkBatches(dl.batch.size / 2)
-		o.Error = r.SizeError(dl.batch.size)
+		o.Error = r.SizeError(dl.batch.size).String()
 	} else {
 		atOnce := dl.lane.batching.halve(o, cause, usedUp)
 		if !atOnce {
 			return false
 		}
-		o.Error = r.ErrorAnd("the batch failed, so its events are sent in smaller ones")
+		o.Error = r.Error.WithNote("the batch failed, so its events are sent in smaller ones").String()
 	}
 
 	o.State = relay.Retrying
-	o.Probe = true
+	o.SetUncounted(relay.UncountedBatch)
 	o.NextAt = now.Add(r.pause).UnixMilli()
 	w.engine.stats.retried.Add(1)
 	return true

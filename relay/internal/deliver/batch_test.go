@@ -58,7 +58,7 @@ const timesOut = -1
 var tenAtOnce = relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 
 // Do implements sender.Client. Its response quotes the request.
-func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	header := readHead(req.HeaderLines)
 	r := batchRequest{eventsOf(header, req.Body), header, req.Method, req.Path, string(req.Body), time.Now()}
 	n.mu.Lock()
@@ -69,7 +69,7 @@ func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	}
 	if resp.Status == timesOut {
 		*resp = wire.Response{}
-		return &wire.Error{Code: wire.CodeTimeout, Detail: "the time ran out"}
+		return &relay.AttemptError{Code: relay.AttemptTimeout, Detail: "the time ran out"}
 	}
 	return nil
 }

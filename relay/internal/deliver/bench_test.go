@@ -46,7 +46,7 @@ func (withoutPlugins) Watch(func(uint32)) (stop func())         { return func() 
 // receiver.
 type yielding struct{}
 
-func (yielding) Do(_ *wire.Request, resp *wire.Response) *wire.Error {
+func (yielding) Do(_ *wire.Request, resp *wire.Response) *relay.AttemptError {
 	runtime.Gosched()
 	resp.Status = 200
 	return nil

@@ -16,7 +16,7 @@ import (
 // secondClient accepts every request after a second.
 type secondClient struct{}
 
-func (secondClient) Do(_ *wire.Request, resp *wire.Response) *wire.Error {
+func (secondClient) Do(_ *wire.Request, resp *wire.Response) *relay.AttemptError {
 	time.Sleep(time.Second)
 	*resp = wire.Response{Status: 200}
 	return nil

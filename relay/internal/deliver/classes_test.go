@@ -58,16 +58,16 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 func TestEffectsOfTransportErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
 	for text, want := range map[string]effects{
-		wire.CodeTimeout:           down,
-		wire.CodeConnectionRefused: down,
-		wire.CodeConnectionReset:   down,
-		wire.CodeConnectionFailed:  down,
-		wire.CodeDNS:               down,
-		wire.CodeProxy:             down,
+		relay.AttemptTimeout:           down,
+		relay.AttemptConnectionRefused: down,
+		relay.AttemptConnectionReset:   down,
+		relay.AttemptConnectionFailed:  down,
+		relay.AttemptDNS:               down,
+		relay.AttemptProxy:             down,
 		"tls: the peer ended the connection during the handshake": down,
 		"tls: the certificate has expired":                        other,
-		wire.CodeDestinationRefused:                               other,
-		wire.CodeProtocol:                                         other,
+		relay.AttemptDestinationRefused:                           other,
+		relay.AttemptProtocol:                                     other,
 	} {
 		code, detail, _ := strings.Cut(text, ": ")
 		got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{err: wire.NewError(code, detail)}})
@@ -81,9 +81,9 @@ func TestEffectsOfTransportErrors(t *testing.T) {
 func TestEffectsOfTokenErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
 	for provider, want := range map[fixedClient]effects{
-		{err: wire.NewError(wire.CodeTimeout, "")}:            down,
-		{err: wire.NewError(wire.CodeConnectionRefused, "")}:  down,
-		{err: wire.NewError(wire.CodeDestinationRefused, "")}: other,
+		{err: wire.NewError(relay.AttemptTimeout, "")}:            down,
+		{err: wire.NewError(relay.AttemptConnectionRefused, "")}:  down,
+		{err: wire.NewError(relay.AttemptDestinationRefused, "")}: other,
 		{status: 200}: other, // without a token
 		{status: 302}: other,
 		{status: 401}: other,
@@ -153,10 +153,10 @@ func httpWebhook() *relay.Webhook {
 // fixedClient ends every request in the same way. Every response asks for a pause of a minute.
 type fixedClient struct {
 	status int
-	err    *wire.Error
+	err    *relay.AttemptError
 }
 
-func (c fixedClient) Do(_ *wire.Request, resp *wire.Response) *wire.Error {
+func (c fixedClient) Do(_ *wire.Request, resp *wire.Response) *relay.AttemptError {
 	resp.Status, resp.RetryAfter = c.status, "60"
 	return c.err
 }

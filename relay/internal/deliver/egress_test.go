@@ -15,15 +15,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 )
 
-var errNoProxy = wire.NewError(wire.CodeProxy, "the egress proxy cannot be reached")
+var errNoProxy = wire.NewError(relay.AttemptProxy, "the egress proxy cannot be reached")
 
 // faultyClient is a node's way to the receivers. A request arrives unless fault returns an error.
 type faultyClient struct {
 	*testCluster
-	fault func(req *wire.Request) *wire.Error
+	fault func(req *wire.Request) *relay.AttemptError
 }
 
-func (c faultyClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (c faultyClient) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	*resp = wire.Response{}
 	if err := c.fault(req); err != nil || req.ConnectOnly {
 		return err
@@ -31,10 +31,10 @@ func (c faultyClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 	return c.testCluster.Do(req, resp)
 }
 
-func refuse(*wire.Request) *wire.Error { return errNoProxy }
+func refuse(*wire.Request) *relay.AttemptError { return errNoProxy }
 
 // failOn returns a change of the options that gives some nodes a fault.
-func failOn(fault func(*wire.Request) *wire.Error, nodes ...string) func(*testCluster, *Options) {
+func failOn(fault func(*wire.Request) *relay.AttemptError, nodes ...string) func(*testCluster, *Options) {
 	return func(r *testCluster, o *Options) {
 		if slices.Contains(nodes, o.NodeID) {
 			o.Client = faultyClient{r, fault}
@@ -48,7 +48,7 @@ func withDetours(t *testing.T, change func(*testCluster, *Options), fn func(r *t
 	r := &testCluster{engines: map[string]*Engine{}, webhooks: map[string]*watchedWebhook{}}
 	attach := func(opt *replica.Options, s *replica.Service, using *replica.Consumers) (detach func()) {
 		e := newEngine(opt, using, func(o *Options) {
-			o.Client = faultyClient{r, func(*wire.Request) *wire.Error { return nil }}
+			o.Client = faultyClient{r, func(*wire.Request) *relay.AttemptError { return nil }}
 			o.Peers = s.Quotas
 			o.EgressPeers = replica.EgressPeers{Metadata: s.Metadata}
 			change(r, o)
@@ -100,7 +100,7 @@ func (t *testCluster) waitForOrders(h *watchedWebhook) {
 
 func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
 	var repaired atomic.Bool
-	fault := func(*wire.Request) *wire.Error {
+	fault := func(*wire.Request) *relay.AttemptError {
 		if repaired.Load() {
 			return nil
 		}
@@ -122,9 +122,9 @@ func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
 }
 
 func TestNodeWithAHangingProxyHandsOverBeforeItsAttemptsEnd(t *testing.T) {
-	hang := func(req *wire.Request) *wire.Error {
+	hang := func(req *wire.Request) *relay.AttemptError {
 		time.Sleep(req.Timeout)
-		return wire.NewError(wire.CodeTimeout, "the time ran out")
+		return wire.NewError(relay.AttemptTimeout, "the time ran out")
 	}
 	withDetours(t, failOn(hang, "n3"), func(r *testCluster) {
 		h := r.publishOrders()
@@ -157,11 +157,11 @@ func TestDrainDoesNotWaitForAnUnfitNode(t *testing.T) {
 }
 
 func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
-	fault := func(req *wire.Request) *wire.Error {
+	fault := func(req *wire.Request) *relay.AttemptError {
 		if req.Target.Host == "idle.example" {
 			return nil
 		}
-		return wire.NewError(wire.CodeConnectionRefused, "nothing listens at the address")
+		return wire.NewError(relay.AttemptConnectionRefused, "nothing listens at the address")
 	}
 	withDetours(t, failOn(fault, "n3"), func(r *testCluster) {
 		r.subscribe("idle", func(h *watchedWebhook) { h.Store = 2 })
@@ -197,7 +197,7 @@ func TestReceiverThatNoNodeReachesUsesUpAttempts(t *testing.T) {
 }
 
 func TestDetourHasTheWholeTimeout(t *testing.T) {
-	slow := func(req *wire.Request) *wire.Error {
+	slow := func(req *wire.Request) *relay.AttemptError {
 		if !req.ConnectOnly {
 			time.Sleep(40 * time.Second)
 		}
@@ -223,7 +223,7 @@ func TestDetourHasTheWholeTimeout(t *testing.T) {
 
 func TestPlannedStopWaitsForTheDetoursOfOtherNodes(t *testing.T) {
 	var inFlight atomic.Int32
-	slow := func(req *wire.Request) *wire.Error {
+	slow := func(req *wire.Request) *relay.AttemptError {
 		if !req.ConnectOnly {
 			inFlight.Add(1)
 			defer inFlight.Add(-1)

@@ -85,10 +85,7 @@ func (e *Engine) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time)
 	if since.IsZero() || now.Sub(since) < e.opt.DisableAfter {
 		return
 	}
-	reason := fmt.Sprintf(
-		"every attempt since %s has failed: fix the receiver, then set is_active to true",
-		relay.FormatTime(since.Unix()),
-	)
+	reason := "every attempt since " + relay.FormatTime(since.Unix()) + " has failed" + relay.DisabledAdvice
 	e.disable(o, w, reason, since, now)
 }
 

@@ -113,10 +113,10 @@ type receivers struct {
 	node int
 }
 
-var errDead = &wire.Error{Code: wire.CodeConnectionReset, Detail: "the node is dead"}
+var errDead = &relay.AttemptError{Code: relay.AttemptConnectionReset, Detail: "the node is dead"}
 
 // Do answers a request. The answer depends on the webhook's behaviour and on the seed.
-func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (r receivers) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	m := r.model
 	*resp = wire.Response{Remote: "receiver"}
 	m.mu.Lock()
@@ -160,7 +160,7 @@ func (r receivers) Do(req *wire.Request, resp *wire.Response) *wire.Error {
 		m.ends(e, respond)
 	}
 	if respond == 599 {
-		return &wire.Error{Code: wire.CodeTimeout, Detail: "the time ran out"}
+		return &relay.AttemptError{Code: relay.AttemptTimeout, Detail: "the time ran out"}
 	}
 	resp.Status = respond
 	return nil

@@ -214,7 +214,7 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	if o.Attempt > 0 && !expired && o.State != relay.Cancelled && o.Attempt != f.attempts+1 {
 		m.fail("delivery %v: the outcome of attempt %d follows that of attempt %d", p, o.Attempt, f.attempts)
 	}
-	failed := f.respond >= 300 || h.drops && f.respond == 0 && strings.HasPrefix(o.Error, relay.PluginError)
+	failed := f.respond >= 300 || h.drops && f.respond == 0 && relay.ParseAttemptError(o.Error).InPlugin()
 	because := false
 	switch o.State {
 	case relay.Succeeded:
@@ -222,7 +222,7 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	case relay.Retrying:
 		because = failed
 	case relay.Dead:
-		tried := failed && !o.Probe && o.Attempt > 0 && o.Attempt <= h.mostTried
+		tried := failed && !o.UncountedForDelivery && o.Attempt > 0 && o.Attempt <= h.mostTried
 		if o.Batch.Shared() { // any other failure may be due to another event of the batch
 			// So may a 404, but only if this node has seen the receiver accept other events meanwhile.
 			tried = tried && slices.Contains([]int{404, 410, 429, 503}, f.respond)
@@ -236,7 +236,7 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	if !because {
 		m.fail("delivery %v is %v without a cause: outcome %+v of %+v", p, o.State, o, f)
 	}
-	if !o.Probe {
+	if !o.UncountedForDelivery {
 		f.attempts = max(f.attempts, o.Attempt)
 	}
 	f.respond = 0

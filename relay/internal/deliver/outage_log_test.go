@@ -44,7 +44,7 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 
 // Failures for which nothing was sent say nothing about the receiver.
 func TestFailureWithoutARequestIsNotAnOutage(t *testing.T) {
-	for _, err := range []string{relay.PluginError + "timeout", "expired: why"} {
+	for _, err := range []string{"plugin: timeout", "expired: why"} {
 		if relay.Unavailable(0, err) {
 			t.Errorf("%q counts as an outage", err)
 		}

@@ -35,7 +35,7 @@ type watchedWebhook struct {
 }
 
 // Do is the receiver of every webhook.
-func (t *testCluster) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (t *testCluster) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	header := readHead(req.HeaderLines)
 	t.mu.Lock()
 	h := t.webhooks[header.Get("X-Webhook-ID")]

@@ -19,11 +19,11 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		return
 	}
 	e.stats.failed.Add(1)
-	if result.NodeFault {
+	if result.Uncounted.ForReceiver() {
 		w.retryUncounted(o, dl, result)
 		return
 	}
-	usedUp := o.Attempt >= webhook.MaxRetries && !o.Probe
+	usedUp := o.Attempt >= webhook.MaxRetries && !o.UncountedForDelivery
 	if o.Batch.Shared() && w.retrySmaller(o, dl, result, usedUp) {
 		return
 	}
@@ -43,7 +43,7 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 	o.NextAt = due.Add(time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
 }
 
-// retryUncounted retries a delivery that has failed because of a node, without using up an attempt. The delay grows
+// retryUncounted retries a delivery that waits for a node or a login, without using up an attempt. The delay grows
 // with the age of the event, so that a lasting fault causes few attempts.
 func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptResult) {
 	now := dl.lane.d.clock.now()
@@ -51,8 +51,7 @@ func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptR
 	wait := min(max(age/10, time.Second, result.InFlightFor), maxUncountedWait)
 
 	o.State = relay.Retrying
-	o.Probe = true
-	o.NodeFault = true
+	o.SetUncounted(result.Uncounted)
 	o.NextAt = now.Add(wait).UnixMilli()
 	w.engine.stats.retried.Add(1)
 }

@@ -38,7 +38,7 @@ func TestEffectsOfRules(t *testing.T) {
 		w, client := httpWebhook(), fixedClient{status: c.status}
 		w.Success, w.GiveUp = c.success, c.giveUp
 		if c.status == 0 {
-			client.err = wire.NewError(wire.CodeTimeout, "late")
+			client.err = wire.NewError(relay.AttemptTimeout, "late")
 		}
 		if got, o := effectsOf(t, w, Options{Client: client}); got != c.want || o.Error != c.err {
 			t.Errorf("%+v: got %+v and the error %q", c, got, o.Error)

@@ -438,7 +438,7 @@ type simClient struct {
 }
 
 // Do answers a request. The answer depends on the webhook's name and on chance.
-func (c simClient) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (c simClient) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	*resp = wire.Response{Remote: "receiver"}
 	if err := c.connect(); err != nil || req.ConnectOnly {
 		return err

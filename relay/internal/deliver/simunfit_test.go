@@ -10,7 +10,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // cutEgress cuts one node off from all receivers.
@@ -20,7 +19,7 @@ func (s *sim) cutEgress(name string) {
 	s.cutOff = name
 }
 
-func (c simClient) connect() *wire.Error {
+func (c simClient) connect() *relay.AttemptError {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

@@ -53,7 +53,7 @@ func lastOf(w *relay.Webhook, code int, err string) (l last) {
 // webhook may be one of them. Text that may quote an event is left out, because erasing that event would not remove it.
 func shownError(w *relay.Webhook, err string) string {
 	if w.Customer != "" {
-		err = relay.ErrorForCustomer(err)
+		err = relay.ParseAttemptError(err).ForCustomer().String()
 	}
 	return relay.WithoutQuotes(err)
 }

@@ -3,7 +3,6 @@ package tracing
 import (
 	"context"
 	"strconv"
-	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -71,8 +70,10 @@ func (t *Tracer) StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext,
 		if o.State == relay.Filtered {
 			return // a span that does not end is not sent
 		}
+
+		failure := relay.ParseAttemptError(o.Error)
 		to, err := destination.ParseURL(a.Webhook.URL, false)
-		if err == nil && !strings.HasPrefix(o.Error, relay.PluginError) {
+		if err == nil && !failure.InPlugin() {
 			port, _ := strconv.Atoi(to.Port) // is a number
 			span.SetAttributes(
 				attribute.String("http.request.method", a.Method),
@@ -83,8 +84,11 @@ func (t *Tracer) StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext,
 		if o.StatusCode != 0 {
 			span.SetAttributes(attribute.Int("http.response.status_code", o.StatusCode))
 		}
-		code, _, _ := strings.Cut(o.Error, ":") // the rest may contain data of the event
-		setError(span, strings.TrimPrefix(code, "status_"))
+		if failure.Code == relay.AttemptStatus {
+			setError(span, strconv.Itoa(failure.Status))
+		} else {
+			setError(span, failure.FullCode()) // the rest may contain data of the event
+		}
 		span.End(trace.WithTimestamp(a.StartedAt.Add(time.Duration(o.DurationUS) * time.Microsecond)))
 	}
 }

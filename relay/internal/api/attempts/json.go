@@ -121,7 +121,7 @@ func Shown(r *web.Request, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptD
 
 // unsent reports whether no request was made because a plugin dropped the event or failed.
 func unsent(a *relay.Attempt) bool {
-	return a.State == relay.Filtered || strings.HasPrefix(a.Error, relay.PluginError)
+	return a.State == relay.Filtered || relay.ParseAttemptError(a.Error).InPlugin()
 }
 
 func responseOf(v *relay.AttemptDetails) *Exchange {

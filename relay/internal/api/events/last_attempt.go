@@ -3,7 +3,6 @@ package events
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -36,7 +35,7 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found, deliveries []partitionst
 	}
 	if !h.ReadsLogs() {
 		for _, a := range last {
-			a.Error = problems.ErrorCode(a.Error)
+			a.Error = relay.ParseAttemptError(a.Error).FullCode()
 		}
 	}
 	reasons := h.newWaitingReasons(f, deliveries...)
@@ -64,7 +63,7 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found, deliveries []partitionst
 func (j *deliveryJSON) hideLogs() {
 	j.Excerpt = nil
 	if j.Error != nil {
-		j.Error = new(problems.ErrorCode(*j.Error))
+		j.Error = new(relay.ParseAttemptError(*j.Error).FullCode())
 	}
 }
 

@@ -3,7 +3,6 @@ package failures
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -37,7 +36,7 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 	// A customer must not hide the failures of the sender's plugins from the sender.
 	var leftOut atomic.Bool
 	allowed := func(f *relay.Failure) bool {
-		if h.Principal.Customer != "" && strings.HasPrefix(f.Error, relay.PluginError) {
+		if h.Principal.Customer != "" && relay.ParseAttemptError(f.Error).InPlugin() {
 			leftOut.Store(true)
 			return false
 		}

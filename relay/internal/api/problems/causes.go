@@ -18,37 +18,37 @@ const maxCause = 120
 
 // failureTexts has the text for each code at the start of an attempt's error, and whether the details that follow the
 // code add something for the reader.
-var failureTexts = map[string]struct {
+var failureTexts = map[relay.AttemptCode]struct {
 	text     string
 	detailed bool
 }{
-	"connection_failed":   {"the connection failed", true},
-	"connection_refused":  {"the connection was refused", false},
-	"connection_reset":    {"the receiver closed the connection", false},
-	"destination_refused": {"the address is not allowed", true},
-	"dns":                 {"the host name was not found", true},
-	"given_up":            {"it was given up", false},
-	"expired":             {"the retention ended before it was delivered", false},
-	"internal":            {"internal error", true},
-	"plugin":              {"a plugin failed", true},
-	"protocol":            {"the response was not valid HTTP", true},
-	"proxy":               {"the egress proxy failed", true},
-	"timeout":             {"the receiver did not answer in time", false},
-	"tls":                 {"the TLS connection failed", true},
-	"token":               {"there is no access token", true},
+	relay.AttemptConnectionFailed:   {"the connection failed", true},
+	relay.AttemptConnectionRefused:  {"the connection was refused", false},
+	relay.AttemptConnectionReset:    {"the receiver closed the connection", false},
+	relay.AttemptDestinationRefused: {"the address is not allowed", true},
+	relay.AttemptDNS:                {"the host name was not found", true},
+	relay.AttemptGivenUp:            {"it was given up", false},
+	relay.AttemptExpired:            {"the retention ended before it was delivered", false},
+	relay.AttemptInternal:           {"internal error", true},
+	relay.AttemptPlugin:             {"a plugin failed", true},
+	relay.AttemptProtocol:           {"the response was not valid HTTP", true},
+	relay.AttemptProxy:              {"the egress proxy failed", true},
+	relay.AttemptTimeout:            {"the receiver did not answer in time", false},
+	relay.AttemptTLS:                {"the TLS connection failed", true},
+	relay.AttemptToken:              {"there is no access token", true},
 }
 
 // describeFailure returns why an attempt failed, as a part of a sentence, such as "HTTP 401".
 func describeFailure(statusCode int, err string) string {
-	code, detail, _ := strings.Cut(err, ": ")
-	if number, ok := strings.CutPrefix(code, "status_"); ok {
-		return "HTTP " + number
-	}
-	if strings.HasPrefix(code, relay.RuleError) {
-		return fmt.Sprintf("HTTP %d (%s)", statusCode, cmp.Or(detail, code))
-	}
-	known, ok := failureTexts[code]
+	e := relay.ParseAttemptError(err)
+	detail := e.Explanation()
+	known, ok := failureTexts[e.Code]
+
 	switch {
+	case e.Code == relay.AttemptStatus:
+		return fmt.Sprint("HTTP ", e.Status)
+	case e.Code == relay.AttemptRule:
+		return fmt.Sprintf("HTTP %d (%s)", statusCode, cmp.Or(detail, e.FullCode()))
 	case ok && known.detailed && detail != "":
 		return known.text + " (" + detail + ")"
 	case ok:
@@ -98,16 +98,11 @@ func capitalized(text string) string {
 	return strings.ToUpper(text[:size]) + text[size:]
 }
 
-// ErrorCode returns the code at the start of an attempt's error.
-func ErrorCode(err string) string {
-	code, _, _ := strings.Cut(err, ": ")
-	return code
-}
-
 // WithCause returns how an attempt failed, to follow the word "failed".
 func WithCause(a *relay.Attempt) string {
 	cause := describeFailure(a.StatusCode, a.Error)
-	if strings.HasPrefix(cause, "HTTP ") {
+	code := relay.ParseAttemptError(a.Error).Code
+	if code == relay.AttemptStatus || code == relay.AttemptRule || code == "" && a.StatusCode != 0 {
 		return " with " + cause
 	}
 	return ": " + cause

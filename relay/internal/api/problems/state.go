@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -82,7 +81,8 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	if f.pauses.Paused() {
 		add(relay.Obstacle{Wait: relay.WaitAllPaused, Since: f.pauses.Since})
 	}
-	plugin, inPlugin := strings.CutPrefix(attempts.Error, relay.PluginError)
+	plugin := relay.ParseAttemptError(attempts.Error).Plugin
+	inPlugin := plugin != ""
 	if health.Status == "breaker_open" {
 		c := add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
 		if counts.Pending == 0 && c.Until < f.now {

@@ -182,17 +182,17 @@ func (c *Condition) cause(r *web.Request) string {
 	switch {
 	case a.Error == "":
 		return ""
-	case r.Principal.Customer != "" && strings.HasPrefix(c.attempts.Error, relay.PluginError):
+	case r.Principal.Customer != "" && relay.ParseAttemptError(c.attempts.Error).InPlugin():
 		return " at the sender"
 	case r.Principal.Customer == "" && !r.ReadsLogs():
-		a.Error = ErrorCode(a.Error)
+		a.Error = relay.ParseAttemptError(a.Error).FullCode()
 	}
 	return WithCause(a)
 }
 
 // disabledBecause returns why the gateway has switched a webhook off, without the advice for users of the API.
 func disabledBecause(w *relay.Webhook) string {
-	reason, _, _ := strings.Cut(w.DisabledReason, ": fix the receiver")
+	reason, _, _ := strings.Cut(w.DisabledReason, relay.DisabledAdvice)
 	return strings.TrimSuffix(reason, ".")
 }
 

@@ -107,7 +107,7 @@ func (r *Request) ReadsLogs() bool { return r.Principal.Role.Allows(relay.RoleRe
 // ShownError returns an attempt's error as the sender may see it.
 func (r *Request) ShownError(err string) string {
 	if r.Principal.Customer != "" {
-		return relay.ErrorForCustomer(err)
+		return relay.ParseAttemptError(err).ForCustomer().String()
 	}
 	return err
 }

@@ -70,8 +70,11 @@ func (r *Router) sendVia(
 	}
 
 	*b = sender.Buffers{}
-	result := Result{NodeFault: true}
-	result.Error = "internal: the node can't reach the receiver, and another node has not completed the attempt for it"
+	result := Result{Uncounted: relay.UncountedNodeFault}
+	result.Error = relay.AttemptError{
+		Code:   relay.AttemptInternal,
+		Detail: "the node can't reach the receiver, and another node has not completed the attempt for it",
+	}
 	if e, ok := relay.AsError(err); ok && e.Code == relay.CodeOutcomeUnknown {
 		result.InFlightFor = max(time.Until(transmittedBy), 0)
 		return result, true

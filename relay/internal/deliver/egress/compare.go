@@ -102,7 +102,7 @@ func (r *Router) compare(w *sender.Webhook, maxAge time.Duration) *comparison {
 
 // connectEverywhere finds the verdict of a comparison.
 func (r *Router) connectEverywhere(w *sender.Webhook, c *comparison) {
-	var failure *wire.Error
+	var failure *relay.AttemptError
 	tried := make(chan struct{})
 	go func() {
 		failure = w.Sender.Connect(connectTimeout)
@@ -136,7 +136,7 @@ func (r *Router) connectEverywhere(w *sender.Webhook, c *comparison) {
 	}
 	c.verdict = theirs
 	c.via = via
-	c.code = failure.Code
+	c.code = failure.FullCode()
 	c.refused = failure.ByPolicy()
 }
 

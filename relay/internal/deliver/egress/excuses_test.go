@@ -4,12 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 func expectExcused(t *testing.T, r Result) {
 	t.Helper()
-	if !r.NodeFault {
+	if r.Uncounted != relay.UncountedNodeFault {
 		t.Errorf("the attempt counts: %+v", r)
 	}
 }
@@ -99,7 +100,7 @@ func TestLastAttemptIsNotJudgedByAnEarlierConnection(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.sendTakes = time.Hour
 		w.setFault("a", nil)
-		if w.send(1).NodeFault {
+		if w.send(1).Uncounted == relay.UncountedNodeFault {
 			t.Error("the timeout of a slow receiver is excused")
 		}
 
@@ -117,7 +118,7 @@ func TestAttemptThatOutlastsTheFaultIsExcused(t *testing.T) {
 		time.AfterFunc(10*time.Second, func() { w.setFault("a", nil) })
 
 		expectExcused(t, w.send(1))
-		if w.send(1).NodeFault {
+		if w.send(1).Uncounted == relay.UncountedNodeFault {
 			t.Error("an attempt after the fault is excused")
 		}
 	})

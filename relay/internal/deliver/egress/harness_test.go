@@ -19,8 +19,8 @@ type world struct {
 	nodes    map[string]*node
 	webhooks map[uint32]*relay.Webhook // 1 and 2 belong to tenant 1, and 3 belongs to tenant 2
 
-	mu          sync.Mutex             // guards the fields below
-	faults      map[string]*wire.Error // by node
+	mu          sync.Mutex                     // guards the fields below
+	faults      map[string]*relay.AttemptError // by node
 	callError   error
 	stopped     string   // a node that answers no calls
 	others      []string // the nodes that a may call
@@ -32,8 +32,8 @@ type world struct {
 }
 
 var (
-	errNoRoute    = wire.NewError(wire.CodeConnectionFailed, "no route")
-	errForbidden  = wire.NewError(wire.CodeDestinationRefused, "the address is private")
+	errNoRoute    = wire.NewError(relay.AttemptConnectionFailed, "no route")
+	errForbidden  = wire.NewError(relay.AttemptDestinationRefused, "the address is private")
 	errWrongLogin = wire.NewError("smtp_535", "wrong password")
 )
 
@@ -42,7 +42,7 @@ func inWorld(t *testing.T, fn func(t *testing.T, w *world)) {
 		w := &world{
 			nodes:    map[string]*node{},
 			webhooks: map[uint32]*relay.Webhook{},
-			faults:   map[string]*wire.Error{"a": errNoRoute},
+			faults:   map[string]*relay.AttemptError{"a": errNoRoute},
 			others:   []string{"b", "c"},
 			prepared: map[*relay.Webhook]bool{},
 		}
@@ -70,8 +70,10 @@ func (w *world) locked(fn func()) {
 	fn()
 }
 
-func (w *world) setFault(node string, err *wire.Error) { w.locked(func() { w.faults[node] = err }) }
-func (w *world) stop(node string)                      { w.locked(func() { w.stopped = node }) }
+func (w *world) setFault(node string, err *relay.AttemptError) {
+	w.locked(func() { w.faults[node] = err })
+}
+func (w *world) stop(node string) { w.locked(func() { w.stopped = node }) }
 
 // send makes an attempt on node a.
 func (w *world) send(webhook uint32) Result {
@@ -133,7 +135,7 @@ type fakeSender struct {
 	webhook *relay.Webhook
 }
 
-func (s fakeSender) Connect(time.Duration) *wire.Error {
+func (s fakeSender) Connect(time.Duration) *relay.AttemptError {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -147,9 +149,9 @@ func (s fakeSender) Connect(time.Duration) *wire.Error {
 func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
 	if err := s.Connect(0); err != nil {
 		if err == errWrongLogin {
-			return sender.Result{Error: err.String(), StatusCode: 535, SetupFailed: true}
+			return sender.Result{Error: *err, StatusCode: 535, SetupFailed: true}
 		}
-		return sender.Result{Error: err.String(), Busy: err == wire.ErrBusy}
+		return sender.Result{Error: *err, Busy: err == wire.ErrBusy}
 	}
 
 	var takes time.Duration
@@ -161,7 +163,7 @@ func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
 	limit := (&sender.Webhook{Webhook: s.webhook}).LongestAttempt()
 	time.Sleep(min(takes, limit))
 	if takes > limit {
-		return sender.Result{Error: "timeout", Duration: limit}
+		return sender.Result{Error: relay.AttemptError{Code: relay.AttemptTimeout}, Duration: limit}
 	}
 	return sender.Result{StatusCode: 200}
 }

@@ -120,8 +120,8 @@ type Result struct {
 	sender.Result
 	// Via is the other node that has sent the request, or "".
 	Via string
-	// NodeFault means that the attempt has failed because of a node. It says nothing about the receiver.
-	NodeFault bool
+	// Uncounted is set if the failure says nothing about the receiver.
+	Uncounted relay.Uncounted
 	// InFlightFor is how long another node may still be sending the request, if its answer was lost.
 	InFlightFor time.Duration
 }
@@ -147,10 +147,11 @@ func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, la
 	}
 
 	began := time.Now().Add(-result.Duration)
-	if result.Busy || r.blames("", w, last) {
-		result.NodeFault = true
-	} else if r.wasCutOff(w.Ordinal, began) { // the fault may have ended while the attempt was hanging
-		result.NodeFault = r.excuse(delivery{w.Ordinal, m.EventID})
+	switch {
+	case result.Busy || r.blames("", w, last):
+		result.Uncounted = relay.UncountedNodeFault
+	case r.wasCutOff(w.Ordinal, began) && r.excuse(delivery{w.Ordinal, m.EventID}):
+		result.Uncounted = relay.UncountedNodeFault // the fault may have ended while the attempt was hanging
 	}
 	return result
 }
@@ -165,10 +166,10 @@ func (r *Router) takeDetour(via string, w *sender.Webhook, m sender.Message, b *
 	}
 
 	if r.blames(via, w, last) {
-		result.NodeFault = true
+		result.Uncounted = relay.UncountedNodeFault
 	}
-	if result.NodeFault && mayBeSent {
-		result.NodeFault = r.excuse(delivery{w.Ordinal, m.EventID})
+	if result.Uncounted != relay.Counted && mayBeSent && !r.excuse(delivery{w.Ordinal, m.EventID}) {
+		result.Uncounted = relay.Counted
 	}
 	return result
 }

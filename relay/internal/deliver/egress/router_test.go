@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -16,7 +17,7 @@ func TestDetourThatTimesOutCounts(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.sendTakes = time.Hour
 		w.send(1)
-		if r := w.send(1); r.NodeFault || r.Duration != time.Minute {
+		if r := w.send(1); r.Uncounted == relay.UncountedNodeFault || r.Duration != time.Minute {
 			t.Errorf("the result is %+v", r)
 		}
 	})
@@ -27,7 +28,7 @@ func TestOnlyAFewLostAnswersAreExcused(t *testing.T) {
 		w.send(1)
 		w.locked(func() { w.loseAnswers = true })
 		for i := range maxExcuses + 2 {
-			if r := w.send(1); r.NodeFault != (i < maxExcuses) {
+			if r := w.send(1); r.Uncounted == relay.UncountedNodeFault != (i < maxExcuses) {
 				t.Errorf("result %d is %+v", i, r)
 			}
 		}
@@ -59,7 +60,7 @@ func TestFailuresAreExcusedForAWhileIfNoOtherNodeTries(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.callError = errRestarting
 		for minute := 0; minute < 40; minute += 4 {
-			if r := w.send(1); r.NodeFault != (minute < 5) {
+			if r := w.send(1); r.Uncounted == relay.UncountedNodeFault != (minute < 5) {
 				t.Errorf("after %d minutes, the result is %+v", minute, r)
 			}
 			time.Sleep(4 * time.Minute)
@@ -68,18 +69,18 @@ func TestFailuresAreExcusedForAWhileIfNoOtherNodeTries(t *testing.T) {
 }
 
 func TestOnlyAMajorityOverrulesARefusal(t *testing.T) {
-	for _, refusal := range []*wire.Error{
-		wire.NewError(wire.CodeDestinationRefused, "the address is private"),
-		wire.NewError(wire.CodeProxy, "the egress proxy answered 403 to CONNECT"),
+	for _, refusal := range []*relay.AttemptError{
+		wire.NewError(relay.AttemptDestinationRefused, "the address is private"),
+		wire.NewError(relay.AttemptProxy, "the egress proxy answered 403 to CONNECT"),
 	} {
 		inWorld(t, func(t *testing.T, w *world) {
-			w.faults = map[string]*wire.Error{"a": refusal, "b": refusal}
-			if w.send(1).NodeFault || w.send(1).Via != "" {
+			w.faults = map[string]*relay.AttemptError{"a": refusal, "b": refusal}
+			if w.send(1).Uncounted == relay.UncountedNodeFault || w.send(1).Via != "" {
 				t.Errorf("one node has overruled %v", refusal)
 			}
 
 			w.locked(func() { delete(w.faults, "b") })
-			if !w.send(2).NodeFault || w.send(2).Via == "" {
+			if w.send(2).Uncounted != relay.UncountedNodeFault || w.send(2).Via == "" {
 				t.Errorf("two nodes have not overruled %v", refusal)
 			}
 		})
@@ -104,7 +105,7 @@ func TestStoppingNodeDoesNotWaitForADetour(t *testing.T) {
 		time.AfterFunc(time.Second, w.nodes["b"].router.Abort)
 		time.AfterFunc(time.Second, w.nodes["c"].router.Abort)
 
-		if r := w.send(1); !r.NodeFault || r.InFlightFor == 0 {
+		if r := w.send(1); r.Uncounted != relay.UncountedNodeFault || r.InFlightFor == 0 {
 			t.Errorf("the result is %+v", r)
 		}
 	})

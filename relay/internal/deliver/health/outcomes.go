@@ -38,13 +38,13 @@ type Attempt struct {
 // Of returns the outcome of one attempt that has ended now.
 func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	switch {
-	case o.NodeFault:
+	case o.UncountedForReceiver:
 	case o.State == relay.Succeeded && !o.AcceptedFault:
 		return Outcomes{Succeeded: 1}
 	case o.Error != "" || o.AcceptedFault:
 		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent, Up: a.Class.Has(relay.ClassUp)}
 	}
-	if a.Class.Has(relay.ClassOverloaded) && !o.NodeFault {
+	if a.Class.Has(relay.ClassOverloaded) && !o.UncountedForReceiver {
 		of.Overloaded = a.Started
 	}
 	switch {

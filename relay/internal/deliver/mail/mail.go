@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/mail"
 	"net/textproto"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -43,7 +42,7 @@ func (e setupError) Unwrap() error { return e.error }
 // Send sends a mail. Like wire.Client.Do, it records the server's reply in resp. Its status is that of SMTP, such as
 // 250 or 550. The class is that of the reply, if there is one. setupFailed means that the failure concerns the
 // node's settings or the server, and not the mail.
-func (s *Server) Send(m *Mail, resp *wire.Response) (class relay.Class, setupFailed bool, _ *wire.Error) {
+func (s *Server) Send(m *Mail, resp *wire.Response) (class relay.Class, setupFailed bool, _ *relay.AttemptError) {
 	*resp = wire.Response{} // without the server's address, which webhook owners should not learn
 	began := time.Now()
 	taken, reply, err := s.send(m)
@@ -66,7 +65,7 @@ func (s *Server) Send(m *Mail, resp *wire.Response) (class relay.Class, setupFai
 
 // Connect opens a session, logs in, names the sender and ends the session. It returns wire.ErrBusy if other sessions
 // have left it too little time.
-func (s *Server) Connect(timeout time.Duration) *wire.Error {
+func (s *Server) Connect(timeout time.Duration) *relay.AttemptError {
 	deadline := time.Now().Add(timeout)
 	ctx, cancel := context.WithDeadline(s.closed, deadline)
 	defer cancel()
@@ -205,7 +204,7 @@ func (c *session) envelope(from string, recipients []string) (refused *textproto
 }
 
 // describe returns why a mail was not sent. If the server has replied, the reply is in resp.
-func describe(err error, resp *wire.Response) *wire.Error {
+func describe(err error, resp *wire.Response) *relay.AttemptError {
 	var (
 		reply       *textproto.Error
 		certificate *tls.CertificateVerificationError
@@ -214,18 +213,18 @@ func describe(err error, resp *wire.Response) *wire.Error {
 	switch {
 	case errors.As(err, &reply):
 		resp.Status, resp.Body = reply.Code, fmt.Appendf(nil, "%d %s", reply.Code, reply.Msg)
-		return wire.NewError(relay.SMTPError+strconv.Itoa(reply.Code), reply.Msg)
+		return wire.Shorten(relay.AttemptError{Code: relay.AttemptSMTP, Status: reply.Code, Quote: &reply.Msg})
 	case errors.Is(err, errNoSlot):
 		return wire.ErrBusy
 	case errors.Is(err, errNoGreeting):
-		return wire.NewError(wire.CodeTimeout, err.Error())
+		return wire.NewError(relay.AttemptTimeout, err.Error())
 	case errors.As(err, &certificate):
-		return wire.NewError(wire.CodeTLS,
+		return wire.NewError(relay.AttemptTLS,
 			"the mail server's certificate is not trusted (see --smtp-ca): "+certificate.Err.Error())
 	case errors.As(err, new(tls.RecordHeaderError)):
-		return wire.NewError(wire.CodeTLS, "the mail server did not answer with TLS; if its port expects STARTTLS, use smtp://")
+		return wire.NewError(relay.AttemptTLS, "the mail server did not answer with TLS; if its port expects STARTTLS, use smtp://")
 	case errors.As(err, &connection) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return wire.ErrorOf(err, "talking to the mail server")
 	}
-	return wire.NewError("mail", err.Error())
+	return wire.NewError(relay.AttemptMail, err.Error())
 }

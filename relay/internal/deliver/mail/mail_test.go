@@ -46,7 +46,7 @@ func result(s *Server, m *Mail) string {
 	return "sent"
 }
 
-func send(t *testing.T, address, text string) (*wire.Response, *wire.Error) {
+func send(t *testing.T, address, text string) (*wire.Response, *relay.AttemptError) {
 	t.Helper()
 	resp := &wire.Response{}
 	_, _, err := unencrypted(t, address).Send(newMail(t, "ops@example.com", text), resp)
@@ -96,7 +96,7 @@ func TestRefusedMail(t *testing.T) {
 	} {
 		address, _ := mailtest.Serve(t, c.command, c.reply)
 		resp, err := send(t, address, "A\n")
-		if err == nil || !strings.HasPrefix(err.String(), c.want) || !strings.Contains(err.Detail, c.reply[4:]) ||
+		if err == nil || !strings.HasPrefix(err.String(), c.want) || !strings.Contains(err.Explanation(), c.reply[4:]) ||
 			resp.Status != c.status || !strings.Contains(string(resp.Body), c.reply[4:]) {
 			t.Errorf("%s: %v, %d %s", c.reply, err, resp.Status, resp.Body)
 		}
@@ -106,7 +106,7 @@ func TestRefusedMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	if resp, err := send(t, l.Addr().String(), "A\n"); err == nil || err.Code != wire.CodeConnectionRefused || resp.Status != 0 {
+	if resp, err := send(t, l.Addr().String(), "A\n"); err == nil || err.Code != relay.AttemptConnectionRefused || resp.Status != 0 {
 		t.Errorf("without a server: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestOnlyARefusalOfTheMailIsFinal(t *testing.T) {
 		})
 		s := unencrypted(t, "shop:tea-time@"+address)
 		class, _, err := s.Send(newMail(t, "a@x.example", "A\n"), &wire.Response{})
-		if err == nil || err.Code != "smtp_"+c.reply[:3] || class.Has(relay.ClassFinal) != c.final {
+		if err == nil || err.FullCode() != "smtp_"+c.reply[:3] || class.Has(relay.ClassFinal) != c.final {
 			t.Errorf("%s: %v, class %b", c.reply, err, class)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 var protocolFolders = []string{"sender", "render", "wire", "mail", "token"}
 
 // protocolName matches the constants and functions that give a meaning to a status code or an error.
-var protocolName = regexp.MustCompile(`^(http\.Status|wire\.Code|relay\.(HTTP|SMTP|ErrorClass|Unavailable|GaveUp))`)
+var protocolName = regexp.MustCompile(`^(http\.Status|relay\.(HTTP|SMTP|ParseAttemptError|Unavailable))`)
 
 func TestOnlySendersInterpretStatusCodesAndErrors(t *testing.T) {
 	positions := token.NewFileSet()
@@ -45,7 +45,7 @@ func interprets(use *ast.SelectorExpr, parent ast.Node) bool {
 	field := use.Sel.Name
 
 	switch {
-	case name == "relay.Error" || name == "wire.Error": // types
+	case name == "relay.Error": // a type
 		return false
 	case field != "StatusCode" && field != "Error":
 		return protocolName.MatchString(name)
@@ -57,6 +57,8 @@ func interprets(use *ast.SelectorExpr, parent ast.Node) bool {
 		return i >= 0 && !selects(parent.Lhs[i], field)
 	case *ast.BinaryExpr:
 		return types.ExprString(parent.Y) != `""`
+	case *ast.SelectorExpr:
+		return parent.Sel.Name != "String" && parent.Sel.Name != "WithNote"
 	case *ast.CallExpr:
 		isMethod := parent.Fun == use
 		return !isMethod && !selects(parent.Fun, "AttemptFailed")

@@ -1,7 +1,6 @@
 package sender
 
 import (
-	"fmt"
 	"net/http"
 	"net/netip"
 	"time"
@@ -16,7 +15,7 @@ import (
 
 // Client makes requests. *wire.Client implements it for the network.
 type Client interface {
-	Do(req *wire.Request, resp *wire.Response) *wire.Error
+	Do(req *wire.Request, resp *wire.Response) *relay.AttemptError
 }
 
 // httpSender is the Sender for http and https URLs. It sends a message as a signed request.
@@ -66,7 +65,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	req.Body = nil
 	if err != nil {
 		r := noResponse(err, resp.Duration)
-		if err.Code == wire.CodeToken {
+		if err.Code == relay.AttemptToken {
 			r.RetryAfter = h.tokens.RetryAfter()
 		}
 		return r
@@ -91,7 +90,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 }
 
 // Connect implements Sender.
-func (h *httpSender) Connect(timeout time.Duration) *wire.Error {
+func (h *httpSender) Connect(timeout time.Duration) *relay.AttemptError {
 	deadline := time.Now().Add(timeout)
 	if h.tokens != nil {
 		if err := h.tokens.Connect(timeout); err != nil {
@@ -111,7 +110,7 @@ func (h *httpSender) Connect(timeout time.Duration) *wire.Error {
 // sendWithToken makes the request with an access token. If the receiver refuses a token that was in use before, the
 // request is sent a second time if there is a new one. The webhook's timeout covers everything, and so does the
 // duration.
-func (h *httpSender) sendWithToken(b *Buffers) *wire.Error {
+func (h *httpSender) sendWithToken(b *Buffers) *relay.AttemptError {
 	req, resp := &b.request, &b.response
 	began, timeout, header := time.Now(), req.Timeout, req.HeaderLines
 	value, fresh, err := h.tokens.Token(began.Add(timeout))
@@ -139,15 +138,16 @@ func (h *httpSender) sendWithToken(b *Buffers) *wire.Error {
 	}
 }
 
-// statusError returns the error for a response status, or "" for success.
-func statusError(code int) string {
+// statusError returns the error for a response status, or the zero value for success.
+func statusError(status int) relay.AttemptError {
+	e := relay.AttemptError{Code: relay.AttemptStatus, Status: status}
 	switch {
-	case code >= 200 && code < 300:
-		return ""
-	case code >= 300 && code < 400:
-		return fmt.Sprintf("status_%d: redirects are not followed, set the webhook's url to where it should go", code)
-	case code == http.StatusRequestEntityTooLarge:
-		return "status_413: the receiver refuses a body of this size, raise its limit or lower --max-event-bytes"
+	case status >= 200 && status < 300:
+		return relay.AttemptError{}
+	case status >= 300 && status < 400:
+		e.Detail = "redirects are not followed, set the webhook's url to where it should go"
+	case status == http.StatusRequestEntityTooLarge:
+		e.Detail = "the receiver refuses a body of this size, raise its limit or lower --max-event-bytes"
 	}
-	return fmt.Sprintf("status_%d", code)
+	return e
 }

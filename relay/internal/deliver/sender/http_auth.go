@@ -73,7 +73,7 @@ func tokenPrefix(a *relay.Auth) string {
 
 // sendAuthenticated makes the request in b. It adds an access token or a signature for AWS, unless a plugin has set
 // that header.
-func (h *httpSender) sendAuthenticated(b *Buffers, pluginHeaders [][2]string) *wire.Error {
+func (h *httpSender) sendAuthenticated(b *Buffers, pluginHeaders [][2]string) *relay.AttemptError {
 	if h.tokens == nil && h.aws == nil || hasHeader(pluginHeaders, h.webhook.Auth.Header()) {
 		return h.client.Do(&b.request, &b.response)
 	}
@@ -84,7 +84,7 @@ func (h *httpSender) sendAuthenticated(b *Buffers, pluginHeaders [][2]string) *w
 	signed, signature, err := h.aws.sign(b.request, time.Now())
 	if err != nil {
 		b.response = wire.Response{}
-		return wire.NewError(wire.CodeProtocol, "the request can't be signed for AWS: "+err.Error())
+		return wire.NewError(relay.AttemptProtocol, "the request can't be signed for AWS: "+err.Error())
 	}
 	b.secrets = append(b.secrets, signature)
 	return h.client.Do(signed, &b.response)
@@ -92,4 +92,6 @@ func (h *httpSender) sendAuthenticated(b *Buffers, pluginHeaders [][2]string) *w
 
 // AwaitsLogin reports whether there was no access token because the webhook needs a new login, or because the cluster
 // has not finished a refresh.
-func (r Result) AwaitsLogin() bool { return token.AwaitsLogin(r.Error) }
+func (r Result) AwaitsLogin() bool {
+	return r.Error.Reason == relay.TokenNeedsLogin || r.Error.Reason == relay.TokenAwaitsCluster
+}

@@ -99,7 +99,7 @@ func expect(t *testing.T, r *receiver, result sender.Result, err string, got ...
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if result.Error != err || !slices.Equal(r.got, got) {
+	if result.Error.String() != err || !slices.Equal(r.got, got) {
 		t.Errorf("error %q, not %q; the receiver got %q, not %q", result.Error, err, r.got, got)
 	}
 	r.got = nil

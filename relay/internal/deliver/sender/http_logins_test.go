@@ -44,7 +44,7 @@ func record(t *testing.T) (address string, requests chan recorded) {
 func deliver(t *testing.T, a *relay.Auth, base string, request render.Request) recorded {
 	t.Helper()
 	address, requests := record(t)
-	if result := sendingTo(t, address+base, a)(request); result.Error != "" {
+	if result := sendingTo(t, address+base, a)(request); result.Error.String() != "" {
 		t.Fatal(result.Error)
 	}
 	return <-requests

@@ -24,7 +24,7 @@ func sealed(s string) relay.Sealed { return relay.Sealed{Ciphertext: []byte(s)} 
 // recorder keeps the header of the last request.
 type recorder struct{ lines []byte }
 
-func (r *recorder) Do(req *wire.Request, resp *wire.Response) *wire.Error {
+func (r *recorder) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	r.lines, resp.Status = append(bytes.Clone(req.HeaderLines), "\r\n"...), 200
 	return nil
 }

@@ -24,10 +24,10 @@ func newMailSender(w *relay.Webhook, server *mail.Server, address string) *mailS
 	return &mailSender{webhook: w, server: server, to: to}
 }
 
-var errNoMailServer = wire.NewError("mail", "this node has no mail server: start it with --smtp-url")
+var errNoMailServer = wire.NewError(relay.AttemptMail, "this node has no mail server: start it with --smtp-url")
 
 // Connect implements Sender.
-func (s *mailSender) Connect(timeout time.Duration) *wire.Error {
+func (s *mailSender) Connect(timeout time.Duration) *relay.AttemptError {
 	if s.server == nil {
 		return errNoMailServer
 	}
@@ -50,7 +50,7 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 	if resp.Status == 0 {
 		r = noResponse(err, resp.Duration)
 	} else if err != nil {
-		r.Error = err.String()
+		r.Error = *err
 	}
 	r.SetupFailed = setupFailed
 	return r

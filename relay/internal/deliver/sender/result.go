@@ -3,7 +3,6 @@ package sender
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -20,8 +19,8 @@ type Result struct {
 	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
 	GoneReason string // with relay.ClassGone: why the webhook is disabled
 
-	StatusCode    int    // in the sender's protocol; 0: there was no response
-	Error         string // starts with a stable code; "" with relay.ClassAccepted
+	StatusCode    int                // in the sender's protocol; 0: there was no response
+	Error         relay.AttemptError // zero with relay.ClassAccepted
 	Duration      time.Duration
 	ResponseBytes int
 
@@ -38,7 +37,7 @@ type Result struct {
 func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
 
 // TimedOut reports whether the time ran out before the receiver responded.
-func (r Result) TimedOut() bool { return strings.HasPrefix(r.Error, wire.CodeTimeout) }
+func (r Result) TimedOut() bool { return r.Error.Code == relay.AttemptTimeout }
 
 // RefusesEvent reports whether the receiver has said that it works, and that the event is at fault.
 func (r Result) RefusesEvent() bool {
@@ -49,7 +48,9 @@ func (r Result) RefusesEvent() bool {
 func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
 
 // Unreachable reports whether the attempt has failed before the receiver could see the event.
-func (r Result) Unreachable() bool { return r.Error != "" && !r.Answered() && !r.MayBeAboutEvent() }
+func (r Result) Unreachable() bool {
+	return r.Error.Code != "" && !r.Answered() && !r.MayBeAboutEvent()
+}
 
 // AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in
 // trouble. It is valid only after Rules.Apply.
@@ -59,8 +60,8 @@ func (r Result) AcceptedFault() bool {
 
 // FinalReason returns why a delivery with relay.ClassFinal is not retried.
 func (r Result) FinalReason() string {
-	if relay.GaveUp(r.Error) {
-		return "the rule " + relay.RuleOf(r.Error) + " ended the delivery"
+	if r.Error.GaveUp() {
+		return "the rule " + r.Error.Rule + " ended the delivery"
 	}
 	return "the mail server refused the mail permanently"
 }
@@ -104,9 +105,9 @@ func (r Result) BatchCause() Cause {
 		return CauseUnknown
 	}
 
-	switch r.errorCode() {
-	case wire.CodeTimeout, wire.CodeConnectionReset, wire.CodeProtocol: // the receiver may have read the events
-		return CauseUnknown
+	switch r.Error.Code {
+	case relay.AttemptTimeout, relay.AttemptConnectionReset, relay.AttemptProtocol:
+		return CauseUnknown // the receiver may have read the events
 	}
 	return CauseReceiver
 }
@@ -125,29 +126,15 @@ func refusesRequest(status int) bool {
 }
 
 // SizeError returns the error of a batch that has failed with CauseSize.
-func (r Result) SizeError(bytes int) string {
+func (r Result) SizeError(bytes int) relay.AttemptError {
 	if r.unreadable != "" {
-		return r.ErrorAnd("smaller batches follow; lower batch.max_events")
+		return r.Error.WithNote("smaller batches follow; lower batch.max_events")
 	}
-	return fmt.Sprintf("%s: the receiver refuses a batch of %d bytes, so smaller ones follow; "+
-		"lower batch.max_bytes, or raise the receiver's limit", r.errorCode(), bytes)
-}
-
-// ErrorAnd returns Error with a further detail.
-func (r Result) ErrorAnd(detail string) string {
-	if r.Error == r.errorCode() {
-		return r.Error + ": " + detail
-	}
-	return r.Error + "; " + detail
-}
-
-func (r Result) errorCode() string {
-	code, _, _ := strings.Cut(r.Error, ": ")
-	return code
+	return r.Error.OnlyCode().WithNote(fmt.Sprintf("the receiver refuses a batch of %d bytes, so smaller ones follow; "+
+		"lower batch.max_bytes, or raise the receiver's limit", bytes))
 }
 
 // noResponse returns the result of an attempt that got no response.
-func noResponse(err *wire.Error, took time.Duration) Result {
-	text := err.String()
-	return Result{Class: relay.ErrorClass(text), Error: text, Duration: took, Busy: err == wire.ErrBusy}
+func noResponse(err *relay.AttemptError, took time.Duration) Result {
+	return Result{Class: err.Class(), Error: *err, Duration: took, Busy: err == wire.ErrBusy}
 }

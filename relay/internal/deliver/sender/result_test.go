@@ -37,14 +37,14 @@ func TestCauseOfABatchWithAResponse(t *testing.T) {
 }
 
 func TestCauseOfABatchWithoutAResponse(t *testing.T) {
-	for code, want := range map[string]Cause{
-		wire.CodeTimeout:           CauseUnknown,
-		wire.CodeConnectionReset:   CauseUnknown,
-		wire.CodeProtocol:          CauseUnknown,
-		wire.CodeConnectionRefused: CauseReceiver,
-		wire.CodeDNS:               CauseReceiver,
-		wire.CodeTLS:               CauseReceiver,
-		wire.CodeToken:             CauseReceiver,
+	for code, want := range map[relay.AttemptCode]Cause{
+		relay.AttemptTimeout:           CauseUnknown,
+		relay.AttemptConnectionReset:   CauseUnknown,
+		relay.AttemptProtocol:          CauseUnknown,
+		relay.AttemptConnectionRefused: CauseReceiver,
+		relay.AttemptDNS:               CauseReceiver,
+		relay.AttemptTLS:               CauseReceiver,
+		relay.AttemptToken:             CauseReceiver,
 	} {
 		r := noResponse(wire.NewError(code, "detail"), 0)
 		if got := r.BatchCause(); got != want {

@@ -92,28 +92,24 @@ func (r *Rules) Quote(item *Result, response *filter.Response, b *Buffers, m des
 	}
 
 	m = m.With(b.http.requestSecrets(&relay.AttemptDetails{ResponseBody: []byte(text)}, b)...)
-	item.Error += relay.ItemResult + m.PluginText(text)
+	item.Error.Quote = new(m.PluginText(text))
 }
 
 func (p rulePair) apply(result *Result, response *filter.Response) {
-	var notes []string
+	var successFault, giveUpFault error
 
 	if rule := p.success; rule.Rule != nil {
 		holds, err := rule.Holds(response)
 		if holds {
 			result.Class = relay.ClassAccepted | result.Class&relay.ClassOverloaded
-			result.Error = ""
+			result.Error = relay.AttemptError{}
 			return
 		}
 
-		if err != nil {
-			notes = append(notes, relay.RuleFault(rule.name, err.Error()))
-		} else {
-			notes = append(notes, "the rule "+rule.name+" is false")
-		}
+		successFault = err
 		if result.Class.Has(relay.ClassAccepted) {
 			result.Class = relay.ClassRejected | relay.ClassUp
-			result.Error = relay.RuleError + rule.name
+			result.Error = rule.newError()
 			result.unreadable, _ = errors.AsType[filter.Unreadable](err)
 		}
 	}
@@ -123,18 +119,25 @@ func (p rulePair) apply(result *Result, response *filter.Response) {
 
 	if rule := p.giveUp; rule.Rule != nil {
 		holds, err := rule.Holds(response)
-		if err != nil {
-			notes = append(notes, relay.RuleFault(rule.name, err.Error()))
-		}
+		giveUpFault = err
 		if holds {
 			result.Class = result.Class&^relay.ClassUnavailable | relay.ClassFinal
-			result.Error = relay.RuleError + rule.name + ": the rule " + rule.name + " is true"
+			result.Error = rule.newError().WithNote("the rule " + rule.name + " is true")
 		}
 	}
 
-	for _, note := range notes {
-		result.Error = result.ErrorAnd(note)
+	if successFault != nil {
+		result.Error = result.Error.WithRuleFault(p.success.name, successFault)
+	} else if p.success.Rule != nil {
+		result.Error = result.Error.WithNote("the rule " + p.success.name + " is false")
 	}
+	if giveUpFault != nil {
+		result.Error = result.Error.WithRuleFault(p.giveUp.name, giveUpFault)
+	}
+}
+
+func (r namedRule) newError() relay.AttemptError {
+	return relay.AttemptError{Code: relay.AttemptRule, Rule: r.name}
 }
 
 // Response returns the HTTP response of the last attempt for rules. It is valid until the next attempt. Afterwards b

@@ -19,7 +19,7 @@ type Sender interface {
 	Send(m Message, b *Buffers) Result
 	// Connect opens and closes the connections that an attempt needs. It sends no message. wire.ErrBusy says
 	// nothing about the receiver.
-	Connect(timeout time.Duration) *wire.Error
+	Connect(timeout time.Duration) *relay.AttemptError
 }
 
 // Message is what one attempt sends.

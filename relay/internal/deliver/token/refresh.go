@@ -6,11 +6,9 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // Logins stores refresh tokens for all nodes. metadata.Logins implements it. Each call can be repeated after an error.
@@ -35,18 +33,10 @@ const (
 	maxPoll = time.Second
 )
 
-// The starts of the reasons for which a delivery waits without using up its attempts.
-const (
-	needsLogin    = "needs a new login"
-	awaitsCluster = "can't be used until the cluster has stored the current refresh token"
-)
+var awaitsCluster = &relay.AttemptError{Reason: relay.TokenAwaitsCluster}
 
-// AwaitsLogin reports whether the error of an attempt means that its webhook waits for a new login, or for the cluster
-// to finish a refresh.
-func AwaitsLogin(err string) bool {
-	detail, ok := strings.CutPrefix(err, wire.CodeToken+": ")
-	_, reason, _ := strings.Cut(detail, " ")
-	return ok && (strings.HasPrefix(reason, needsLogin) || reason == awaitsCluster)
+func needsLogin(detail string) *relay.AttemptError {
+	return &relay.AttemptError{Reason: relay.TokenNeedsLogin, Detail: detail}
 }
 
 // Close ends the pauses of attempts, and waits until no refresh uses Logins any more.
@@ -105,7 +95,7 @@ func (c *Cache) pause(began time.Time) bool {
 // waits for the source that is doing so, on any node.
 func (s *Source) refresh(version uint64) result {
 	if !s.cache.beginRefresh() {
-		return result{reason: awaitsCluster}
+		return result{failure: awaitsCluster}
 	}
 	defer s.cache.refreshes.Done()
 	s.awaitsCluster.Store(true)
@@ -116,10 +106,10 @@ func (s *Source) refresh(version uint64) result {
 	for {
 		login, tokens, err := s.cache.logins.Load(claim.Tenant, claim.Login)
 		if login == nil || err != nil {
-			return result{reason: awaitsCluster}
+			return result{failure: awaitsCluster}
 		}
 		if login.Rotated && tokens.Refresh == "" { // sending the first token again could revoke the grant
-			return result{reason: needsLogin + ": the current refresh token can't be decrypted"}
+			return result{failure: needsLogin(": the current refresh token can't be decrypted")}
 		}
 
 		stored := s.adopt(login, tokens)
@@ -127,7 +117,7 @@ func (s *Source) refresh(version uint64) result {
 			return result{token: stored}
 		}
 		if login.RefusedAt != 0 && !s.settings.afterRefusal {
-			return result{reason: needsLogin}
+			return result{failure: needsLogin("")}
 		}
 
 		claim.Version = login.Version
@@ -138,7 +128,7 @@ func (s *Source) refresh(version uint64) result {
 
 		other.observe(holder)
 		if s.cache.isDraining() || !s.cache.pause(began) {
-			return result{reason: awaitsCluster}
+			return result{failure: awaitsCluster}
 		}
 	}
 }
@@ -171,7 +161,7 @@ func (s *Source) redeem(claim relay.RefreshClaim, rotated string) result {
 	current := cmp.Or(rotated, s.settings.RefreshToken)
 	s.awaitsCluster.Store(false)
 	r := s.retrieve(current)
-	s.awaitsCluster.Store(r.reason == "" || r.grantRefused)
+	s.awaitsCluster.Store(r.failure == nil || r.grantRefused)
 
 	tokens := relay.Tokens{Refresh: rotated, Access: r.token.value, Purpose: s.settings.purpose()}
 	if r.refreshToken != "" && r.refreshToken != current {
@@ -191,13 +181,13 @@ func (s *Source) redeem(claim relay.RefreshClaim, rotated string) result {
 	// This repeats until the node stops, because the new refresh token exists only here.
 	for began := time.Now(); finish() != nil; {
 		if !s.cache.pause(began) {
-			return result{reason: awaitsCluster}
+			return result{failure: awaitsCluster}
 		}
 	}
 	s.followLogin()
 
 	if r.grantRefused {
-		r.reason = needsLogin + ": it " + r.reason
+		r.failure = needsLogin(": it " + r.failure.Explanation())
 	}
 	return r
 }

@@ -45,7 +45,8 @@ func TestRefreshTokenIsNotSentIfItIsSpentOrCannotBeReplaced(t *testing.T) {
 			}
 
 			_, _, fault := source.Token(time.Now().Add(time.Hour))
-			if p.requests.Load() != 0 || !token.AwaitsLogin(fault.String()) || !strings.Contains(fault.Detail, c.want) {
+			waits := fault.Reason == relay.TokenNeedsLogin || fault.Reason == relay.TokenAwaitsCluster
+			if p.requests.Load() != 0 || !waits || !strings.Contains(fault.Explanation(), c.want) {
 				t.Errorf("got %v after %d requests", fault, p.requests.Load())
 			}
 		})

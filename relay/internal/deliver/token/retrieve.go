@@ -2,7 +2,6 @@ package token
 
 import (
 	"encoding/base64"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -88,8 +87,8 @@ func (t accessToken) dueAt(now time.Time) bool {
 // result is how a token request has ended.
 type result struct {
 	token accessToken
-	// reason says why there is no token, without secrets. relay.ErrorClass and AwaitsLogin read its start.
-	reason       string
+	// failure says why there is no token, without secrets. Source.newError completes it.
+	failure      *relay.AttemptError
 	retryAfter   string // the header with which the provider has asked to wait
 	refreshToken string // a new one; it can come without a usable access token
 	grantRefused bool
@@ -100,14 +99,15 @@ func (s *Source) retrieve(refreshToken string) (r result) {
 	began := time.Now()
 	assertion, err := s.settings.assertion(began)
 	if err != nil {
-		return result{reason: "was not asked, because auth.jwt can't be signed: " + err.Error()}
+		r.failure = &relay.AttemptError{Detail: "was not asked, because auth.jwt can't be signed: " + err.Error()}
+		return r
 	}
 
 	var resp wire.Response
-	if err := s.cache.send(s.newRequest(assertion, refreshToken), &resp); err != nil && err.Code == wire.CodeTimeout {
-		return result{reason: tooSlow}
+	if err := s.cache.send(s.newRequest(assertion, refreshToken), &resp); err != nil && err.Code == relay.AttemptTimeout {
+		return result{failure: tooSlow}
 	} else if err != nil {
-		return result{reason: "failed: " + err.String()}
+		return result{failure: requestFailed(*err)}
 	}
 	if resp.Status == http.StatusTooManyRequests || resp.Status == http.StatusServiceUnavailable {
 		r.retryAfter = resp.RetryAfter
@@ -115,22 +115,27 @@ func (s *Source) retrieve(refreshToken string) (r result) {
 
 	body, unreadable := resp.Text()
 	a := parseAnswer([]byte(body))
-	answered := fmt.Sprintf("answered %d", resp.Status)
+	answered := func(detail string) *relay.AttemptError {
+		return &relay.AttemptError{Reason: relay.TokenAnswered, Status: resp.Status, Detail: detail}
+	}
+
 	switch {
 	case resp.Status >= 300 && resp.Status < 400:
-		r.reason = answered + ": redirects are not followed, set auth.token_url to where it should go"
+		r.failure = answered(": redirects are not followed, set auth.token_url to where it should go")
 	case resp.Status >= 400 && a.html:
-		r.reason = answered + " with an HTML page"
+		r.failure = answered(" with an HTML page")
 	case resp.Status >= 400, a.code != "": // the message of a success may have a token under another name
-		r.reason = answered + s.quote(a, assertion, refreshToken)
+		r.failure = answered(s.quote(a, assertion, refreshToken))
 		r.grantRefused = !relay.HTTPFault(resp.Status) && a.refusesGrant()
 	case unreadable != nil:
-		r.reason = "failed: protocol: " + unreadable.Error()
+		r.failure = requestFailed(relay.AttemptError{Code: relay.AttemptProtocol, Detail: unreadable.Error()})
 	default:
-		r.reason = a.defect
+		if a.defect != "" {
+			r.failure = &relay.AttemptError{Detail: a.defect}
+		}
 		r.refreshToken = a.refreshToken
 	}
-	if r.reason != "" {
+	if r.failure != nil {
 		return r
 	}
 
@@ -185,14 +190,24 @@ func (s *Source) quote(a answer, sent ...string) (text string) {
 // maxShownURL limits the token URL in an error, in bytes.
 const maxShownURL = 100
 
-// tooSlow is the reason of a timeout.
-const tooSlow = "did not answer in time"
+var tooSlow = &relay.AttemptError{Reason: relay.TokenTimedOut}
+
+// requestFailed returns the failure of a token request that got no usable response.
+func requestFailed(cause relay.AttemptError) *relay.AttemptError {
+	advice := cause.Advice
+	cause.Advice = ""
+	return &relay.AttemptError{Reason: relay.TokenRequestFailed, Cause: &cause, Advice: advice}
+}
 
 // newError returns an error that names the token URL.
-func (s *Source) newError(reason string) *wire.Error {
+func (s *Source) newError(failure *relay.AttemptError) *relay.AttemptError {
 	shown := destination.MaskURL(s.settings.url)
 	if len(shown) > maxShownURL {
 		shown = shown[:maxShownURL] + "..."
 	}
-	return &wire.Error{Code: wire.CodeToken, Detail: shown + " " + wire.NewError(wire.CodeToken, reason).Detail}
+
+	e := wire.Shorten(*failure)
+	e.Code = relay.AttemptToken
+	e.TokenURL = shown
+	return e
 }

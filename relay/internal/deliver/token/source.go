@@ -20,7 +20,7 @@ import (
 // Cache has the sources of all webhooks. Webhooks of a tenant with the same settings share a source, because identity
 // providers limit the number of tokens or charge for them.
 type Cache struct {
-	send          func(*wire.Request, *wire.Response) *wire.Error
+	send          func(*wire.Request, *wire.Response) *relay.AttemptError
 	maxRetryAfter time.Duration
 	logins        Logins
 	refreshes     sync.WaitGroup // of logins, in progress
@@ -53,7 +53,7 @@ const maxSources = 10_000
 
 // NewCache returns an empty cache. Its sources request tokens with send, which is Client.Do of package wire.
 // They wait for at most maxRetryAfter if a provider asks them to.
-func NewCache(send func(*wire.Request, *wire.Response) *wire.Error, maxRetryAfter time.Duration, logins Logins) *Cache {
+func NewCache(send func(*wire.Request, *wire.Response) *relay.AttemptError, maxRetryAfter time.Duration, logins Logins) *Cache {
 	return &Cache{
 		send:          send,
 		maxRetryAfter: maxRetryAfter,
@@ -145,7 +145,7 @@ type Source struct {
 }
 
 // Connect opens and closes a connection to the provider.
-func (s *Source) Connect(timeout time.Duration) *wire.Error {
+func (s *Source) Connect(timeout time.Duration) *relay.AttemptError {
 	req := wire.Request{
 		Target:      s.endpoint,
 		Credentials: s.tls,
@@ -159,7 +159,7 @@ func (s *Source) Connect(timeout time.Duration) *wire.Error {
 type request struct {
 	done  chan struct{}
 	token string
-	err   *wire.Error
+	err   *relay.AttemptError
 }
 
 // requestTimeout limits a token request. It is the default timeout of a webhook.
@@ -175,7 +175,7 @@ const maxBackoff = 4 * time.Second
 //
 // After a failed request, callers wait for the next one, so that no attempt fails for a fault that is over. If that
 // takes too long, they get the last error at once.
-func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *wire.Error) {
+func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *relay.AttemptError) {
 	token, r, pause := s.current()
 	if token != "" {
 		return token, false, nil
@@ -262,7 +262,7 @@ const replaceEvery = 10 * time.Second
 // Replace returns the token to try after a receiver has refused one. Within replaceEvery of the last replacement, it
 // returns the result of the last request, which may be the refused token. Token keeps returning the old token until
 // there is a new one, because the receivers of other webhooks may accept it.
-func (s *Source) Replace(refused string, deadline time.Time) (token string, err *wire.Error) {
+func (s *Source) Replace(refused string, deadline time.Time) (token string, err *relay.AttemptError) {
 	s.followLogin()
 
 	s.mu.Lock()
@@ -291,7 +291,7 @@ func (s *Source) start(now time.Time) {
 }
 
 // await returns the result of a request, or an error at the deadline.
-func (s *Source) await(r *request, deadline time.Time) (token string, err *wire.Error) {
+func (s *Source) await(r *request, deadline time.Time) (token string, err *relay.AttemptError) {
 	late := time.NewTimer(time.Until(deadline))
 	defer late.Stop()
 	select {
@@ -320,8 +320,8 @@ func (s *Source) run(r *request, version uint64) {
 
 	s.running = nil
 	now := time.Now()
-	if fresh.reason != "" {
-		r.err = s.newError(fresh.reason)
+	if fresh.failure != nil {
+		r.err = s.newError(fresh.failure)
 		asked, _ := retry.ParseRetryAfter(fresh.retryAfter, now)
 		asked = min(asked, s.cache.maxRetryAfter)
 		s.askedUntil = now.Add(asked)

@@ -24,15 +24,15 @@ type provider struct {
 	response *wire.Response // nil: a token
 }
 
-func (p *provider) send(req *wire.Request, resp *wire.Response) *wire.Error {
+func (p *provider) send(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 	n := p.requests.Add(1)
 	if p.takes > req.Timeout {
 		time.Sleep(req.Timeout)
-		return &wire.Error{Code: wire.CodeTimeout}
+		return &relay.AttemptError{Code: relay.AttemptTimeout}
 	}
 	time.Sleep(p.takes)
 	if p.down.Load() {
-		return &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}
+		return &relay.AttemptError{Code: relay.AttemptConnectionRefused, Detail: "nothing listens"}
 	}
 	if p.response != nil {
 		*resp = *p.response
@@ -305,16 +305,16 @@ func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
 func TestProviderThatIsDownIsAnOutage(t *testing.T) {
 	for _, c := range []struct {
 		status int
-		err    *wire.Error
+		err    *relay.AttemptError
 		want   bool
 	}{
-		{err: &wire.Error{Code: wire.CodeConnectionRefused, Detail: "nothing listens"}, want: true},
-		{err: &wire.Error{Code: wire.CodeTimeout}, want: true},
-		{err: &wire.Error{Code: wire.CodeDestinationRefused, Detail: "not a public address"}},
+		{err: &relay.AttemptError{Code: relay.AttemptConnectionRefused, Detail: "nothing listens"}, want: true},
+		{err: &relay.AttemptError{Code: relay.AttemptTimeout}, want: true},
+		{err: &relay.AttemptError{Code: relay.AttemptDestinationRefused, Detail: "not a public address"}},
 		{status: http.StatusServiceUnavailable, want: true},
 		{status: http.StatusUnauthorized},
 	} {
-		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *wire.Error {
+		cache := token.NewCache(func(_ *wire.Request, resp *wire.Response) *relay.AttemptError {
 			resp.Status = c.status
 			return c.err
 		}, 0, nil)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -80,7 +81,7 @@ func TestTimeoutAppliesToEveryPhase(t *testing.T) {
 			})
 			req := s.post(t)
 			req.Timeout = 50 * time.Millisecond
-			_, resp := mustFail(t, newClient(t, local()), req, wire.CodeTimeout)
+			_, resp := mustFail(t, newClient(t, local()), req, relay.AttemptTimeout)
 			if resp.Duration < req.Timeout {
 				t.Errorf("gave up after %v", resp.Duration)
 			}
@@ -92,26 +93,26 @@ func TestTimeoutAppliesToEveryPhase(t *testing.T) {
 		defer close(stop)
 		req := s.post(t)
 		req.Body, req.Timeout = make([]byte, 64<<20), 50*time.Millisecond
-		mustFail(t, newClient(t, local()), req, wire.CodeTimeout)
+		mustFail(t, newClient(t, local()), req, relay.AttemptTimeout)
 	})
 	t.Run("handshake", func(t *testing.T) {
 		s := serve(t, (*peer).hold)
 		req := post(t, "https://"+s.addr+"/")
 		req.Timeout = 50 * time.Millisecond
-		mustFail(t, newClient(t, local()), req, wire.CodeTimeout)
+		mustFail(t, newClient(t, local()), req, relay.AttemptTimeout)
 	})
 	t.Run("lookup", func(t *testing.T) {
 		o := local()
 		o.Resolver = fakeResolver{}
 		req := post(t, "http://slow.test/")
 		req.Timeout = 50 * time.Millisecond
-		mustFail(t, newClient(t, o), req, wire.CodeTimeout)
+		mustFail(t, newClient(t, o), req, relay.AttemptTimeout)
 	})
 	t.Run("already over", func(t *testing.T) {
 		s := serve(t, answers(ok200))
 		req := s.post(t)
 		req.Timeout = 0
-		mustFail(t, newClient(t, local()), req, wire.CodeTimeout)
+		mustFail(t, newClient(t, local()), req, relay.AttemptTimeout)
 	})
 }
 
@@ -152,7 +153,7 @@ func TestInterimResponsesAreSkipped(t *testing.T) {
 	}
 	for _, bad := range []string{strings.Repeat("HTTP/1.1 100 Continue\r\n\r\n", 50_000), "HTTP/1.1 101 Up\r\n\r\n"} {
 		s := serve(t, answers(bad))
-		mustFail(t, newClient(t, local()), s.post(t), wire.CodeProtocol)
+		mustFail(t, newClient(t, local()), s.post(t), relay.AttemptProtocol)
 	}
 }
 
@@ -192,7 +193,7 @@ func TestResponseWithoutAStatusCodeFails(t *testing.T) {
 				p.say(response)
 				p.hold()
 			})
-			err, _ := mustFail(t, newClient(t, local()), s.post(t), wire.CodeProtocol)
+			err, _ := mustFail(t, newClient(t, local()), s.post(t), relay.AttemptProtocol)
 			if len(err.String()) > 100 {
 				t.Errorf("long: %s", err)
 			}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
 
@@ -115,7 +116,7 @@ func (c *Client) Close() {
 
 // Do makes one attempt and fills resp. It blocks for at most req.Timeout. A nil result means that the receiver
 // responded with resp.Status, whatever that is.
-func (c *Client) Do(req *Request, resp *Response) *Error {
+func (c *Client) Do(req *Request, resp *Response) *relay.AttemptError {
 	x := c.exchanges.Get().(*exchange)
 	x.req, x.resp, x.start = req, resp, time.Now()
 	x.deadline = x.start.Add(req.Timeout)
@@ -133,7 +134,7 @@ func (c *Client) Do(req *Request, resp *Response) *Error {
 
 // attempt first tries an idle connection. If that ends before any byte of a response, the receiver has most likely
 // closed it while the request was on its way. So the request is sent once more, on a new connection.
-func (c *Client) attempt(x *exchange) *Error {
+func (c *Client) attempt(x *exchange) *relay.AttemptError {
 	if x.req.ConnectOnly {
 		return c.connectOnly(x)
 	}
@@ -198,7 +199,7 @@ func (c *Client) reuse(key hostKey, x *exchange) *conn {
 
 // addrStillValid reports whether a connection's address is still one of its host. If the DNS answer has expired, it
 // looks the host up again.
-func (c *Client) addrStillValid(kept *conn, x *exchange) (bool, *Error) {
+func (c *Client) addrStillValid(kept *conn, x *exchange) (bool, *relay.AttemptError) {
 	if kept.addrExpires.IsZero() || c.dns.now().Before(kept.addrExpires) {
 		return true, nil
 	}

@@ -2,15 +2,16 @@ package wire
 
 import (
 	"net/http"
-	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // closeWait is how long a new connection must stay open. Some firewalls and proxies accept one and then end it.
 const closeWait = 200 * time.Millisecond
 
 // connectOnly opens a new connection as for a request, and closes it without sending that request.
-func (c *Client) connectOnly(x *exchange) *Error {
+func (c *Client) connectOnly(x *exchange) *relay.AttemptError {
 	fresh, err := c.dial(x)
 	if err != nil {
 		return err
@@ -36,7 +37,7 @@ func (c *Client) connectOnly(x *exchange) *Error {
 
 // checkForwarding sends "OPTIONS /" through a proxy, without the webhook's path and headers. It returns an error only
 // if the proxy answers with a 5xx of its own. A silent receiver or a rule against the method proves nothing.
-func (c *Client) checkForwarding(x *exchange) *Error {
+func (c *Client) checkForwarding(x *exchange) *relay.AttemptError {
 	root := *x.req.Target
 	root.RequestURI = "/"
 	req := Request{
@@ -47,7 +48,7 @@ func (c *Client) checkForwarding(x *exchange) *Error {
 	}
 
 	err := c.Do(&req, new(Response))
-	if err != nil && strings.HasPrefix(err.Detail, proxyAnswered+"5") {
+	if err != nil && err.Reason == relay.ProxyAnswered && err.Status/100 == 5 {
 		return err
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -105,7 +106,7 @@ func TestCredentialsOnlyApplyToTheirWebhook(t *testing.T) {
 		req.Credentials = own
 		return req
 	}
-	mustFail(t, c, with(nil), wire.CodeTLS)
+	mustFail(t, c, with(nil), relay.AttemptTLS)
 	ownCertificate, ownKey := clients.issue("webhook 1")
 	for _, step := range []struct {
 		own  *destination.TLSConfig
@@ -121,7 +122,7 @@ func TestCredentialsOnlyApplyToTheirWebhook(t *testing.T) {
 		}
 	}
 	for range 2 {
-		mustFail(t, c, with(nil), wire.CodeTLS) // still not trusted
-		mustFail(t, c, with(credentials(t, clients.pem(), "", "")), wire.CodeTLS)
+		mustFail(t, c, with(nil), relay.AttemptTLS) // still not trusted
+		mustFail(t, c, with(credentials(t, clients.pem(), "", "")), relay.AttemptTLS)
 	}
 }

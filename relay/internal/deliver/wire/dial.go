@@ -2,9 +2,13 @@ package wire
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 )
 
 // conn is a connection to a checked address.
@@ -38,7 +42,7 @@ const maxAddresses = 8
 
 // dial opens a new connection for the exchange and records the duration of each phase. No part of the request is sent
 // yet, so if an address refuses the connection, hangs or fails the TLS handshake, dial can try the next one.
-func (c *Client) dial(x *exchange) (*conn, *Error) {
+func (c *Client) dial(x *exchange) (*conn, *relay.AttemptError) {
 	if err := c.ctx.Err(); err != nil {
 		return nil, ioError(err, "connecting")
 	}
@@ -80,7 +84,7 @@ func (c *Client) dial(x *exchange) (*conn, *Error) {
 }
 
 // resolve returns the addresses of the target's host, in the resolver's order.
-func (c *Client) resolve(x *exchange) (hostAddrs, *Error) {
+func (c *Client) resolve(x *exchange) (hostAddrs, *relay.AttemptError) {
 	t := x.req.Target
 	if t.IP.IsValid() {
 		return hostAddrs{addrs: []netip.Addr{t.IP}}, nil
@@ -94,41 +98,45 @@ func (c *Client) resolve(x *exchange) (hostAddrs, *Error) {
 	}
 	x.resp.DNS += time.Since(began)
 	if ctx.Err() != nil || !time.Now().Before(x.deadline) {
-		return found, NewError(CodeTimeout, "the time ran out while looking up the host")
+		return found, NewError(relay.AttemptTimeout, "the time ran out while looking up the host")
 	}
 	if err != nil {
 		return found, dnsError(err)
 	}
 	if len(found.addrs) == 0 {
-		return found, NewError(CodeDNS, "the host has no address")
+		return found, NewError(relay.AttemptDNS, "the host has no address")
 	}
 	return found, nil
 }
 
 // allowed returns the addresses to which the request may be sent. IPv4 addresses in IPv6 notation are checked as IPv4,
 // because they are dialled as such.
-func (c *Client) allowed(addrs []netip.Addr, req *Request) ([]netip.Addr, *Error) {
-	refused := ""
+func (c *Client) allowed(addrs []netip.Addr, req *Request) ([]netip.Addr, *relay.AttemptError) {
+	refused := errNotPublic
 	ok := make([]netip.Addr, 0, len(addrs))
 	for _, addr := range addrs {
 		addr = addr.Unmap()
 		if err := c.policy.Check(addr, req.Whitelist); err != nil {
-			refused = c.refusalDetail(addr, req, err)
+			refused = c.refusal(addr, req, err)
 			continue
 		}
 		ok = append(ok, addr)
 	}
 	if len(ok) == 0 {
-		return nil, NewError(CodeDestinationRefused, refused)
+		return nil, refused
 	}
 	return ok, nil
 }
 
-// refusalDetail describes why an address is refused. It does not reveal the address that an internal name resolves to.
+// refusal describes why an address is refused. It does not reveal the address that an internal name resolves to.
 // Otherwise webhooks could be used to map the operator's network.
-func (c *Client) refusalDetail(addr netip.Addr, req *Request, why error) string {
-	if req.Target.IP.IsValid() || c.policy.Check(addr, nil) == nil {
-		return why.Error()
+func (c *Client) refusal(addr netip.Addr, req *Request, why error) *relay.AttemptError {
+	refused, ok := errors.AsType[*destination.RefusedError](why)
+	if ok && (req.Target.IP.IsValid() || c.policy.Check(addr, nil) == nil) {
+		return Shorten(refused.AttemptError())
 	}
-	return "the host's address is not public: an operator may allow it with --allow-destinations"
+	return errNotPublic
 }
+
+var errNotPublic = NewError(relay.AttemptDestinationRefused,
+	"the host's address is not public: an operator may allow it with --allow-destinations")

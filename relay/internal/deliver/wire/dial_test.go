@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -27,9 +28,9 @@ func TestPrivateAddressesAreNotDialled(t *testing.T) {
 		hosts = append(hosts, name)
 	}
 	for _, host := range hosts {
-		err, resp := mustFail(t, c, post(t, "http://"+host+":"+s.port+"/"), wire.CodeDestinationRefused)
+		err, resp := mustFail(t, c, post(t, "http://"+host+":"+s.port+"/"), relay.AttemptDestinationRefused)
 		for _, inner := range resolver[host] {
-			if strings.Contains(err.Detail, inner) {
+			if strings.Contains(err.Explanation(), inner) {
 				t.Errorf("%s: tells the address: %s", host, err)
 			}
 		}
@@ -59,11 +60,11 @@ func TestAddressesAreTriedInOrder(t *testing.T) {
 	if resp.Remote != s.addr || resp.DNS <= 0 {
 		t.Errorf("remote %q dns %v", resp.Remote, resp.DNS)
 	}
-	mustFail(t, c, post(t, "http://none.test:"+s.port+"/"), wire.CodeConnectionRefused)
+	mustFail(t, c, post(t, "http://none.test:"+s.port+"/"), relay.AttemptConnectionRefused)
 
 	only := post(t, "http://some.test:"+s.port+"/")
 	only.Whitelist = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}
-	mustFail(t, c, only, wire.CodeConnectionRefused)
+	mustFail(t, c, only, relay.AttemptConnectionRefused)
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1: the whitelist did not hold", n)
 	}
@@ -74,7 +75,7 @@ func TestFailedLookupDoesNotNameTheResolver(t *testing.T) {
 	o.Resolver = fakeResolver{"empty.test": nil}
 	c := newClient(t, o)
 	for _, host := range []string{"unknown.test", "empty.test", "broken.test", "silent.test"} {
-		err, _ := mustFail(t, c, post(t, "http://"+host+"/"), wire.CodeDNS)
+		err, _ := mustFail(t, c, post(t, "http://"+host+"/"), relay.AttemptDNS)
 		if strings.Contains(err.String(), "10.1.2.3") {
 			t.Errorf("names the resolver: %s", err)
 		}
@@ -150,7 +151,7 @@ func TestFailedHandshakes(t *testing.T) {
 				Policy: destination.Policy{AllowLoopback: destination.AllowLoopback}, RootCAs: tc.roots,
 				Resolver: fakeResolver{"other.test": {"127.0.0.1"}},
 			}
-			err, resp := mustFail(t, newClient(t, o), post(t, tc.url), wire.CodeTLS)
+			err, resp := mustFail(t, newClient(t, o), post(t, tc.url), relay.AttemptTLS)
 			if resp.TLS <= 0 || resp.Remote == "" {
 				t.Errorf("phases %v %q", resp.TLS, resp.Remote)
 			}

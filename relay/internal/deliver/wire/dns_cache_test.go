@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -127,7 +128,7 @@ func TestAnswersWithoutTTLExpire(t *testing.T) {
 	k.advance(30*time.Second - 1)
 	mustRespond(t, c, post(t, url))
 	k.advance(1)
-	mustFail(t, c, post(t, url), wire.CodeDNS)
+	mustFail(t, c, post(t, url), relay.AttemptDNS)
 	known["shop.test"] = []string{"127.0.0.1"}
 	mustRespond(t, c, post(t, url))
 }

@@ -4,81 +4,80 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"syscall"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
-// Codes of an Error.
-const (
-	CodeTimeout            = "timeout"
-	CodeConnectionRefused  = "connection_refused"
-	CodeConnectionReset    = "connection_reset"
-	CodeConnectionFailed   = "connection_failed"
-	CodeDNS                = "dns"
-	CodeTLS                = "tls"
-	CodeDestinationRefused = "destination_refused"
-	CodeProtocol           = "protocol"
-	CodeProxy              = "proxy"
-	CodeToken              = "token" // there is no access token for the receiver
-)
-
-// maxDetail limits Error.Detail, in bytes, because the receiver can choose parts of it, such as the names in a
-// certificate.
-const maxDetail = 200
-
-// Error describes why an attempt got no status code. Code is stable; Detail is a short line of printable ASCII for
-// people.
-type Error struct{ Code, Detail string }
-
-func (e *Error) String() string { return e.Code + ": " + e.Detail }
+// maxExplanation limits the text of an error, in bytes, because the receiver can choose parts of it, such as the names
+// in a certificate.
+const maxExplanation = 200
 
 // ErrBusy means that the node has not tried the receiver, because it may open no further connection.
-var ErrBusy = NewError(CodeTimeout, "the time ran out while waiting for a free connection")
+var ErrBusy = NewError(relay.AttemptTimeout, "the time ran out while waiting for a free connection")
 
-// ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
-func (e *Error) ByPolicy() bool {
-	if e.Code == CodeProxy {
-		return strings.HasPrefix(e.Detail, proxyRefusal(http.StatusForbidden, "").Detail) ||
-			strings.HasPrefix(e.Detail, proxyRefusal(http.StatusProxyAuthRequired, "").Detail)
-	}
-	return e.Code == CodeDestinationRefused
+// NewError returns an error whose detail is a short line of printable ASCII.
+func NewError(code relay.AttemptCode, detail string) *relay.AttemptError {
+	return Shorten(relay.AttemptError{Code: code, Detail: detail})
 }
 
-// NewError returns an Error whose detail is cut to 200 printable characters.
-func NewError(code, detail string) *Error {
-	clean := strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-		return r
-	}, detail)
-	if len(clean) > maxDetail {
-		clean = clean[:maxDetail]
+// Shorten makes the explanation of an error a short line of printable ASCII.
+func Shorten(e relay.AttemptError) *relay.AttemptError {
+	texts := []*string{&e.Advice, &e.Detail} // the last one first
+	if e.Quote != nil {
+		e.Quote = new(*e.Quote)
+		texts = append(texts, e.Quote)
 	}
-	return &Error{Code: code, Detail: clean}
+	if e.Cause != nil {
+		e.Cause = new(*e.Cause)
+		texts = append(texts, &e.Cause.Detail)
+	}
+
+	for _, text := range texts {
+		*text = strings.Map(printable, *text)
+	}
+	for _, text := range texts {
+		excess := max(len(e.Explanation())-maxExplanation, 0)
+		*text = (*text)[:max(len(*text)-excess, 0)]
+	}
+	return &e
+}
+
+func printable(r rune) rune {
+	if r < ' ' || r > '~' {
+		return '?'
+	}
+	return r
+}
+
+// withDetail returns an error with more text at its end.
+func withDetail(err *relay.AttemptError, more string) *relay.AttemptError {
+	e := *err
+	e.Detail += more
+	return Shorten(e)
 }
 
 // ioError converts an error of the connection. phase describes what the attempt was doing.
-func ioError(err error, phase string) *Error {
+func ioError(err error, phase string) *relay.AttemptError {
 	var op *net.OpError
 	switch {
 	case isTimeout(err):
-		return NewError(CodeTimeout, "the time ran out while "+phase)
+		return NewError(relay.AttemptTimeout, "the time ran out while "+phase)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return NewError(CodeConnectionRefused, "nothing listens at the address")
+		return NewError(relay.AttemptConnectionRefused, "nothing listens at the address")
 	case isEnd(err):
-		return NewError(CodeConnectionReset, "the peer ended the connection while "+phase)
+		return NewError(relay.AttemptConnectionReset, "the peer ended the connection while "+phase)
 	case errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error"):
 		// crypto/tls: an alert, such as one for a missing client certificate.
 		return tlsError(err)
 	}
-	return NewError(CodeConnectionFailed, reason(err)+" while "+phase)
+	return NewError(relay.AttemptConnectionFailed, reason(err)+" while "+phase)
 }
 
 // ErrorOf converts an error of another client's connection. phase describes what the client was doing.
-func ErrorOf(err error, phase string) *Error {
+func ErrorOf(err error, phase string) *relay.AttemptError {
 	var d *net.DNSError
 	if errors.As(err, &d) {
 		return dnsError(err)
@@ -88,15 +87,15 @@ func ErrorOf(err error, phase string) *Error {
 
 // dnsError returns only the kind of the failure. The text of err names the resolver, which webhook owners should not
 // see.
-func dnsError(err error) *Error {
+func dnsError(err error) *relay.AttemptError {
 	var d *net.DNSError
 	switch {
 	case errors.As(err, &d) && d.IsNotFound:
-		return NewError(CodeDNS, "no such host")
+		return NewError(relay.AttemptDNS, "no such host")
 	case isTimeout(err):
-		return NewError(CodeDNS, "the resolver did not answer")
+		return NewError(relay.AttemptDNS, "the resolver did not answer")
 	}
-	return NewError(CodeDNS, "the lookup failed")
+	return NewError(relay.AttemptDNS, "the lookup failed")
 }
 
 // reason returns the operating system's message for err, without addresses.

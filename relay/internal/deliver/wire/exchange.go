@@ -6,6 +6,8 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 const (
@@ -68,7 +70,7 @@ func (e *exchange) Read(p []byte) (int, error) {
 
 // run sends the request on c and reads the response. unanswered reports that the connection ended before a single byte
 // was received, even of an interim response, or that a reused connection was not idle and nothing was sent.
-func (e *exchange) run(c *conn) (err *Error, unanswered bool) {
+func (e *exchange) run(c *conn) (err *relay.AttemptError, unanswered bool) {
 	e.conn, e.reusable, e.complete, e.readErr = c, false, false, nil
 	e.received, e.http11, e.malformed, e.restLimited = false, false, false, false
 	e.sent, e.sendErr = time.Time{}, nil

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // A proxy that resolves host names and checks the addresses itself, such as
@@ -15,7 +17,7 @@ import (
 // rules allow CONNECT to port 443 only.
 
 // dialByName connects to the target through a proxy that resolves names.
-func (c *Client) dialByName(x *exchange) (*conn, *Error) {
+func (c *Client) dialByName(x *exchange) (*conn, *relay.AttemptError) {
 	t := x.req.Target
 	if err := c.allowedName(x.req); err != nil {
 		return nil, err
@@ -30,8 +32,8 @@ func (c *Client) dialByName(x *exchange) (*conn, *Error) {
 	raw, err := c.proxy.dial(ctx, c.connect, tunnel)
 	x.resp.Connect = time.Since(began)
 	if err != nil {
-		if t.TLS && t.Port != "443" && strings.Contains(err.Detail, "answered 403") {
-			err = NewError(err.Code, err.Detail+": it may allow https to port 443 only")
+		if t.TLS && t.Port != "443" && err.Status == http.StatusForbidden {
+			err = withDetail(err, ": it may allow https to port 443 only")
 		}
 		return nil, err
 	}
@@ -49,7 +51,7 @@ func (c *Client) dialByName(x *exchange) (*conn, *Error) {
 }
 
 // allowedName returns an error if the request can be refused without a lookup.
-func (c *Client) allowedName(req *Request) *Error {
+func (c *Client) allowedName(req *Request) *relay.AttemptError {
 	ip := req.Target.IP
 	if host := req.Target.Host; host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		ip = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -59,7 +61,7 @@ func (c *Client) allowedName(req *Request) *Error {
 		return err
 	}
 	if len(req.Whitelist) > 0 {
-		return NewError(CodeDestinationRefused, "the webhook's ip_whitelist cannot be checked: the egress proxy resolves the host (--egress-proxy-resolves)")
+		return NewError(relay.AttemptDestinationRefused, "the webhook's ip_whitelist cannot be checked: the egress proxy resolves the host (--egress-proxy-resolves)")
 	}
 	return nil
 }
@@ -83,7 +85,7 @@ func (p *Proxy) appendHead(b []byte, req *Request) []byte {
 // rejectOwnResponse returns an error if the response comes from the proxy itself. It recognizes such responses by
 // status 407 and by the headers of Squid, smokescreen, tinyproxy and RFC 9209. The response is dropped, because it
 // may name addresses of the operator's network.
-func (p *Proxy) rejectOwnResponse(r *Response) *Error {
+func (p *Proxy) rejectOwnResponse(r *Response) *relay.AttemptError {
 	switch {
 	case r.Status < 400:
 		return nil

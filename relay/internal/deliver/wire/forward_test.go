@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -66,7 +67,7 @@ func TestHTTPSRequestIsTunneledByName(t *testing.T) {
 		asked <- to
 		return established
 	}, func(p *peer) { _, _ = p.r.ReadByte() })
-	mustFail(t, clientOfNameProxy(t, proxy, ""), post(t, "https://shop.test/"), wire.CodeTLS)
+	mustFail(t, clientOfNameProxy(t, proxy, ""), post(t, "https://shop.test/"), relay.AttemptTLS)
 	if got := <-asked; got != "shop.test:443" {
 		t.Errorf("CONNECT %s", got)
 	}
@@ -77,12 +78,12 @@ func TestRefusedRequestsDoNotReachTheProxy(t *testing.T) {
 	proxy := serve(t, answers(ok200))
 	c := clientOfNameProxy(t, proxy, "")
 	for _, url := range []string{"http://127.0.0.1/", "https://10.0.0.1/", "http://[::ffff:169.254.169.254]/", "http://localhost/", "http://api.localhost/"} {
-		mustFail(t, c, post(t, url), wire.CodeDestinationRefused)
+		mustFail(t, c, post(t, url), relay.AttemptDestinationRefused)
 	}
 	narrow := post(t, "http://shop.test/")
 	mustRespond(t, c, narrow) // leaves an idle connection, which must not be reused
 	narrow.Whitelist = []netip.Prefix{netip.MustParsePrefix("8.8.8.8/32")}
-	if err, _ := mustFail(t, c, narrow, wire.CodeDestinationRefused); !strings.Contains(err.Detail, "ip_whitelist") {
+	if err, _ := mustFail(t, c, narrow, relay.AttemptDestinationRefused); !strings.Contains(err.Explanation(), "ip_whitelist") {
 		t.Errorf("%s", err)
 	}
 	literal := post(t, "http://8.8.8.8/")
@@ -115,8 +116,8 @@ func TestResponsesOfTheProxyItselfAreErrors(t *testing.T) {
 				mustRespond(t, client, req)
 				return
 			}
-			err, resp := mustFail(t, client, req, wire.CodeProxy)
-			if !strings.Contains(err.Detail, c.detail) || resp.RetryAfter != "" {
+			err, resp := mustFail(t, client, req, relay.AttemptProxy)
+			if !strings.Contains(err.Explanation(), c.detail) || resp.RetryAfter != "" {
 				t.Errorf("%s, want %q", err, c.detail)
 			}
 			resp.VisitHeader(func(key, value []byte) {

@@ -40,8 +40,8 @@ func FuzzResponse(f *testing.F) {
 		if len(resp.Body) > wire.MaxBody || len(resp.RetryAfter) > 64 || resp.Duration <= 0 {
 			t.Fatalf("body %d, retry after %d, duration %v", len(resp.Body), len(resp.RetryAfter), resp.Duration)
 		}
-		if err != nil && len(err.Detail) > 200 {
-			t.Fatalf("detail of %d bytes", len(err.Detail))
+		if err != nil && len(err.Explanation()) > 200 {
+			t.Fatalf("detail of %d bytes", len(err.Explanation()))
 		}
 		resp.VisitHeader(func(k, _ []byte) {
 			if len(k) == 0 {

@@ -3,10 +3,12 @@ package wire
 import (
 	"context"
 	"net"
+	"net/http"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // dialStagger is how long one address is tried before the next one is tried in parallel (RFC 8305, section 5).
@@ -41,7 +43,7 @@ func (l *lateAddrs) ready() <-chan struct{} {
 }
 
 // take returns the late addresses that are allowed, or an error if all of them are refused.
-func (l *lateAddrs) take() ([]netip.Addr, *Error) {
+func (l *lateAddrs) take() ([]netip.Addr, *relay.AttemptError) {
 	more := slices.DeleteFunc(slices.Clone(l.lookup.addrs), func(a netip.Addr) bool { return slices.Contains(l.tried, a.Unmap()) })
 	l.lookup = nil
 	if len(more) == 0 {
@@ -80,13 +82,13 @@ func interleave(addrs []netip.Addr) []netip.Addr {
 type dialResult struct {
 	addr netip.Addr
 	raw  net.Conn
-	err  *Error
+	err  *relay.AttemptError
 }
 
 // race dials the addresses one after the other. It starts the next one after dialStagger, or as soon as the previous
 // one has failed. Late addresses are added when they are known. It returns the first connection and the addresses that
 // have not failed, or the first error if there is no connection. All its goroutines have ended when it returns.
-func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline time.Time) (won *conn, rest []netip.Addr, first *Error) {
+func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline time.Time) (won *conn, rest []netip.Addr, first *relay.AttemptError) {
 	ctx, cancel := context.WithDeadline(c.ctx, deadline)
 	defer cancel()
 	if len(addrs) == 1 && !late.pending() { // the usual case needs no goroutine
@@ -158,8 +160,8 @@ func (c *Client) dialAddr(ctx context.Context, addr netip.Addr, port string) dia
 	to := net.JoinHostPort(addr.String(), port)
 	if c.proxy != nil {
 		raw, err := c.proxy.dial(ctx, c.connect, to)
-		if err != nil && strings.Contains(err.Detail, "answered 403") {
-			err = NewError(err.Code, err.Detail+" to CONNECT: if it allows port 443 only, or checks host names, start the nodes with --egress-proxy-resolves")
+		if err != nil && err.Status == http.StatusForbidden {
+			err = withDetail(err, " to CONNECT: if it allows port 443 only, or checks host names, start the nodes with --egress-proxy-resolves")
 		}
 		return dialResult{addr, raw, err}
 	}

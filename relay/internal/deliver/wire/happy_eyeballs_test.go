@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -80,7 +81,7 @@ func TestNoOtherAddressAfterTheRequest(t *testing.T) {
 	})
 	o := local()
 	o.Resolver = fakeResolver{"shop.test": {"127.0.0.1", "127.0.0.2"}}
-	mustFail(t, newClient(t, o), post(t, "http://shop.test:"+first.port+"/"), wire.CodeConnectionReset)
+	mustFail(t, newClient(t, o), post(t, "http://shop.test:"+first.port+"/"), relay.AttemptConnectionReset)
 }
 
 // connectProxy starts a proxy that accepts CONNECT. It responds with what say returns for an address, or not at all if
@@ -132,8 +133,8 @@ func TestProxyReceivesCheckedAddresses(t *testing.T) {
 	if got := <-asked; got != "8.8.8.8:80true" || proxy.conns.Load() != 1 {
 		t.Errorf("asked for %s, %d connections", got, proxy.conns.Load())
 	}
-	mustFail(t, c, post(t, "http://inner.test/"), wire.CodeDestinationRefused)
-	mustFail(t, c, post(t, "http://127.0.0.1/"), wire.CodeDestinationRefused)
+	mustFail(t, c, post(t, "http://inner.test/"), relay.AttemptDestinationRefused)
+	mustFail(t, c, post(t, "http://127.0.0.1/"), relay.AttemptDestinationRefused)
 	if n := proxy.conns.Load(); n != 1 {
 		t.Errorf("%d connections: the proxy received a refused request", n)
 	}
@@ -160,22 +161,26 @@ func TestNextAddressIsTriedThroughTheProxy(t *testing.T) {
 
 func TestProxyFailuresAreExplainedWithoutThePassword(t *testing.T) {
 	gone := serve(t, answers(ok200))
-	for name, c := range map[string]struct{ response, code, detail string }{
-		"credentials":  {"HTTP/1.1 407 Proxy Authentication Required\r\nContent-Length: 0\r\n\r\n", wire.CodeProxy, "407"},
-		"forbidden":    {"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n", wire.CodeProxy, "--egress-proxy-resolves"},
-		"no proxy":     {"SSH-2.0-OpenSSH_9\r\n\r\n", wire.CodeProxy, "not an HTTP proxy"},
-		"more":         {established + ok200, wire.CodeProxy, "more than its answer"},
-		"endless head": {"HTTP/1.1 200 OK\r\nX: " + repeat(64<<10), wire.CodeProxy, "not an HTTP proxy"},
-		"silence":      {"", wire.CodeTimeout, "egress proxy"},
+	for name, c := range map[string]struct {
+		response string
+		code     relay.AttemptCode
+		detail   string
+	}{
+		"credentials":  {"HTTP/1.1 407 Proxy Authentication Required\r\nContent-Length: 0\r\n\r\n", relay.AttemptProxy, "407"},
+		"forbidden":    {"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n", relay.AttemptProxy, "--egress-proxy-resolves"},
+		"no proxy":     {"SSH-2.0-OpenSSH_9\r\n\r\n", relay.AttemptProxy, "not an HTTP proxy"},
+		"more":         {established + ok200, relay.AttemptProxy, "more than its answer"},
+		"endless head": {"HTTP/1.1 200 OK\r\nX: " + repeat(64<<10), relay.AttemptProxy, "not an HTTP proxy"},
+		"silence":      {"", relay.AttemptTimeout, "egress proxy"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			proxy := connectProxy(t, func(string, string) string { return c.response }, (*peer).hold)
 			req := post(t, "http://8.8.8.8/")
-			if c.code == wire.CodeTimeout {
+			if c.code == relay.AttemptTimeout {
 				req.Timeout = 500 * time.Millisecond
 			}
 			err, _ := mustFail(t, newClient(t, through(t, proxy, "user:secret@")), req, c.code)
-			if !strings.Contains(err.Detail, c.detail) || strings.Contains(err.Detail, "secret") {
+			if !strings.Contains(err.Explanation(), c.detail) || strings.Contains(err.Explanation(), "secret") {
 				t.Errorf("%s, want it to tell %q", err, c.detail)
 			}
 		})
@@ -188,5 +193,5 @@ func TestProxyFailuresAreExplainedWithoutThePassword(t *testing.T) {
 	o := through(t, gone, "")
 	_ = gone.listener.Close()
 	o.Policy = destination.Policy{Allow: func() []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")} }}
-	mustFail(t, newClient(t, o), post(t, "http://8.8.8.8/"), wire.CodeProxy)
+	mustFail(t, newClient(t, o), post(t, "http://8.8.8.8/"), relay.AttemptProxy)
 }

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"golang.org/x/net/http/httpguts"
 )
 
@@ -17,7 +18,7 @@ const (
 )
 
 // readStatus reads up to the status code of the final response. It skips interim responses.
-func (e *exchange) readStatus() *Error {
+func (e *exchange) readStatus() *relay.AttemptError {
 	budget := maxInterim
 	for {
 		status, err := e.readStatusCode(&budget)
@@ -25,7 +26,7 @@ func (e *exchange) readStatus() *Error {
 		case err != nil:
 			return err
 		case status == 101:
-			return NewError(CodeProtocol, "the peer switched protocols unasked")
+			return NewError(relay.AttemptProtocol, "the peer switched protocols unasked")
 		case status >= 200:
 			e.resp.Status = status
 			return nil
@@ -36,7 +37,7 @@ func (e *exchange) readStatus() *Error {
 			if e.readErr != nil {
 				return ioError(e.readErr, "waiting for the answer")
 			}
-			return NewError(CodeProtocol, "too many interim answers")
+			return NewError(relay.AttemptProtocol, "too many interim answers")
 		}
 		budget += block
 	}
@@ -44,7 +45,7 @@ func (e *exchange) readStatus() *Error {
 
 // readStatusCode reads the start of a status line and returns its code. It skips empty lines before it. The rest of the
 // line is left for readFields.
-func (e *exchange) readStatusCode(budget *int) (int, *Error) {
+func (e *exchange) readStatusCode(budget *int) (int, *relay.AttemptError) {
 	for n := 1; ; n = e.in.Buffered() + 1 {
 		_, err := e.in.Peek(n)
 		line, _ := e.in.Peek(e.in.Buffered())
@@ -63,7 +64,7 @@ func (e *exchange) readStatusCode(budget *int) (int, *Error) {
 			*budget -= length
 			return status, nil
 		case length < 0, err == bufio.ErrBufferFull:
-			return 0, NewError(CodeProtocol, "the answer is not HTTP/1.1")
+			return 0, NewError(relay.AttemptProtocol, "the answer is not HTTP/1.1")
 		case err != nil && len(line) == 0:
 			return 0, ioError(e.readErr, "waiting for the answer")
 		case err != nil:

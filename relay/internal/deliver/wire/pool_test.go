@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -63,7 +64,7 @@ func TestIdleConnectionsPerHostAreLimited(t *testing.T) {
 	o := local()
 	o.MaxIdlePerHost, o.Now = 1, new(clock).now
 	c := newClient(t, o)
-	done := make(chan *wire.Error, 2)
+	done := make(chan *relay.AttemptError, 2)
 	for range 2 {
 		req := s.post(t)
 		go func() { done <- c.Do(req, new(wire.Response)) }()
@@ -136,7 +137,7 @@ func TestRedialIsDoneOnce(t *testing.T) {
 	s := serve(t, redialScript(func(*peer) {}, func(p *peer) { p.request() }))
 	c := newClient(t, local())
 	mustRespond(t, c, s.post(t))
-	mustFail(t, c, s.post(t), wire.CodeConnectionReset)
+	mustFail(t, c, s.post(t), relay.AttemptConnectionReset)
 	if n := s.conns.Load(); n != 2 {
 		t.Errorf("%d connections, want 2", n)
 	}
@@ -198,7 +199,7 @@ func TestNoRedialAfterAByteOfTheResponse(t *testing.T) {
 	s := serve(t, redialScript(func(p *peer) { p.say("H") }, answers(ok200)))
 	c := newClient(t, local())
 	mustRespond(t, c, s.post(t))
-	mustFail(t, c, s.post(t), wire.CodeConnectionReset)
+	mustFail(t, c, s.post(t), relay.AttemptConnectionReset)
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1", n)
 	}
@@ -206,7 +207,7 @@ func TestNoRedialAfterAByteOfTheResponse(t *testing.T) {
 
 func TestNoRedialAfterANewConnectionEnds(t *testing.T) {
 	s := serve(t, func(p *peer) { p.request() })
-	mustFail(t, newClient(t, local()), s.post(t), wire.CodeConnectionReset)
+	mustFail(t, newClient(t, local()), s.post(t), relay.AttemptConnectionReset)
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1", n)
 	}
@@ -219,7 +220,7 @@ func TestNoRedialAfterTimeout(t *testing.T) {
 	mustRespond(t, c, s.post(t))
 	req := s.post(t)
 	req.Timeout = 50 * time.Millisecond
-	mustFail(t, c, req, wire.CodeTimeout)
+	mustFail(t, c, req, relay.AttemptTimeout)
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1", n)
 	}
@@ -259,7 +260,7 @@ func TestWhitelistAppliesToIdleConnections(t *testing.T) {
 
 	narrow := post(t, url)
 	narrow.Whitelist = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}
-	mustFail(t, c, narrow, wire.CodeDestinationRefused)
+	mustFail(t, c, narrow, relay.AttemptDestinationRefused)
 
 	wide := post(t, url)
 	wide.Whitelist = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -277,7 +278,7 @@ func TestPolicyAppliesToIdleConnections(t *testing.T) {
 	c := newClient(t, o)
 	mustRespond(t, c, s.post(t))
 	allowed = false
-	mustFail(t, c, s.post(t), wire.CodeDestinationRefused)
+	mustFail(t, c, s.post(t), relay.AttemptDestinationRefused)
 	allowed = true
 	if resp := mustRespond(t, c, s.post(t)); !resp.Reused {
 		t.Error("an allowed kept connection was not used")

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // Proxy is an HTTP proxy for all requests. It receives a CONNECT to an address that was checked here, or a host name if
@@ -39,13 +41,13 @@ func ParseProxy(raw string) (*Proxy, error) {
 
 // dial opens a tunnel to an address, or to a host name if the proxy resolves names. If to is empty, it returns a
 // connection to the proxy itself.
-func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn, *Error) {
+func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn, *relay.AttemptError) {
 	c, err := connect(ctx, "tcp", p.addr)
 	if err != nil {
 		if isTimeout(err) {
-			return nil, NewError(CodeTimeout, "the time ran out while connecting to the egress proxy")
+			return nil, NewError(relay.AttemptTimeout, "the time ran out while connecting to the egress proxy")
 		}
-		return nil, NewError(CodeProxy, "the egress proxy cannot be reached")
+		return nil, NewError(relay.AttemptProxy, "the egress proxy cannot be reached")
 	}
 	if to == "" {
 		return c, nil
@@ -54,7 +56,7 @@ func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	_, tunnelErr := p.tunnel(c, to)
 	if !stop() && tunnelErr == nil {
-		tunnelErr = NewError(CodeTimeout, "the time ran out while connecting through the egress proxy")
+		tunnelErr = NewError(relay.AttemptTimeout, "the time ran out while connecting through the egress proxy")
 	}
 	if tunnelErr != nil {
 		_ = c.Close()
@@ -64,7 +66,7 @@ func (p *Proxy) dial(ctx context.Context, connect dialFunc, to string) (net.Conn
 }
 
 // tunnel sends CONNECT. It returns the status of the answer, or 0 if there is none.
-func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *Error) {
+func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *relay.AttemptError) {
 	if _, err := io.WriteString(c, "CONNECT "+to+" HTTP/1.1\r\nHost: "+to+"\r\n"+p.authorization+"\r\n"); err != nil {
 		return 0, proxyError(err)
 	}
@@ -76,7 +78,7 @@ func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *Error) {
 	case resp.StatusCode < 200 || resp.StatusCode > 299:
 		return resp.StatusCode, proxyRefusal(resp.StatusCode, resp.Header.Get(squidError))
 	case in.Buffered() > 0:
-		return resp.StatusCode, NewError(CodeProxy, "the egress proxy sent more than its answer")
+		return resp.StatusCode, NewError(relay.AttemptProxy, "the egress proxy sent more than its answer")
 	}
 	return resp.StatusCode, nil
 }
@@ -85,23 +87,24 @@ func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *Error) {
 const squidError = "X-Squid-Error"
 
 // proxyAnswered precedes the status in the detail of an error.
-const proxyAnswered = "the egress proxy answered "
 
 // proxyRefusal returns the error for a response that comes from the proxy itself.
-func proxyRefusal(status int, squid string) *Error {
+func proxyRefusal(status int, squid string) *relay.AttemptError {
 	if status == http.StatusProxyAuthRequired { // smokescreen also responds like this to a refused destination
-		return NewError(CodeProxy, "the egress proxy refuses the credentials of --egress-proxy, or the destination (407)")
+		const detail = " of --egress-proxy, or the destination (407)"
+		return &relay.AttemptError{Code: relay.AttemptProxy, Reason: relay.ProxyRefusedLogin, Detail: detail}
 	}
-	detail := fmt.Sprintf("%s%d", proxyAnswered, status)
+
+	e := relay.AttemptError{Code: relay.AttemptProxy, Reason: relay.ProxyAnswered, Status: status}
 	if why, _, _ := strings.Cut(squid, " "); why != "" {
-		detail += " (" + why[:min(len(why), 40)] + ")"
+		e.Detail = " (" + why[:min(len(why), 40)] + ")"
 	}
-	return NewError(CodeProxy, detail)
+	return Shorten(e)
 }
 
-func proxyError(err error) *Error {
+func proxyError(err error) *relay.AttemptError {
 	if isTimeout(err) {
-		return NewError(CodeTimeout, "the time ran out while connecting through the egress proxy")
+		return NewError(relay.AttemptTimeout, "the time ran out while connecting through the egress proxy")
 	}
-	return NewError(CodeProxy, "the egress proxy ended the connection, or is not an HTTP proxy")
+	return NewError(relay.AttemptProxy, "the egress proxy ended the connection, or is not an HTTP proxy")
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -124,8 +125,8 @@ func TestDeniedNameIsNotWaitedFor(t *testing.T) {
 		}
 		return nil
 	}))
-	err, resp := mustFail(t, newClient(t, o), post(t, "http://shop.example.test/"), wire.CodeDNS)
-	if err.Detail != "no such host" || resp.DNS > 4*time.Second {
+	err, resp := mustFail(t, newClient(t, o), post(t, "http://shop.example.test/"), relay.AttemptDNS)
+	if err.Explanation() != "no such host" || resp.DNS > 4*time.Second {
 		t.Errorf("%s after %v", err, resp.DNS)
 	}
 }
@@ -164,7 +165,7 @@ func TestLateAddressesAreChecked(t *testing.T) {
 		<-time.After(100 * time.Millisecond)
 		return &dnsReply{address: "fd00::1"}
 	}))
-	mustFail(t, newClient(t, o), post(t, "http://shop.example.test/"), wire.CodeDestinationRefused)
+	mustFail(t, newClient(t, o), post(t, "http://shop.example.test/"), relay.AttemptDestinationRefused)
 }
 
 func TestOtherNameServersAreAskedAfterAFailure(t *testing.T) {

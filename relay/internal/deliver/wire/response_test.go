@@ -14,12 +14,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
 
 // attemptAgainst makes an attempt on a connection whose other end runs a script, in virtual time, and returns how long
 // it took.
-func attemptAgainst(t *testing.T, x *exchange, timeout time.Duration, script func(peer net.Conn)) (err *Error, took time.Duration) {
+func attemptAgainst(t *testing.T, x *exchange, timeout time.Duration, script func(peer net.Conn)) (err *relay.AttemptError, took time.Duration) {
 	client, server := net.Pipe()
 	var peer sync.WaitGroup
 	defer peer.Wait()
@@ -228,7 +229,7 @@ func TestNoRetryAfterAnInterimResponse(t *testing.T) {
 			x.start = time.Now()
 			x.deadline = x.start.Add(time.Minute)
 			err, unanswered := x.run(&conn{raw: client, rw: client})
-			if err == nil || err.Code != CodeConnectionReset || unanswered != (response == "") {
+			if err == nil || err.Code != relay.AttemptConnectionReset || unanswered != (response == "") {
 				t.Errorf("%v, unanswered=%v", err, unanswered)
 			}
 		})

@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
@@ -181,12 +182,15 @@ func mustRespond(t testing.TB, c *wire.Client, req *wire.Request) *wire.Response
 }
 
 // mustFail makes an attempt that must fail with the error code.
-func mustFail(t testing.TB, c *wire.Client, req *wire.Request, code string) (*wire.Error, *wire.Response) {
+func mustFail(t testing.TB, c *wire.Client, req *wire.Request, code relay.AttemptCode) (*relay.AttemptError, *wire.Response) {
 	t.Helper()
 	resp := new(wire.Response)
 	err := c.Do(req, resp)
 	if err == nil {
 		t.Fatalf("status %d, want %s", resp.Status, code)
+	}
+	if stored := relay.ParseAttemptError(err.String()); stored != *err {
+		t.Errorf("%#v is read from a row as %#v", *err, stored)
 	}
 	if err.Code != code {
 		t.Fatalf("%s, want %s", err, code)

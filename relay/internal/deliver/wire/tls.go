@@ -6,6 +6,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // minHandshake is the minimum time for a TLS handshake while there are other addresses to try, unless the deadline is
@@ -14,7 +16,7 @@ const minHandshake = 2 * time.Second
 
 // secure performs the TLS handshake and verifies the certificate for the target's host. others is the number of
 // addresses that have not been tried yet.
-func (c *Client) secure(x *exchange, fresh *conn, others int) *Error {
+func (c *Client) secure(x *exchange, fresh *conn, others int) *relay.AttemptError {
 	began := time.Now()
 	cfg := c.tls.Clone()
 	cfg.ServerName = x.req.Target.Host
@@ -44,7 +46,7 @@ func (c *Client) secure(x *exchange, fresh *conn, others int) *Error {
 		fresh.rw = secured
 		return nil
 	case certificateMissing && !isTimeout(err):
-		return NewError(CodeTLS, tlsReason(err)+needsCertificate)
+		return withDetail(handshakeError(err), needsCertificate)
 	case secured.ConnectionState().Version == 0: // the receiver did not accept any version
 		return helloError(err)
 	}
@@ -55,37 +57,40 @@ const needsCertificate = ": the receiver asks for a client certificate, set tls.
 
 // helloError returns the error for a receiver that ended the handshake before it chose a TLS version and a cipher
 // suite.
-func helloError(err error) *Error {
+func helloError(err error) *relay.AttemptError {
 	switch reason := tlsReason(err); {
 	case isTimeout(err):
 	case reason == "handshake failure" || reason == "insufficient security level":
-		return NewError(CodeTLS, reason+": probably no shared cipher suite. The receiver needs TLS 1.3, or ECDHE in TLS 1.2; "+
+		return NewError(relay.AttemptTLS, reason+": probably no shared cipher suite. The receiver needs TLS 1.3, or ECDHE in TLS 1.2; "+
 			"GODEBUG=tlsrsakex=1 on the gateway allows RSA key exchange")
 	case reason == "protocol version not supported" || strings.HasPrefix(reason, "server selected unsupported protocol version"):
-		return NewError(CodeTLS, "the receiver only speaks TLS 1.1 or older: its owner must enable TLS 1.2 or 1.3")
+		return NewError(relay.AttemptTLS, "the receiver only speaks TLS 1.1 or older: its owner must enable TLS 1.2 or 1.3")
 	case isEnd(err):
-		return NewError(CodeTLS, "the peer ended the connection during the handshake: it may share no cipher suite or TLS version "+
+		return withDetail(handshakeError(err), ": it may share no cipher suite or TLS version "+
 			"(needed: TLS 1.3, or 1.2 with ECDHE)")
 	}
 	return tlsError(err)
 }
 
-func tlsError(err error) *Error {
+func tlsError(err error) *relay.AttemptError {
 	if isTimeout(err) {
-		return NewError(CodeTimeout, "the time ran out while shaking hands (tls)")
+		return NewError(relay.AttemptTimeout, "the time ran out while shaking hands (tls)")
 	}
-	reason := tlsReason(err)
-	if reason == "certificate required" { // in TLS 1.3 this error comes after the handshake
-		reason += needsCertificate
+	if tlsReason(err) == "certificate required" { // in TLS 1.3 this error comes after the handshake
+		return withDetail(handshakeError(err), needsCertificate)
 	}
-	return NewError(CodeTLS, reason)
+	return handshakeError(err)
+}
+
+func handshakeError(err error) *relay.AttemptError {
+	if isEnd(err) {
+		return &relay.AttemptError{Code: relay.AttemptTLS, Reason: relay.HandshakeEnded, Detail: " during the handshake"}
+	}
+	return NewError(relay.AttemptTLS, tlsReason(err))
 }
 
 // tlsReason returns the message of crypto/tls without addresses.
 func tlsReason(err error) string {
-	if isEnd(err) {
-		return "the peer ended the connection during the handshake"
-	}
 	text := err.Error()
 	var op *net.OpError
 	if errors.As(err, &op) && op.Err != nil {

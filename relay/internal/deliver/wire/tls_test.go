@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 func TestHandshakeErrorsExplainTheCause(t *testing.T) {
@@ -36,8 +36,8 @@ func TestHandshakeErrorsExplainTheCause(t *testing.T) {
 			s, pool := secureServer(t, c.change)
 			o := local()
 			o.RootCAs = pool
-			err, _ := mustFail(t, newClient(t, o), post(t, s.URL+"/"), wire.CodeTLS)
-			if !strings.Contains(err.Detail, c.want) || len(err.Detail) == 200 {
+			err, _ := mustFail(t, newClient(t, o), post(t, s.URL+"/"), relay.AttemptTLS)
+			if !strings.Contains(err.Explanation(), c.want) || len(err.Explanation()) == 200 {
 				t.Errorf("%s, want %q", err, c.want)
 			}
 		})
@@ -46,7 +46,7 @@ func TestHandshakeErrorsExplainTheCause(t *testing.T) {
 		s := serve(t, func(p *peer) { _, _ = p.r.ReadByte() })
 		req := post(t, "https://"+s.addr+"/")
 		req.Credentials = credentials(t, receivers.pem(), "", "")
-		if err, _ := mustFail(t, newClient(t, local()), req, wire.CodeTLS); !strings.Contains(err.Detail, "cipher suite or TLS version") {
+		if err, _ := mustFail(t, newClient(t, local()), req, relay.AttemptTLS); !strings.Contains(err.Explanation(), "cipher suite or TLS version") {
 			t.Errorf("%s", err)
 		}
 	})
@@ -147,7 +147,7 @@ func TestCommonNameIsAcceptedFromAPrivateCA(t *testing.T) {
 			if c.ok {
 				mustRespond(t, newClient(t, o), req)
 			} else {
-				mustFail(t, newClient(t, o), req, wire.CodeTLS)
+				mustFail(t, newClient(t, o), req, relay.AttemptTLS)
 			}
 		})
 	}
@@ -162,7 +162,7 @@ func TestCertificatesExpireByTheClientsClock(t *testing.T) {
 	req := post(t, s.URL+"/")
 	for _, own := range []*destination.TLSConfig{nil, credentials(t, pemOf("CERTIFICATE", s.Certificate().Raw), "", "")} {
 		req.Credentials = own
-		if err, _ := mustFail(t, c, req, wire.CodeTLS); !strings.Contains(err.Detail, "expired") {
+		if err, _ := mustFail(t, c, req, relay.AttemptTLS); !strings.Contains(err.Explanation(), "expired") {
 			t.Errorf("%s", err)
 		}
 	}

@@ -76,7 +76,7 @@ func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 
 // refusedItem reports whether an attempt's error is about one item of a request.
 func refusedItem(err string) bool {
-	rule := relay.RuleOf(err)
+	rule := relay.ParseAttemptError(err).Rule
 	return rule == relay.RuleItemSuccess || rule == relay.RuleItemGiveUp
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"strings"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -133,9 +132,10 @@ func (a *applier) eraseReason(erased *Erased, logIndex uint64, mailReplies bool)
 		erased.addRow(state.KeyByWebhook(tableDead, webhook, logIndex))
 	}
 
-	mayQuote := strings.HasPrefix(attempt.Error, relay.PluginError) ||
-		mailReplies && strings.HasPrefix(attempt.Error, relay.SMTPError) ||
-		relay.WithoutItemResult(attempt.Error) != attempt.Error
+	// Replicas of all releases must write the same rows, even if the quote is already gone.
+	failure := relay.ParseAttemptError(attempt.Error)
+	mayQuote := failure.InPlugin() || mailReplies && failure.Code == relay.AttemptSMTP ||
+		failure.Code == relay.AttemptRule && failure.Quote != nil
 	if !mayQuote {
 		return
 	}
@@ -206,7 +206,9 @@ func (a *applier) scrubErased(o *relay.Outcome) {
 		return
 	}
 	o.Details = nil
-	o.Error = relay.RedactPluginReason(relay.WithoutItemResult(o.Error))
+	if relay.ParseAttemptError(o.Error).Code != relay.AttemptSMTP { // older replicas keep a reply, so the leader removes it
+		o.Error = relay.WithoutQuotes(o.Error)
+	}
 	if goesOn {
 		o.State, o.NextAt = relay.Cancelled, 0
 	}

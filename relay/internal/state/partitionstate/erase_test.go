@@ -19,7 +19,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 	echo := func(o *relay.Outcome) *relay.Outcome {
 		o.Details = []byte(`{"b":"marker"}`)
 		if o.Error != "" {
-			o.StatusCode, o.Error = 0, relay.PluginError+"redact@3: marker: refused"
+			o.StatusCode, o.Error = 0, "plugin: redact@3: marker: refused"
 		}
 		return o
 	}
@@ -97,7 +97,7 @@ func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 		t.Fatalf("replayed %+v", got)
 	}
 	again := withRow(r.outcome(1, 2, relay.Dead, 1))
-	again.StatusCode, again.Error, again.Details = 0, relay.PluginError+"redact@3: marker", []byte(`{}`)
+	again.StatusCode, again.Error, again.Details = 0, "plugin: redact@3: marker", []byte(`{}`)
 	r.record(1, again)
 	failure := r.failures(2)[0]
 	if failure.Error != again.Error {

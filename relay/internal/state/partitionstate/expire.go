@@ -19,7 +19,7 @@ func decodeHour(v []byte) (h hourRow, err error) {
 	return h, d.End()
 }
 
-const expiredError = "expired: held past the retention"
+const expiredError = string(relay.AttemptExpired) + ": held past the retention"
 
 // expire never passes the cursor. All deliveries of the events up to the cursor have ended or have a row, and the rows
 // decide which events stay.

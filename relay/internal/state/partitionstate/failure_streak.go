@@ -2,7 +2,6 @@ package partitionstate
 
 import (
 	"encoding/binary"
-	"strings"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -53,10 +52,10 @@ func loadStreaks(r state.Reader) (streaks map[uint32]FailureStreak, err error) {
 func (a *applier) updateStreak(stamp int64, o *relay.Outcome) {
 	s, failing := a.fsm.streaks[o.Webhook]
 	switch {
-	case o.Test || o.Attempt == 0 || o.LaterInBatch || o.NodeFault:
+	case o.Test || o.Attempt == 0 || o.LaterInBatch || o.UncountedForReceiver:
 	case o.State == relay.Succeeded && failing:
 		a.endStreak(o.Webhook)
-	case o.Error != "" && !strings.HasPrefix(o.Error, relay.PluginError) && s.Failures < MaxStreakCount:
+	case o.Error != "" && !relay.ParseAttemptError(o.Error).InPlugin() && s.Failures < MaxStreakCount:
 		if !failing {
 			s.Since = stamp
 		}

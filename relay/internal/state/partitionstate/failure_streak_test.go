@@ -66,7 +66,7 @@ func TestNodeFaultsStartNoStreakOnceAllNodesKnowThem(t *testing.T) {
 		r.accept(r.event("a", 3))
 		o := r.outcome(1, 3, relay.Retrying, 1)
 		o.Error = "proxy: the egress proxy cannot be reached"
-		o.NodeFault = true
+		o.UncountedForReceiver = true
 
 		command, _, err := Check((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode(), format)
 		if err != nil {

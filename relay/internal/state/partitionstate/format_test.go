@@ -30,7 +30,7 @@ func formats(t testing.TB) map[string][]byte {
 	indexed.References = []uint32{0xa1a2a3a4, 5}
 	toErase := []EventToErase{{5, true, false, false}, {300, false, true, false}, {301, false, false, true}}
 	inLine := sampleOutcome()
-	inLine.OrderingGroup, inLine.Probe = relay.OrderingGroup("cart", false), true
+	inLine.OrderingGroup, inLine.UncountedForDelivery = relay.OrderingGroup("cart", false), true
 	faulty := sampleEvent()
 	faulty.FilterErrors = []uint32{2, 300}
 	traced := sampleEvent()

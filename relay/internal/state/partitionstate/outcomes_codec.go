@@ -30,7 +30,7 @@ const (
 	flagTest
 	flagDetails
 	flagOrderingGroup
-	flagProbe
+	flagUncounted
 	flagOutage
 	flagJudged
 	flagBatch
@@ -38,8 +38,8 @@ const (
 
 // These flags are in the byte of the state, because the byte of the flags is full.
 const (
-	stateRequestVersion = 1 << 6
-	stateNodeFault      = 1 << 7
+	stateRequestVersion       = 1 << 6
+	stateUncountedForReceiver = 1 << 7
 )
 
 // Encode writes the command.
@@ -70,15 +70,15 @@ func (r *RecordOutcomes) Encode() []byte {
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
 	state := byte(o.State)
-	if o.NodeFault {
-		state |= stateNodeFault
+	if o.UncountedForReceiver {
+		state |= stateUncountedForReceiver
 	}
 	if o.RequestVersion != 0 {
 		state |= stateRequestVersion
 	}
 
-	b = append(b, state,
-		codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0, o.Probe, o.Outage, o.Judged, o.Batch != nil))
+	b = append(b, state, codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0,
+		o.UncountedForDelivery, o.Outage, o.Judged, o.Batch != nil))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
 	b = binary.AppendVarint(codec.AppendBytes(b, o.EventType), o.AcceptedAt)
 	b = codec.AppendBytes(appendRequest(b, o), o.EventID)
@@ -121,31 +121,31 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	first := d.Byte()
 	flags := d.Byte()
-	state := relay.State(first &^ (stateNodeFault | stateRequestVersion))
+	state := relay.State(first &^ (stateUncountedForReceiver | stateRequestVersion))
 	if state > relay.Replaying {
 		d.Fail()
 	}
 	*o = relay.Outcome{
-		State:         state,
-		NodeFault:     first&stateNodeFault != 0,
-		HadRow:        flags&flagHadRow != 0,
-		Test:          flags&flagTest != 0,
-		Probe:         flags&flagProbe != 0,
-		Outage:        flags&flagOutage != 0,
-		Judged:        flags&flagJudged != 0,
-		Sequence:      d.Uint(),
-		Webhook:       d.Uint32(),
-		EventType:     readSame(d, before.EventType),
-		AcceptedAt:    d.Sint(),
-		Attempt:       d.Int(),
-		StatusCode:    d.Int(),
-		Error:         d.String(),
-		StartedAt:     d.Sint(),
-		DurationUS:    int64(d.Int()),
-		NextAt:        d.Sint(),
-		ResponseBytes: d.Int(),
-		Node:          readSame(d, before.Node),
-		EventID:       d.String(),
+		State:                state,
+		UncountedForReceiver: first&stateUncountedForReceiver != 0,
+		HadRow:               flags&flagHadRow != 0,
+		Test:                 flags&flagTest != 0,
+		UncountedForDelivery: flags&flagUncounted != 0,
+		Outage:               flags&flagOutage != 0,
+		Judged:               flags&flagJudged != 0,
+		Sequence:             d.Uint(),
+		Webhook:              d.Uint32(),
+		EventType:            readSame(d, before.EventType),
+		AcceptedAt:           d.Sint(),
+		Attempt:              d.Int(),
+		StatusCode:           d.Int(),
+		Error:                d.String(),
+		StartedAt:            d.Sint(),
+		DurationUS:           int64(d.Int()),
+		NextAt:               d.Sint(),
+		ResponseBytes:        d.Int(),
+		Node:                 readSame(d, before.Node),
+		EventID:              d.String(),
 	}
 	if flags&flagDetails != 0 {
 		o.Details = d.Bytes()

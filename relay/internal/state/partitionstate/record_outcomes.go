@@ -95,7 +95,7 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 		return true
 	}
 	attempts := o.Attempt // without a failed probe, which uses up no attempt
-	if o.Probe {
+	if o.UncountedForDelivery {
 		attempts--
 	}
 	switch o.State {

@@ -1,0 +1,127 @@
+package relay
+
+// AttemptError says why an attempt has failed. Senders create it. Rows, the API and other nodes get its text, from
+// which ParseAttemptError reads it again. The zero value means that the attempt has not failed.
+type AttemptError struct {
+	Code   AttemptCode
+	Reason AttemptReason
+
+	Status   int           // of the receiver, or of the server that Reason names
+	Rule     string        // with AttemptRule: its name
+	Plugin   string        // with AttemptPlugin: the version's Ref
+	TokenURL string        // with AttemptToken; it is masked
+	Cause    *AttemptError // with TokenRequestFailed
+
+	// Detail is for people, and decides nothing. It continues the words of Reason.
+	Detail string
+	// QuotesRule is true if Detail may have parts of a rule, which customers must not see.
+	QuotesRule bool
+	// Quote is the text of a plugin, a mail server or an item's result. It may have event data. nil: there is none.
+	Quote *string
+	// Advice says how to start the nodes so that they allow the attempt. Only their operator can follow it.
+	Advice string
+}
+
+// AttemptCode is the stable start of an AttemptError.
+type AttemptCode string
+
+// The values of AttemptCode.
+const (
+	AttemptStatus AttemptCode = "status" // the receiver has answered with an HTTP status
+	AttemptSMTP   AttemptCode = "smtp"   // the mail server has refused the mail
+	AttemptRule   AttemptCode = "rule"   // a rule has refused the response, or has given the delivery up
+	AttemptPlugin AttemptCode = "plugin" // nothing was sent
+	AttemptToken  AttemptCode = "token"  // there is no access token
+
+	AttemptTimeout            AttemptCode = "timeout"
+	AttemptConnectionRefused  AttemptCode = "connection_refused"
+	AttemptConnectionReset    AttemptCode = "connection_reset"
+	AttemptConnectionFailed   AttemptCode = "connection_failed"
+	AttemptDNS                AttemptCode = "dns"
+	AttemptTLS                AttemptCode = "tls"
+	AttemptDestinationRefused AttemptCode = "destination_refused"
+	AttemptProtocol           AttemptCode = "protocol"
+	AttemptProxy              AttemptCode = "proxy"
+	AttemptMail               AttemptCode = "mail"
+	AttemptInternal           AttemptCode = "internal"
+
+	// A delivery can also fail without an attempt.
+	AttemptGivenUp AttemptCode = "given_up"
+	AttemptExpired AttemptCode = "expired"
+)
+
+// AttemptReason distinguishes errors that have the same code but different effects. Most errors have none.
+type AttemptReason uint8
+
+// The values of AttemptReason.
+const (
+	HandshakeEnded AttemptReason = 1 + iota
+	ProxyAnswered
+	ProxyRefusedLogin
+	TokenAnswered
+	TokenRequestFailed
+	TokenTimedOut
+	TokenNeedsLogin
+	TokenAwaitsCluster
+)
+
+// Class returns the class of an attempt that got no response.
+func (e AttemptError) Class() Class {
+	switch e.Reason {
+	case HandshakeEnded, TokenTimedOut:
+		return ClassUnavailable
+	case TokenRequestFailed:
+		return e.Cause.Class()
+	case TokenAnswered: // unless the identity provider is down, its response says nothing about the receiver
+		return HTTPClass(e.Status) & ClassUnavailable
+	}
+
+	switch e.Code {
+	case AttemptConnectionRefused, AttemptConnectionReset, AttemptConnectionFailed, AttemptTimeout, AttemptDNS,
+		AttemptProxy:
+		return ClassUnavailable
+	}
+	return 0
+}
+
+// GaveUp reports whether a rule has ended the delivery.
+func (e AttemptError) GaveUp() bool { return e.Rule == RuleGiveUp || e.Rule == RuleItemGiveUp }
+
+// InPlugin reports whether a plugin has failed, so that nothing was sent.
+func (e AttemptError) InPlugin() bool { return e.Code == AttemptPlugin }
+
+// ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
+func (e AttemptError) ByPolicy() bool {
+	forbidden := e.Reason == ProxyAnswered && e.Status == 403
+	return forbidden || e.Reason == ProxyRefusedLogin || e.Code == AttemptDestinationRefused
+}
+
+// OnlyCode returns the error without its explanation.
+func (e AttemptError) OnlyCode() AttemptError {
+	return AttemptError{Code: e.Code, Status: e.Status, Rule: e.Rule}
+}
+
+// WithoutQuote returns the error without anything that may have event data.
+func (e AttemptError) WithoutQuote() AttemptError {
+	e.Quote = nil
+	return e
+}
+
+// WithoutItemResult returns the error without the receiver's result for an item of a batch.
+func (e AttemptError) WithoutItemResult() AttemptError {
+	if e.Code == AttemptRule {
+		return e.WithoutQuote()
+	}
+	return e
+}
+
+// ForCustomer returns the error for the customer who owns the webhook: without the name and text of a plugin, without
+// parts of a rule, and without advice to the operator.
+func (e AttemptError) ForCustomer() AttemptError {
+	if e.InPlugin() || e.QuotesRule { // a code selects failures, but a part of an error would not
+		return e.OnlyCode()
+	}
+
+	e.Advice = ""
+	return e
+}
