@@ -133,8 +133,6 @@ func (notPaused) Pauses() *relay.Pauses { return &relay.Pauses{} }
 // noDeliveries leaves the outcomes to the benchmark, which gives them times of the past.
 type noDeliveries struct{ replica.Deliveries }
 
-func (noDeliveries) Stalled(uint32) bool { return false }
-
 func (d noDeliveries) StartDispatcher(partitionstate.Leader, uint64) partitionstate.Dispatcher {
 	return idle{}
 }
@@ -144,3 +142,4 @@ type idle struct{}
 func (idle) Applied(*partitionstate.Result) {}
 func (idle) StopForTransfer()               {}
 func (idle) Stop()                          {}
+func (idle) Stalled(uint32) bool            { return false }

@@ -180,7 +180,7 @@ func TestOnlyQuickAttemptsProveAnEndpoint(t *testing.T) {
 		{relay.Outcome{DurationUS: 1e6, Error: "timeout: no response"}, 0},
 	} {
 		ep := endpoint{sending: 3, proven: 2}
-		result := sender.Result{Error: c.outcome.Error}
+		result := sender.Result{Error: relay.ParseAttemptError(c.outcome.Error)}
 		ep.prove(&c.outcome, result.TimedOut())
 		if ep.proven != c.want {
 			t.Errorf("%+v: %d requests are proven, want %d", c.outcome, ep.proven, c.want)

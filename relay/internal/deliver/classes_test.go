@@ -57,7 +57,7 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 
 func TestEffectsOfTransportErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
-	for text, want := range map[string]effects{
+	for text, want := range map[relay.AttemptCode]effects{
 		relay.AttemptTimeout:           down,
 		relay.AttemptConnectionRefused: down,
 		relay.AttemptConnectionReset:   down,
@@ -69,8 +69,7 @@ func TestEffectsOfTransportErrors(t *testing.T) {
 		relay.AttemptDestinationRefused:                           other,
 		relay.AttemptProtocol:                                     other,
 	} {
-		code, detail, _ := strings.Cut(text, ": ")
-		got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{err: wire.NewError(code, detail)}})
+		got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{err: new(relay.ParseAttemptError(string(text)))}})
 		if got != want {
 			t.Errorf("%s: got %+v, want %+v", text, got, want)
 		}

@@ -28,7 +28,7 @@ func TestOnlyAFewLostAnswersAreExcused(t *testing.T) {
 		w.send(1)
 		w.locked(func() { w.loseAnswers = true })
 		for i := range maxExcuses + 2 {
-			if r := w.send(1); r.Uncounted == relay.UncountedNodeFault != (i < maxExcuses) {
+			if r := w.send(1); r.Uncounted.ForReceiver() != (i < maxExcuses) {
 				t.Errorf("result %d is %+v", i, r)
 			}
 		}
@@ -60,7 +60,7 @@ func TestFailuresAreExcusedForAWhileIfNoOtherNodeTries(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.callError = errRestarting
 		for minute := 0; minute < 40; minute += 4 {
-			if r := w.send(1); r.Uncounted == relay.UncountedNodeFault != (minute < 5) {
+			if r := w.send(1); r.Uncounted.ForReceiver() != (minute < 5) {
 				t.Errorf("after %d minutes, the result is %+v", minute, r)
 			}
 			time.Sleep(4 * time.Minute)
@@ -71,7 +71,7 @@ func TestFailuresAreExcusedForAWhileIfNoOtherNodeTries(t *testing.T) {
 func TestOnlyAMajorityOverrulesARefusal(t *testing.T) {
 	for _, refusal := range []*relay.AttemptError{
 		wire.NewError(relay.AttemptDestinationRefused, "the address is private"),
-		wire.NewError(relay.AttemptProxy, "the egress proxy answered 403 to CONNECT"),
+		{Code: relay.AttemptProxy, Reason: relay.ProxyAnswered, Status: 403},
 	} {
 		inWorld(t, func(t *testing.T, w *world) {
 			w.faults = map[string]*relay.AttemptError{"a": refusal, "b": refusal}
