@@ -90,13 +90,3 @@ func (r RefusedEvents) Plus(next RefusedEvents) RefusedEvents {
 	}
 	return next
 }
-
-// UnsentCommand returns the command line that sends a webhook's unsent events.
-func UnsentCommand(webhookID, tenant string) string {
-	return "edgerelay webhooks unsent " + webhookID + " --resend" + storeFlag(tenant)
-}
-
-// DismissRefusedCommand returns the command line that dismisses a tenant's refused events.
-func DismissRefusedCommand(tenant string) string {
-	return "edgerelay events refused --dismiss" + storeFlag(tenant)
-}

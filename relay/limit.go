@@ -11,8 +11,3 @@ const (
 	LimitNode     Limit = "node"  // --max-in-flight
 	LimitShare    Limit = "share" // LimitHost or LimitNode, for those who must not learn where other tenants send to
 )
-
-// LimitCommand returns the command line that sets a limit of a webhook. flag has no dashes in front.
-func LimitCommand(webhookID, tenant, flag string) string {
-	return "edgerelay webhooks update " + webhookID + " --" + flag + " N" + storeFlag(tenant)
-}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/schema"
+	"github.com/omnisales/edgerelay/relay/spelling"
 )
 
 // Type is an event type. It is immutable. Its JSON is what the API shows.
@@ -255,7 +256,7 @@ func (ty *Types) Suggest(tenant uint32, word string) string {
 		}
 		candidates = append(candidates, name)
 	}
-	return relay.DidYouMean(word, slices.Values(candidates))
+	return spelling.DidYouMean(word, slices.Values(candidates))
 }
 
 // IsSeparator reports whether a pattern can have its * after the character c of a name.

@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/spelling"
 )
 
 // authenticate finds out who sent the request, and for which tenant.
@@ -143,7 +144,7 @@ func (r *route) unknownParameter(name string) error {
 	if !r.public {
 		known = append(known, "tenant")
 	}
-	message := fmt.Sprintf("unknown query parameter %q%s; this request takes ", name, relay.DidYouMean(name, slices.Values(known)))
+	message := fmt.Sprintf("unknown query parameter %q%s; this request takes ", name, spelling.DidYouMean(name, slices.Values(known)))
 	if len(known) == 0 {
 		return relay.InvalidBecause(name, message+"none")
 	}

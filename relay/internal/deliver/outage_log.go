@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -103,7 +104,7 @@ func (e *Engine) logOutage(w *relay.Webhook, o *outage) {
 		"deliveries", o.deliveries,
 		"since", relay.FormatTime(o.first.Unix()),
 		"until", relay.FormatTime(o.last.Unix()),
-		"replay", relay.ReplayCommand(w.ID, tenant, o.first.UnixMilli()),
+		"replay", remedy.Replay(w.ID, tenant, o.first.UnixMilli()),
 	}
 	if w.AutoReplay {
 		attributes[len(attributes)-1] = "automatic"
@@ -116,7 +117,7 @@ func (e *Engine) logOutage(w *relay.Webhook, o *outage) {
 			fmt.Sprintf(
 				"a longer retry schedule than %s outlasts a deploy: %s",
 				schedule,
-				relay.RetryCommand(w.ID, tenant, p.Name),
+				remedy.Retry(w.ID, tenant, p.Name),
 			),
 		)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/schema"
+	"github.com/omnisales/edgerelay/relay/spelling"
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
@@ -81,7 +82,7 @@ func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks
 var eventFields = []string{"id", "event", "created_at", "ordering_key", "channels", "customer", "data"}
 
 func unknownField(key string) error {
-	suggestion := relay.DidYouMean(key, slices.Values(eventFields))
+	suggestion := spelling.DidYouMean(key, slices.Values(eventFields))
 	if key == "type" {
 		suggestion = ` (did you mean "event"?)`
 	}

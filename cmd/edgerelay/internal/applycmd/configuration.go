@@ -18,7 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/spelling"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -246,7 +246,7 @@ func (r *reader) addSection(key, value *yaml.Node) (err error) {
 	switch {
 	case sections[name] == nil:
 		return r.at(key).errorf("unknown key %q%s; a file can have settings, event_types, inbound and webhooks", name,
-			relay.DidYouMean(name, slices.Values([]string{"settings", "event_types", "inbound", "webhooks"})))
+			spelling.DidYouMean(name, slices.Values([]string{"settings", "event_types", "inbound", "webhooks"})))
 	case yamlfile.IsNull(value):
 		reason := fmt.Sprintf("%s has nothing under %s; restore the list, or write %[2]s: []", r.at(key), name)
 		r.gaps = append(r.gaps, gap{list: name, reason: reason})

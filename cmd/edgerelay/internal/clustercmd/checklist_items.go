@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -89,7 +90,7 @@ func (in *installation) checkRetries() string {
 	case len(in.shortRetries) > 0:
 		first := in.shortRetries[0]
 		return "deliveries to " + describeWebhooks(in.shortRetries) + giveUp +
-			"turn on --auto-replay, or run " + relay.RetryCommand(first.id, first.tenant, "1d")
+			"turn on --auto-replay, or run " + remedy.Retry(first.id, first.tenant, "1d")
 	}
 	return ""
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -32,7 +32,7 @@ func (c *tenantCheck) attention(ctx context.Context) {
 				text = p.Message
 			}
 			c.add("webhook "+id, "warning", "%s: %s When the cause is removed, run %s",
-				p.WebhookName, text, relay.UnsentCommand(id, c.name))
+				p.WebhookName, text, remedy.Unsent(id, c.name))
 		}
 
 		if n := int(p.Pending); p.Late && n > 0 {
@@ -72,7 +72,7 @@ func (c *tenantCheck) refusedEvents(ctx context.Context) error {
 	for _, r := range refused.Reasons {
 		c.add("events", "warning", "%d %s refused, the last at %s. %s When that is settled, run %s",
 			r.Count, cli.Plural(r.Count, "event was", "events were"), cli.LocalTime(r.LastAt), r.Message,
-			relay.DismissRefusedCommand(c.name))
+			remedy.DismissRefused(c.name))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -31,7 +32,7 @@ func (c *tenantCheck) limits(ctx context.Context) {
 		case relay.LimitInFlight, relay.LimitRate:
 			c.add("webhook "+id, c.statusOf(id),
 				"a limit has held back %s since %s. %s If the receiver can take more, run %s", p.WebhookName,
-				cli.LocalTime(p.Since), p.Message, relay.LimitCommand(id, c.name, strings.ReplaceAll(p.Limit, "_", "-")))
+				cli.LocalTime(p.Since), p.Message, remedy.Limit(id, c.name, strings.ReplaceAll(p.Limit, "_", "-")))
 		default:
 			shared[p.Message] = append(shared[p.Message], p)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -27,11 +28,11 @@ func (c *tenantCheck) scripts(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		remedy := "To upload it again, run "
+		advice := "To upload it again, run "
 		if len(named[newest.Name]) > 0 {
-			remedy = "Upload it again, and then name the new version in its webhooks. " + keepConfig + ". To upload it, run "
+			advice = "Upload it again, and then name the new version in its webhooks. " + keepConfig + ". To upload it, run "
 		}
-		c.script(newest, remedy+relay.UploadAgainCommand(c.name, fmt.Sprintf("%s@%d", newest.Name, newest.Version)))
+		c.script(newest, advice+remedy.UploadAgain(c.name, fmt.Sprintf("%s@%d", newest.Name, newest.Version)))
 
 		// The list has only the newest versions. Uploading an earlier one would replace the newest one in all webhooks.
 		if slices.ContainsFunc(named[newest.Name], func(version int) bool { return version != newest.Version }) {
@@ -44,9 +45,9 @@ func (c *tenantCheck) scripts(ctx context.Context) {
 	}
 }
 
-func (c *tenantCheck) script(p *client.Plugin, remedy string) {
+func (c *tenantCheck) script(p *client.Plugin, advice string) {
 	if p.OldEngine && len(p.UsedBy) > 0 {
 		c.add("plugin "+p.Name, "warning", "%s runs with the JavaScript engine of an earlier release. The current one is faster. %s",
-			fmt.Sprintf("%s@%d", p.Name, p.Version), remedy)
+			fmt.Sprintf("%s@%d", p.Name, p.Version), advice)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -169,16 +170,16 @@ func (c *tenantCheck) state(w *client.Webhook) {
 	case s.Name == "limited", len(w.Quarantined) > 0 && w.Status == "paused": // reported with their commands
 	case s.Name == "retry_after", s.Name == "on_hold", s.Name == "retrying":
 		c.add("webhook "+w.ID, status, "%s (%s): %s. To try now, run %s", w.Name, label,
-			strings.TrimSuffix(reason+" "+s.Advice+c.causeOf(w), "."), relay.TryNowCommand(w.ID, c.name))
+			strings.TrimSuffix(reason+" "+s.Advice+c.causeOf(w), "."), remedy.TryNow(w.ID, c.name))
 	case s.Name == "key_blocked":
 		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
-			s.EventID, w.Name, s.OrderingKey, relay.GiveUpCommand(w.ID, c.name, s.EventID))
+			s.EventID, w.Name, s.OrderingKey, remedy.GiveUp(w.ID, c.name, s.EventID))
 	default:
 		c.add("webhook "+w.ID, status, "%s (%s): %s", w.Name, label,
 			strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
 	}
 	for _, q := range w.Quarantined {
-		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, relay.ReleaseCommand(w.ID, c.name, q.Plugin))
+		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, remedy.Release(w.ID, c.name, q.Plugin))
 	}
 }
 
@@ -196,7 +197,7 @@ func (c *tenantCheck) failures() {
 		p := c.problems[id]
 		if n := p.FailedDeliveries - c.inOutage[id]; n > 0 {
 			c.add("webhook "+id, "warning", "%s failed %s to %s can be replayed. To see them, run %s",
-				strconv.Itoa(n)+cli.Unless(c.inOutage[id] == 0, " more"), cli.Plural(n, "delivery", "deliveries"), p.WebhookName, relay.FailuresCommand(id, c.name))
+				strconv.Itoa(n)+cli.Unless(c.inOutage[id] == 0, " more"), cli.Plural(n, "delivery", "deliveries"), p.WebhookName, remedy.Failures(id, c.name))
 		}
 	}
 }
@@ -227,16 +228,16 @@ func (c *tenantCheck) outage(o *client.Outage) {
 	if o.AtLeast {
 		least = "at least "
 	}
-	replay := "To replay them, run " + relay.ReplayCommand(o.WebhookID, c.name, o.Since.UnixMilli())
+	replay := "To replay them, run " + remedy.Replay(o.WebhookID, c.name, o.Since.UnixMilli())
 	if o.Automatic == o.Deliveries {
 		replay = "They are replayed when it works again"
 	}
 	c.add("webhook "+o.WebhookID, "warning", "%s%d %s to %s failed from %s to %s, while the receiver was unavailable. %s",
 		least, o.Deliveries, deliveries, o.WebhookName, cli.LocalTime(o.Since), cli.LocalTime(o.Until), replay)
 	if o.LongerRetry != "" {
-		c.add("webhook "+o.WebhookID, "warning", "a longer retry schedule than %s outlasts a deploy of the receiver. To use one, run %s", o.Schedule, relay.RetryCommand(o.WebhookID, c.name, o.LongerRetry))
+		c.add("webhook "+o.WebhookID, "warning", "a longer retry schedule than %s outlasts a deploy of the receiver. To use one, run %s", o.Schedule, remedy.Retry(o.WebhookID, c.name, o.LongerRetry))
 	}
 	if !o.AutoReplay {
-		c.add("webhook "+o.WebhookID, "warning", "after the next outage, edgerelay can replay failed deliveries to %s by itself. To turn this on, run %s", o.WebhookName, relay.AutoReplayCommand(o.WebhookID, c.name))
+		c.add("webhook "+o.WebhookID, "warning", "after the next outage, edgerelay can replay failed deliveries to %s by itself. To turn this on, run %s", o.WebhookName, remedy.AutoReplay(o.WebhookID, c.name))
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/spelling"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -193,7 +194,7 @@ func checkTypes(ctx context.Context, s *cli.Session, patterns []string) error {
 	}
 	for _, pattern := range patterns {
 		if !slices.ContainsFunc(known, func(name string) bool { return catalogue.PatternMatches(pattern, name) }) {
-			return userinput.Mistake(fmt.Sprintf("unknown event type %q%s. `edgerelay event-types list` shows them; patterns such as order.* and * work too", pattern, relay.DidYouMean(pattern, slices.Values(known))))
+			return userinput.Mistake(fmt.Sprintf("unknown event type %q%s. `edgerelay event-types list` shows them; patterns such as order.* and * work too", pattern, spelling.DidYouMean(pattern, slices.Values(known))))
 		}
 	}
 	return nil

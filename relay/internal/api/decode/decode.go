@@ -12,6 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/spelling"
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
@@ -43,7 +44,7 @@ func Members(raw []byte, name string, fn func(key string, raw []byte) error) err
 // given.
 func UnknownField(key string, known ...string) error {
 	key = Shorten(key)
-	return relay.InvalidBecause(key, fmt.Sprintf("unknown field %q%s; correct or remove it", key, relay.DidYouMean(key, slices.Values(known))))
+	return relay.InvalidBecause(key, fmt.Sprintf("unknown field %q%s; correct or remove it", key, spelling.DidYouMean(key, slices.Values(known))))
 }
 
 // Shorten limits how much of the user's input is repeated in a response.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
 // maxOlderPluginWarnings limits the webhooks that WarnOlderPlugins names.
@@ -28,7 +29,7 @@ func (s *Service) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.
 		case len(warnings) == maxOlderPluginWarnings:
 			unnamed++
 		default:
-			command := relay.CurrentPluginsCommand(w.ID, s.KeyStore.TenantName(w.Store))
+			command := remedy.CurrentPlugins(w.ID, s.KeyStore.TenantName(w.Store))
 			message := fmt.Sprintf("the waiting deliveries of %q (%d) keep their older plugins; to move them, use the "+
 				"button on the webhook's page, or run: %s", w.Name, pending, command)
 			warnings = append(warnings, relay.Warning{Code: "older_plugins", Message: message})

@@ -1,4 +1,5 @@
-package relay
+// Package spelling suggests the word that a user has probably meant.
+package spelling
 
 import (
 	"fmt"
