@@ -82,7 +82,7 @@ var parts = []string{
 
 // layers are the packages that work with raft groups, the lowest first. A package imports only those of lower layers.
 var layers = [][]string{
-	{replica + "/bootstrap", replica + "/clock", replica + "/peer"},
+	{replica + "/bootstrap", replica + "/clock", replica + "/counts", replica + "/peer"},
 	{replica + "/metadata"},
 	{replica + "/partition"},
 	{replica + "/outages", replica + "/jobs", replica + "/retention", replica + "/reconcile", replica + "/keyrotation"},

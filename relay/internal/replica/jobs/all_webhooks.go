@@ -104,7 +104,7 @@ func (p *part) takeOfAll(c *partitionstate.AdvanceJob, limit int) (hasRoom bool,
 	}
 	for range len(p.queue) {
 		w := p.queue[0]
-		room := min(limit, p.p.RoomForJob(w.webhook)) // the webhooks before it in this step may have the same owner
+		room := min(limit, p.p.Counts.RoomForJob(w.webhook)) // the webhooks before it in this step may have the same owner
 		if room == 0 && len(c.Deliveries) == 0 {
 			p.queue = append(p.queue[1:], w)
 			continue

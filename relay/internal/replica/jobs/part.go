@@ -168,7 +168,7 @@ const maxWaitingResends = 1000
 // room returns how many deliveries the next step may queue. A resend of delivered events can be as large as the whole
 // retention, so it follows the receiver's pace, and leaves at least half of the owner's room to new events.
 func (p *part) room() (int, error) {
-	free := p.p.RoomForJob(p.job.Webhook)
+	free := p.p.Counts.RoomForJob(p.job.Webhook)
 	if !p.job.Delivered {
 		return free, nil
 	}

@@ -28,7 +28,7 @@ func (p *part) fillUnsent(w *relay.Webhook) error {
 
 	var found []uint64
 	err = partitionstate.EachHeader(r, first, last, func(e *relay.Event) error {
-		one, err := p.p.WhyUnsent(r, w, e)
+		one, err := p.p.Counts.WhyUnsent(r, w, e)
 		if one.SwitchedOff > 0 || one.Total() > 0 && p.job.Customer == "" {
 			found = append(found, e.Sequence)
 		}

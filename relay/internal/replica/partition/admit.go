@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -25,16 +26,16 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err := matchWebhooks(p.opt.Cores, webhooks, events); err != nil {
 		return nil, err
 	}
-	var reserved reservation
-	defer p.deliveries.release(&reserved)
+	var reserved counts.Reservation
+	defer p.Counts.Release(&reserved)
 	first := events[0].Event
 	if relay.Reserved(first.Type) {
 		for i := range events {
-			p.reserveSystemEvent(&reserved, events[i].Event)
+			p.Counts.ReserveSystemEvent(&reserved, events[i].Event)
 		}
 		return p.Enqueue(ctx, systemTenant, events)
 	}
-	if err := p.reserveEvents(&reserved, events); err != nil {
+	if err := p.Counts.ReserveEvents(&reserved, events); err != nil {
 		return nil, err
 	}
 	p.partitions.setReferences(events)

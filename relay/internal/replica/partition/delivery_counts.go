@@ -13,7 +13,7 @@ type partitionCounts struct {
 	Partition int // Identity.Index
 	Webhooks  map[uint32]relay.DeliveryCounts
 	FailedAt  map[uint32]int64 `json:",omitempty"` // when a delivery of a webhook last failed, in unix ms
-	// Streaks and SucceededAt are those of the streakCounter. They are set only for other nodes.
+	// Streaks and SucceededAt come from Counts.Streaks. They are set only for other nodes.
 	Streaks     map[uint32]relay.Streaks `json:",omitempty"`
 	SucceededAt map[uint32]int64         `json:",omitempty"`
 }
@@ -73,7 +73,7 @@ func (e *Events) eachPartition(local func(*Partition), remote func(*partitionCou
 
 func (p *Partition) counts(webhooks relay.WebhookSet) *partitionCounts {
 	return &partitionCounts{
-		Partition: p.Index, Webhooks: p.surveyedCounts(webhooks), FailedAt: p.deliveries.lastFailures(webhooks),
+		Partition: p.Index, Webhooks: p.Counts.Of(webhooks), FailedAt: p.Counts.LastFailures(webhooks),
 	}
 }
 
@@ -83,34 +83,57 @@ func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byt
 	for _, partition := range p.Started() {
 		if partition.Leads() {
 			counts := partition.counts(relay.AllWebhooks)
-			counts.Streaks, counts.SucceededAt = partition.streaks.among(relay.AllWebhooks)
+			counts.Streaks, counts.SucceededAt = partition.Counts.Streaks(relay.AllWebhooks)
 			led = append(led, counts)
 		}
 	}
 	return peer.JSON(led, nil)
 }
 
-// lastFailures returns when a delivery of each webhook last failed.
-func (d *deliveryCounter) lastFailures(webhooks relay.WebhookSet) map[uint32]int64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return maps.Collect(relay.Among(webhooks, d.failedAt))
-}
-
-// byWebhook returns the numbers of pending and failed deliveries by webhook.
-func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	all := map[uint32]relay.DeliveryCounts{}
-	for webhook, p := range relay.Among(webhooks, d.webhooks) {
-		if p.n > 0 {
-			all[webhook] = relay.DeliveryCounts{Pending: int(p.n)}
+// Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
+// cost nothing, unless they are in also. Like DeliveryCounts, it may lack partitions.
+func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks {
+	all := map[uint32]relay.Streaks{}
+	for _, webhook := range also {
+		all[webhook] = relay.Streaks{}
+	}
+	var parts []map[uint32]relay.Streaks
+	var successes []func(webhook uint32) int64
+	e.eachPartition(func(p *Partition) {
+		streaks, _ := p.Counts.Streaks(webhooks)
+		parts = append(parts, streaks)
+		successes = append(successes, func(webhook uint32) int64 {
+			return p.Counts.SucceededAt(p.group.View(), webhook)
+		})
+		if _, ok := p.Leader(); !ok {
+			for webhook, n := range p.Counts.Deliveries(webhooks) {
+				all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless || n.Pending > 0}
+			}
+		}
+	}, func(p *partitionCounts) {
+		parts = append(parts, maps.Collect(relay.Among(webhooks, p.Streaks)))
+		successes = append(successes, func(webhook uint32) int64 { return p.SucceededAt[webhook] })
+	})
+	for _, part := range parts {
+		for webhook := range part {
+			all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless}
 		}
 	}
-	for webhook, n := range relay.Among(webhooks, d.failed) {
-		if n > 0 {
-			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
+	for webhook := range all {
+		s, at := all[webhook], make([]int64, len(parts))
+		for i, succeededAt := range successes {
+			at[i] = succeededAt(webhook)
+			s.SucceededAt = max(s.SucceededAt, at[i])
 		}
+		for i, part := range parts {
+			own := part[webhook]
+			if at[i] < s.SucceededAt { // within a partition, the order of the log decides
+				own.Attempts, own.Filter = own.Attempts.After(s.SucceededAt), own.Filter.After(s.SucceededAt)
+			}
+			s.Attempts.Add(own.Attempts)
+			s.Filter.Add(own.Filter)
+		}
+		all[webhook] = s
 	}
 	return all
 }

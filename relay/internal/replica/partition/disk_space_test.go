@@ -29,8 +29,8 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	free := uint64(0)
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
 	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
-	p := &Partition{host: &host{opt: opt, meta: &metadata.Group{}}}
-	p.partitions = &Partitions{host: *p.host}
+	partitions := &Partitions{host: host{opt: opt, meta: &metadata.Group{}}}
+	p := partitions.newPartition(Identity{})
 	p.leading.dispatcher = struct{ partitionstate.Dispatcher }{}
 	for _, c := range []struct {
 		free           uint64

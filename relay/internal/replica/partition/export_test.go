@@ -13,16 +13,15 @@ func CountFitting(events []partitionstate.NewEvent) int { return countFitting(ev
 
 // Restored does the same as after the state was replaced by a snapshot, and waits until the deliveries are counted.
 func (p *Partition) Restored() error {
-	defer p.recounting.Wait()
+	defer p.Counts.WaitForRecount()
 	return (*machine)(p).OnRestored()
 }
 
 // RestoredDuring is Restored, but calls do before it waits.
 func (p *Partition) RestoredDuring(do func()) (inBackground bool, err error) {
-	defer p.recounting.Wait()
 	err = (*machine)(p).OnRestored()
 	do()
-	return p.cancelRecount != nil, err
+	return p.Counts.WaitForRecount(), err
 }
 
 // LimitQueue sets how many bytes of publish requests may be queued.

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -256,8 +257,8 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
 	w.sentCursor = w.cursor.Load()
-	var reserved reservation
-	defer w.p.deliveries.release(&reserved)
+	var reserved counts.Reservation
+	defer w.p.Counts.Release(&reserved)
 	c := partitionstate.RecordOutcomes{
 		Stamp:        w.p.stamp(),
 		Term:         w.term,

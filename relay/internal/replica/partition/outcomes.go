@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -38,8 +39,8 @@ func (o *outcomes) recordLocally(ctx context.Context, all []*relay.Outcome) erro
 	for _, outcome := range all {
 		o.correctRetryTime(outcome, now)
 	}
-	var reserved reservation
-	defer o.p.deliveries.release(&reserved)
+	var reserved counts.Reservation
+	defer o.p.Counts.Release(&reserved)
 	events := o.p.systemEventsOf(&reserved, all)
 	c := partitionstate.RecordOutcomes{Stamp: now, Term: o.p.leading.term.Load(), Outcomes: all, SystemEvents: events}
 	if c.Term == 0 {

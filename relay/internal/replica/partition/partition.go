@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -55,19 +56,12 @@ type Partition struct {
 	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
 	resultChans sync.Pool     // of chan publishResult, empty
 
-	leading    leading
-	outcomes   outcomes
-	deliveries deliveryCounter
-	streaks    streakCounter
-	oldest     oldestPending
-	unsent     *unsentCounter
-	ages       atomic.Pointer[map[uint32]backlogAge] // by webhook; survey replaces the map
-	replayedAt atomic.Int64                          // when a delivery was last queued again, unix ms
+	leading  leading
+	outcomes outcomes
+
+	Counts *counts.Counts // empty without a local replica; leading.applying guards Applied, Reset and Close
 
 	wantedCursor atomic.Uint64 // see WantCursor
-
-	cancelRecount context.CancelFunc // guarded by leading.applying; nil: there was no count in the background
-	recounting    sync.WaitGroup
 
 	stopping sync.Once
 	stop     chan struct{}
@@ -77,7 +71,14 @@ type Partition struct {
 // newPartition returns a partition without a local replica.
 func (p *Partitions) newPartition(id Identity) *Partition {
 	partition := &Partition{Identity: id, host: &p.host, partitions: p, stop: make(chan struct{})}
-	partition.unsent = newUnsentCounter()
+	partition.Counts = counts.New(counts.Options{
+		Registry:    p.opt.Registry,
+		Now:         p.opt.Clock.Now,
+		Refusals:    p.opt.Refusals,
+		MaxPending:  p.opt.MaxPending,
+		LimitByDisk: p.opt.Disk.pendingLimit,
+		Fatal:       p.opt.Fatal,
+	})
 	partition.sharedCalls = newSharedCalls(partition.callLeader)
 	partition.leading = leading{p: partition, mu: peer.NewMutex()}
 	partition.outcomes = outcomes{p: partition, building: peer.NewMutex(), sending: peer.NewMutex()}
@@ -129,9 +130,7 @@ func (p *Partition) load() error {
 		return err
 	}
 	p.closed.Store(closed != nil)
-	p.oldest.searchFrom(0)
-	p.unsent.webhookChanged(0)
-	return p.recount()
+	return p.Counts.Reset(p.ctx, p.group)
 }
 
 func (p *Partition) close() {
@@ -142,7 +141,7 @@ func (p *Partition) close() {
 
 		p.leading.applying.Lock()
 		defer p.leading.applying.Unlock()
-		p.stopRecount()
+		p.Counts.Close()
 	})
 }
 
@@ -163,7 +162,7 @@ func (p *Partition) IsClosed() bool { return p.closed.Load() }
 
 // Load returns the number of pending deliveries, and how many events and outcomes there were recently.
 func (p *Partition) Load() (pending int, recent uint64) {
-	return p.deliveries.total(), p.deliveries.recentActivity(p.opt.Clock.Now())
+	return p.Counts.Pending(), p.Counts.RecentActivity()
 }
 
 // isDropped reports whether the partition was removed from the placement, because it had no data left.
@@ -245,9 +244,9 @@ func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, e
 // proposeHere is ProposeAtLeader at the leader.
 func (p *Partition) proposeHere(ctx context.Context, command []byte) (int, error) {
 	if webhook, n := partitionstate.SendsAgain(command); n > 0 && p.Leads() {
-		var reserved reservation
-		defer p.deliveries.release(&reserved)
-		if err := p.reserveAgain(&reserved, webhook, n); err != nil {
+		var reserved counts.Reservation
+		defer p.Counts.Release(&reserved)
+		if err := p.Counts.ReserveAgain(&reserved, webhook, n); err != nil {
 			return 0, err
 		}
 	}
@@ -308,19 +307,13 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 				m.opt.Node.StartFlush()
 			}
 		}
-		if r.Replayed > 0 {
-			m.oldest.searchFrom(r.FirstReplayed)
-			m.replayedAt.Store(r.Time)
-		}
-		m.unsent.applied(r)
 		if r.Closed {
 			m.closed.Store(true)
 		}
 	}
 	m.opt.Consumer.OnApplied()
 	for _, r := range results {
-		m.streaks.applied(r.(*partitionstate.Result), m.opt.Registry)
-		m.deliveries.applied(r.(*partitionstate.Result), m.opt.Registry, m.opt.Clock.Now())
+		m.Counts.Applied(r.(*partitionstate.Result))
 	}
 	if dispatcher := m.leading.dispatcher; dispatcher != nil {
 		for _, r := range results {

@@ -21,7 +21,7 @@ type publishQueue struct {
 	limit            int // bytes
 	singles, batches publishLine
 	memory           share.Pool
-	rate             drainRate
+	rate             queue.DrainRate
 	rejected         uint64
 	events, bytes    int  // of all requests
 	wanted           int  // the events that gather waits for; otherwise 0
@@ -71,7 +71,7 @@ func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error
 	}
 	q.memory.Add(owner, size)
 	if q.isEmpty() {
-		q.rate.since = q.now()
+		q.rate.Start(q.now())
 	}
 	var previous *publishRequest
 	for _, p := range parts {
@@ -139,7 +139,7 @@ func (q *publishQueue) overloadError(queued, size int) *relay.Error {
 	return &relay.Error{
 		Code:       relay.CodeOverloaded,
 		Message:    "events are being published faster than this node can store them",
-		RetryAfter: q.rate.secondsUntil((queued+size)*tenants, q.now(), maxQueueRetryAfter),
+		RetryAfter: q.rate.SecondsUntil((queued+size)*tenants, q.now(), maxQueueRetryAfter),
 	}
 }
 
@@ -153,7 +153,7 @@ func (q *publishQueue) nextEntry() (requests []*publishRequest, count int) {
 	batches, batchEvents := q.take(&q.batches)
 	count = singleEvents + batchEvents
 	if count > 0 {
-		q.rate.observe(before-q.memory.Total(), q.now())
+		q.rate.Observe(before-q.memory.Total(), q.now())
 	}
 
 	q.afterBatch = len(batches) > 0

@@ -32,8 +32,8 @@ func (p *Partitions) Stats() Stats {
 		all.RefusedQueue += partition.queue.rejected
 		partition.queue.mu.Unlock()
 		if partition.Leads() {
-			all.Backlog += partition.deliveries.total() // each partition is counted once, by its leader
-			at, err := partition.OldestPending()
+			all.Backlog += partition.Counts.Pending() // each partition is counted once, by its leader
+			at, err := partition.Counts.OldestPending(partition.group.View())
 			if err != nil {
 				p.opt.Logger.Warn("failed to find the oldest pending delivery", "partition", partition.ID, "error", err)
 			}
@@ -41,9 +41,7 @@ func (p *Partitions) Stats() Stats {
 				all.OldestPending = at
 			}
 		}
-		partition.deliveries.mu.Lock()
-		all.RefusedBacklog += partition.deliveries.rejected
-		partition.deliveries.mu.Unlock()
+		all.RefusedBacklog += partition.Counts.Refused()
 	}
 	return all
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -24,11 +25,11 @@ func (p *Partition) newEvent(e *relay.Event) partitionstate.NewEvent {
 
 // PublishSystemEvents commits system events in this partition, which this node must lead.
 func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event) error {
-	var reserved reservation
-	defer p.deliveries.release(&reserved)
+	var reserved counts.Reservation
+	defer p.Counts.Release(&reserved)
 	var events []partitionstate.NewEvent
 	for _, e := range all {
-		if p.reserveSystemEvent(&reserved, e) {
+		if p.Counts.ReserveSystemEvent(&reserved, e) {
 			events = append(events, p.newEvent(e))
 		}
 	}
@@ -43,10 +44,10 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 }
 
 // systemEventsOf returns the system events that outcomes raise. The caller must release r.
-func (p *Partition) systemEventsOf(r *reservation, outcomes []*relay.Outcome) (events []partitionstate.SystemEvent) {
+func (p *Partition) systemEventsOf(r *counts.Reservation, outcomes []*relay.Outcome) (events []partitionstate.SystemEvent) {
 	for i, o := range outcomes {
 		for _, e := range o.SystemEvents {
-			if p.reserveSystemEvent(r, e) {
+			if p.Counts.ReserveSystemEvent(r, e) {
 				events = append(events, partitionstate.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
 			}
 		}

@@ -31,7 +31,7 @@ func (p *Partitions) Worst(tenant uint32, n int) Worst {
 		if !partition.Leads() {
 			continue
 		}
-		for webhook, count := range partition.deliveries.byWebhook(webhooks) {
+		for webhook, count := range partition.Counts.Deliveries(webhooks) {
 			owner, ok := p.opt.Registry.TenantOf(webhook)
 			if !ok {
 				continue

@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"cmp"
@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // pendingLimit returns the limit of the partition's pending deliveries.
-func (p *Partition) pendingLimit() share.Limit {
-	return share.Limit{Total: p.opt.Disk.pendingLimit(p.opt.MaxPending), Rule: share.Half}
+func (c *Counts) pendingLimit() share.Limit {
+	return share.Limit{Total: c.opt.LimitByDisk(c.opt.MaxPending), Rule: share.Half}
 }
 
-// reservation counts deliveries as pending until their events are committed. Without it, all events that wait for a
+// Reservation counts deliveries as pending until their events are committed. Without it, all events that wait for a
 // commit would be checked against the same numbers.
-type reservation []reservedPart
+type Reservation []reservedPart
 
 type reservedPart struct {
 	owner relay.Owner
@@ -26,25 +27,25 @@ type reservedPart struct {
 }
 
 // add reserves deliveries. The caller holds mu.
-func (r *reservation) add(d *deliveryCounter, owner relay.Owner, n int) {
+func (r *Reservation) add(d *deliveryCounter, owner relay.Owner, n int) {
 	d.pending.Add(owner, n)
 	*r = append(*r, reservedPart{owner, n})
 }
 
-// release ends a reservation.
-func (d *deliveryCounter) release(r *reservation) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+// Release ends a reservation.
+func (c *Counts) Release(r *Reservation) {
+	c.deliveries.mu.Lock()
+	defer c.deliveries.mu.Unlock()
 	for _, part := range *r {
-		d.pending.Add(part.owner, -part.n)
+		c.deliveries.pending.Add(part.owner, -part.n)
 	}
 }
 
-// reserveEvents reserves the deliveries of a tenant's events. If they exceed the tenant's share, the error refuses all
+// ReserveEvents reserves the deliveries of a tenant's events. If they exceed the tenant's share, the error refuses all
 // events. Otherwise it names those that exceed a customer's share, and later ones with their ordering keys, which must
 // not overtake them. The caller must release r in either case.
-func (p *Partition) reserveEvents(r *reservation, events []partitionstate.NewEvent) *relay.Error {
-	d, limit, now := &p.deliveries, p.pendingLimit(), p.opt.Clock.Now()
+func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent) *relay.Error {
+	d, limit, now := &c.deliveries, c.pendingLimit(), c.opt.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	tenant := relay.Owner{Tenant: events[0].Event.Store}
@@ -53,14 +54,14 @@ func (p *Partition) reserveEvents(r *reservation, events []partitionstate.NewEve
 	all, own, heldKeys := 0, 0, map[string]bool{}
 	for i := range events {
 		e := events[i].Event
-		if n, ok := p.reserveForCustomer(r, e, limit, heldKeys[e.OrderingKey]); ok {
+		if n, ok := c.reserveForCustomer(r, e, limit, heldKeys[e.OrderingKey]); ok {
 			all, own = all+len(e.Targets), own+len(e.Targets)-n
 		} else {
 			refused, heldKeys[e.OrderingKey] = append(refused, e.ID), e.OrderingKey != ""
 		}
 	}
 	if err := d.checkTenant(tenant, before, all, limit, now); err != nil {
-		p.opt.Refusals.Note(tenant, relay.ResourceBacklog)
+		c.opt.Refusals.Note(tenant, relay.ResourceBacklog)
 		return err
 	}
 	if refused == nil {
@@ -75,9 +76,9 @@ func (p *Partition) reserveEvents(r *reservation, events []partitionstate.NewEve
 
 // reserveForCustomer reserves an event's deliveries to the webhooks of its customer, and returns their number. ok is
 // false if the event is held or exceeds the customer's share. The caller holds mu.
-func (p *Partition) reserveForCustomer(r *reservation, e *relay.Event, limit share.Limit, held bool) (n int, ok bool) {
+func (c *Counts) reserveForCustomer(r *Reservation, e *relay.Event, limit share.Limit, held bool) (n int, ok bool) {
 	for i := 0; e.Customer != "" && i < len(e.Targets); i++ {
-		if ownerOf(p.opt.Registry, e, e.Targets[i]).Customer != "" {
+		if ownerOf(c.opt.Registry, e, e.Targets[i]).Customer != "" {
 			n++
 		}
 	}
@@ -85,12 +86,12 @@ func (p *Partition) reserveForCustomer(r *reservation, e *relay.Event, limit sha
 		return 0, !held
 	}
 	owner := relay.Owner{Tenant: e.Store, Customer: e.Customer}
-	used := p.deliveries.pending.Usage(owner)
+	used := c.deliveries.pending.Usage(owner)
 	if who, exceeds := limit.Exceeds(owner, used, n); exceeds && who == owner && used.All > 0 {
-		p.opt.Refusals.Note(owner, relay.ResourceBacklog)
+		c.opt.Refusals.Note(owner, relay.ResourceBacklog)
 		return 0, false
 	}
-	r.add(&p.deliveries, owner, n)
+	r.add(&c.deliveries, owner, n)
 	return n, true
 }
 
@@ -117,25 +118,26 @@ func (d *deliveryCounter) overloaded(owner relay.Owner, who string, over int, no
 	if s := d.tenants[owner.Tenant]; s != nil && s.n > 0 {
 		rate = &s.rate
 	} else if d.all.n == 0 && d.pending.Total() > 0 { // it waits for a commit, and nothing is known about the receivers
-		rate = &drainRate{since: now}
+		rate = &queue.DrainRate{}
+		rate.Start(now)
 	}
 	return &relay.Error{
 		Code:       relay.CodeOverloaded,
 		Message:    who + " has too many pending deliveries; check its webhooks for failing receivers",
-		RetryAfter: rate.secondsUntil(over, now, maxPendingRetryAfter),
+		RetryAfter: rate.SecondsUntil(over, now, maxPendingRetryAfter),
 	}
 }
 
-// reserveSystemEvent reserves the deliveries of a system event, and removes the targets whose owner has no room for
+// ReserveSystemEvent reserves the deliveries of a system event, and removes the targets whose owner has no room for
 // one. It reports whether the event is still worth storing. The caller must release r.
-func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
-	d := &p.deliveries
+func (c *Counts) ReserveSystemEvent(r *Reservation, e *relay.Event) bool {
+	d := &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var kept []relay.Target
 	for _, t := range e.Targets {
-		owner := ownerOf(p.opt.Registry, e, t)
-		limit := share.Limit{Total: cmp.Or(p.opt.MaxPending, math.MaxInt32), Rule: share.Half} // however full the disk is
+		owner := ownerOf(c.opt.Registry, e, t)
+		limit := share.Limit{Total: cmp.Or(c.opt.MaxPending, math.MaxInt32), Rule: share.Half} // however full the disk is
 		switch {
 		case owner.Customer != "":
 		case e.Customer != "" && e.Type == "delivery.dead" && int(d.webhooks[t.Webhook].n) > limit.Total/64:
@@ -145,7 +147,7 @@ func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
 			limit.Total += limit.Total / 8
 		}
 		if who, exceeds := limit.Exceeds(owner, d.pending.Usage(owner), 1); exceeds {
-			p.opt.Refusals.Note(who, relay.ResourceBacklog)
+			c.opt.Refusals.Note(who, relay.ResourceBacklog)
 			continue
 		}
 		r.add(d, owner, 1)
@@ -156,34 +158,41 @@ func (p *Partition) reserveSystemEvent(r *reservation, e *relay.Event) bool {
 }
 
 // ownerOfWebhook returns the owner of a webhook, or no owner if it was deleted.
-func (p *Partition) ownerOfWebhook(webhook uint32) relay.Owner {
-	if w := p.opt.Registry.Webhook(webhook); w != nil {
+func (c *Counts) ownerOfWebhook(webhook uint32) relay.Owner {
+	if w := c.opt.Registry.Webhook(webhook); w != nil {
 		return w.Owner()
 	}
 	return relay.Owner{}
 }
 
-// reserveAgain reserves n deliveries of a webhook that are replayed or resent. The caller must release r.
-func (p *Partition) reserveAgain(r *reservation, webhook uint32, n int) error {
-	owner, d := p.ownerOfWebhook(webhook), &p.deliveries
+// ReserveAgain reserves n deliveries of a webhook that are replayed or resent. The caller must release r.
+func (c *Counts) ReserveAgain(r *Reservation, webhook uint32, n int) error {
+	owner, d := c.ownerOfWebhook(webhook), &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if who, exceeds := p.pendingLimit().Exceeds(owner, d.pending.Usage(owner), n); exceeds {
-		p.opt.Refusals.Note(who, relay.ResourceBacklog)
-		return d.overloaded(owner, "the owner of this webhook", n, p.opt.Clock.Now())
+	if who, exceeds := c.pendingLimit().Exceeds(owner, d.pending.Usage(owner), n); exceeds {
+		c.opt.Refusals.Note(who, relay.ResourceBacklog)
+		return d.overloaded(owner, "the owner of this webhook", n, c.opt.Now())
 	}
 	r.add(d, owner, n)
 	return nil
 }
 
 // RoomForJob returns how many deliveries of a webhook a replay job may start now. This node must lead the partition.
-func (p *Partition) RoomForJob(webhook uint32) int {
-	owner, limit, d := p.ownerOfWebhook(webhook), p.pendingLimit(), &p.deliveries
+func (c *Counts) RoomForJob(webhook uint32) int {
+	owner, limit, d := c.ownerOfWebhook(webhook), c.pendingLimit(), &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	used := d.pending.Usage(owner)
 	if who, exceeds := limit.Exceeds(owner, used, 1); exceeds {
-		p.opt.Refusals.Note(who, relay.ResourceBacklog)
+		c.opt.Refusals.Note(who, relay.ResourceBacklog)
 	}
 	return limit.Share(owner, used).Free
+}
+
+// Refused returns how many requests were refused because of too many pending deliveries.
+func (c *Counts) Refused() uint64 {
+	c.deliveries.mu.Lock()
+	defer c.deliveries.mu.Unlock()
+	return c.deliveries.rejected
 }

@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"slices"
@@ -11,9 +11,9 @@ import (
 
 // WhyUnsent returns a count of one if a webhook should have got an event, and has no delivery of it that waits, has
 // failed or has succeeded. The event needs no data.
-func (p *Partition) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (relay.Unsent, error) {
+func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (relay.Unsent, error) {
 	var none relay.Unsent
-	webhooks := p.opt.Registry
+	webhooks := c.opt.Registry
 
 	open := e.Store == w.Store && e.ErasedAt == 0 && e.AcceptedAt > w.UnsentDismissedAt
 	if !open || !registry.Matches(w, e.Type, e.Channels, e.Customer) || !webhooks.Offers(w, e.Type) {
@@ -46,7 +46,7 @@ func (p *Partition) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) 
 	if everFiltered(w) {
 		var err error
 		e, err = partitionstate.LoadEvent(r, e.Sequence)
-		if e == nil || err != nil || p.filtersOut(w, e) {
+		if e == nil || err != nil || c.filtersOut(w, e) {
 			return none, err
 		}
 	}
@@ -59,12 +59,12 @@ func (p *Partition) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) 
 }
 
 // filtersOut reports whether the webhook's current filter returns false for an event.
-func (p *Partition) filtersOut(w *relay.Webhook, e *relay.Event) bool {
+func (c *Counts) filtersOut(w *relay.Webhook, e *relay.Event) bool {
 	if e.Data == nil {
 		return false
 	}
 
-	passed, failed, _ := p.opt.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+	passed, failed, _ := c.opt.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 	return len(passed)+len(failed) == 0
 }
 

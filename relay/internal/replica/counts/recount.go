@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"context"
@@ -6,76 +6,90 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// maxBlockingRead is how many bytes of rows recount reads while no entry can be applied.
+// maxBlockingRead is how many bytes of rows Reset reads while no entry can be applied.
 const maxBlockingRead = 1 << 20
 
-// recount restores the numbers of deliveries and the streaks from the state. If there are many deliveries, it counts
-// them in the background. The caller holds leading.applying.
-func (p *Partition) recount() error {
-	p.stopRecount()
+// Reset derives all figures from the replica's state again. If there are many deliveries, it counts them in the
+// background, unless ctx ends first. No entry may be applied during the call.
+func (c *Counts) Reset(ctx context.Context, replica *cluster.Group) error {
+	c.stopRecount()
+	c.oldest.searchFrom(0)
+	c.unsent.webhookChanged(0)
 
-	view := p.group.View()
+	view := replica.View()
 	byTenant, err := partitionstate.PendingByTenant(view)
 	if err != nil {
 		return err
 	}
-	p.deliveries.reset(byTenant, p.opt.Clock.Now())
-	p.streaks.reset()
+	c.deliveries.reset(byTenant, c.opt.Now())
+	c.streaks.reset()
 
-	err = p.addStored(&boundedReader{Reader: view, ctx: context.Background(), left: maxBlockingRead})
+	err = c.addStored(&boundedReader{Reader: view, ctx: context.Background(), left: maxBlockingRead})
 	if errors.Is(err, errReadEnded) {
-		return p.recountInBackground()
+		return c.recountInBackground(ctx, replica)
 	}
 	return err
 }
 
 // recountInBackground counts a snapshot of the state. The counters follow the entries after it in the meantime.
-func (p *Partition) recountInBackground() error {
-	select {
-	case <-p.stop:
+func (c *Counts) recountInBackground(ctx context.Context, replica *cluster.Group) error {
+	if c.closed {
 		return nil
-	default:
 	}
 
-	snapshot, err := p.group.Export()
+	snapshot, err := replica.Export()
 	if err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithCancel(p.ctx)
-	p.cancelRecount = cancel
-	p.recounting.Go(func() {
-		err := p.addStored(&boundedReader{Reader: snapshot.State, ctx: ctx, left: math.MaxInt64})
+	ctx, cancel := context.WithCancel(ctx)
+	c.cancelRecount = cancel
+	c.recounting.Go(func() {
+		err := c.addStored(&boundedReader{Reader: snapshot.State, ctx: ctx, left: math.MaxInt64})
 		err = errors.Join(err, snapshot.Close())
 		if err != nil && ctx.Err() == nil {
-			p.opt.Fatal(fmt.Errorf("count the deliveries of partition %d: %w", p.ID, err))
+			c.opt.Fatal(fmt.Errorf("count the deliveries of partition %d: %w", replica.ID(), err))
 		}
 	})
 	return nil
 }
 
-// stopRecount ends the count in the background, if there is one. The caller holds leading.applying.
-func (p *Partition) stopRecount() {
-	if p.cancelRecount != nil {
-		p.cancelRecount()
+// stopRecount ends the count in the background, if there is one.
+func (c *Counts) stopRecount() {
+	if c.cancelRecount != nil {
+		c.cancelRecount()
 	}
-	p.recounting.Wait()
+	c.WaitForRecount()
+}
+
+// WaitForRecount waits until no count runs in the background, and reports whether Reset has ever started one. It must
+// not overlap with Reset.
+func (c *Counts) WaitForRecount() bool {
+	c.recounting.Wait()
+	return c.cancelRecount != nil
+}
+
+// Close ends the count in the background, and prevents further ones.
+func (c *Counts) Close() {
+	c.closed = true
+	c.stopRecount()
 }
 
 // addStored adds the state as of their reset to the counters. After an error, they are unchanged.
-func (p *Partition) addStored(r state.Reader) error {
+func (c *Counts) addStored(r state.Reader) error {
 	stored, err := readStoredCounts(r)
 	if err != nil {
 		return err
 	}
 
-	p.streaks.addStored(stored.streaks, p.opt.Registry)
-	p.deliveries.addStored(stored, p.opt.Registry, p.opt.Clock.Now())
+	c.streaks.addStored(stored.streaks, c.opt.Registry)
+	c.deliveries.addStored(stored, c.opt.Registry, c.opt.Now())
 	return nil
 }
 

@@ -1,8 +1,9 @@
-package partition
+package counts
 
 import (
 	"sync"
 
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -25,15 +26,15 @@ func (o *oldestPending) searchFrom(sequence uint64) {
 
 // OldestPending returns when the event of the oldest pending delivery was accepted (unix ms), or 0 if none is pending.
 // Behind very many failed deliveries, it takes several calls to find. Until then they return the previous result.
-func (p *Partition) OldestPending() (at int64, err error) {
-	if p.deliveries.total() == 0 {
+func (c *Counts) OldestPending(r state.Reader) (at int64, err error) {
+	if c.deliveries.total() == 0 {
 		return 0, nil
 	}
-	o := &p.oldest
+	o := &c.oldest
 	o.mu.Lock()
 	from, restarts := o.from, o.restarts
 	o.mu.Unlock()
-	next, at, complete, err := partitionstate.OldestPending(p.group.View(), from)
+	next, at, complete, err := partitionstate.OldestPending(r, from)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err == nil && o.restarts == restarts {

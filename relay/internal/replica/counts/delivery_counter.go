@@ -1,10 +1,13 @@
-package partition
+package counts
 
 import (
+	"maps"
+	"math"
 	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -36,19 +39,19 @@ type webhookPending struct {
 // pendingCounter counts the pending deliveries of a tenant or of the partition.
 type pendingCounter struct {
 	n    int
-	rate drainRate
+	rate queue.DrainRate
 }
 
 func (p *pendingCounter) add(n int, now time.Time) {
 	if p.n == 0 {
-		p.rate.since = now
+		p.rate.Start(now)
 	}
 	p.n += n
 }
 
 func (p *pendingCounter) finish(now time.Time) {
 	p.n--
-	p.rate.observe(1, now)
+	p.rate.Observe(1, now)
 }
 
 // reset forgets the numbers of all webhooks. Until addStored, the pending deliveries of each tenant stand in for them,
@@ -195,8 +198,46 @@ func (d *deliveryCounter) total() int {
 	return d.all.n
 }
 
-func (d *deliveryCounter) recentActivity(now time.Time) uint64 {
+// RecentActivity returns roughly how many events and outcomes there were in the last minute.
+func (c *Counts) RecentActivity() uint64 {
+	c.deliveries.mu.Lock()
+	defer c.deliveries.mu.Unlock()
+	return uint64(c.deliveries.activity.count(c.opt.Now()))
+}
+
+// LastFailures returns when a delivery of each webhook last failed, in unix ms.
+func (c *Counts) LastFailures(webhooks relay.WebhookSet) map[uint32]int64 {
+	c.deliveries.mu.Lock()
+	defer c.deliveries.mu.Unlock()
+	return maps.Collect(relay.Among(webhooks, c.deliveries.failedAt))
+}
+
+// byWebhook returns the numbers of pending and failed deliveries by webhook.
+func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return uint64(d.activity.count(now))
+	all := map[uint32]relay.DeliveryCounts{}
+	for webhook, p := range relay.Among(webhooks, d.webhooks) {
+		if p.n > 0 {
+			all[webhook] = relay.DeliveryCounts{Pending: int(p.n)}
+		}
+	}
+	for webhook, n := range relay.Among(webhooks, d.failed) {
+		if n > 0 {
+			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
+		}
+	}
+	return all
+}
+
+// decayingCounter counts roughly what happened in the last minute. Older counts decay exponentially.
+type decayingCounter struct {
+	n  float64
+	at time.Time
+}
+
+func (d *decayingCounter) add(n int, now time.Time) { d.n, d.at = d.count(now)+float64(n), now }
+
+func (d *decayingCounter) count(now time.Time) float64 {
+	return d.n * math.Exp(-max(now.Sub(d.at), 0).Minutes())
 }

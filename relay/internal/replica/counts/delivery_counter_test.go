@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"fmt"

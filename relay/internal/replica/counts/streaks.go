@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"maps"
@@ -149,65 +149,19 @@ func (c *streakCounter) among(webhooks relay.WebhookSet) (map[uint32]relay.Strea
 	return maps.Collect(relay.Among(webhooks, c.streaks)), nil
 }
 
-// succeededAt returns when a webhook last succeeded in the partition. After a restart it reads that once from the log.
-func (p *Partition) succeededAt(webhook uint32) int64 {
-	c := &p.streaks
-	c.mu.Lock()
-	at, known := c.succeeded[webhook]
-	c.mu.Unlock()
+// SucceededAt returns when a webhook last succeeded in the partition. After a restart it reads that once from the log.
+func (c *Counts) SucceededAt(r state.Reader, webhook uint32) int64 {
+	c.streaks.mu.Lock()
+	at, known := c.streaks.succeeded[webhook]
+	c.streaks.mu.Unlock()
 	if known {
 		return at
 	}
-	s, err := readStreaks(p.group.View(), webhook)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err == nil && c.succeeded != nil {
-		c.succeeded[webhook] = max(c.succeeded[webhook], s.SucceededAt)
+	s, err := readStreaks(r, webhook)
+	c.streaks.mu.Lock()
+	defer c.streaks.mu.Unlock()
+	if err == nil && c.streaks.succeeded != nil {
+		c.streaks.succeeded[webhook] = max(c.streaks.succeeded[webhook], s.SucceededAt)
 	}
-	return c.succeeded[webhook]
-}
-
-// Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
-// cost nothing, unless they are in also. Like DeliveryCounts, it may lack partitions.
-func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks {
-	all := map[uint32]relay.Streaks{}
-	for _, webhook := range also {
-		all[webhook] = relay.Streaks{}
-	}
-	var parts []map[uint32]relay.Streaks
-	var successes []func(webhook uint32) int64
-	e.eachPartition(func(p *Partition) {
-		streaks, _ := p.streaks.among(webhooks)
-		parts, successes = append(parts, streaks), append(successes, p.succeededAt)
-		if _, ok := p.Leader(); !ok {
-			for webhook, n := range p.deliveries.byWebhook(webhooks) {
-				all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless || n.Pending > 0}
-			}
-		}
-	}, func(p *partitionCounts) {
-		parts = append(parts, maps.Collect(relay.Among(webhooks, p.Streaks)))
-		successes = append(successes, func(webhook uint32) int64 { return p.SucceededAt[webhook] })
-	})
-	for _, part := range parts {
-		for webhook := range part {
-			all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless}
-		}
-	}
-	for webhook := range all {
-		s, at := all[webhook], make([]int64, len(parts))
-		for i, succeededAt := range successes {
-			at[i] = succeededAt(webhook)
-			s.SucceededAt = max(s.SucceededAt, at[i])
-		}
-		for i, part := range parts {
-			own := part[webhook]
-			if at[i] < s.SucceededAt { // within a partition, the order of the log decides
-				own.Attempts, own.Filter = own.Attempts.After(s.SucceededAt), own.Filter.After(s.SucceededAt)
-			}
-			s.Attempts.Add(own.Attempts)
-			s.Filter.Add(own.Filter)
-		}
-		all[webhook] = s
-	}
-	return all
+	return c.streaks.succeeded[webhook]
 }

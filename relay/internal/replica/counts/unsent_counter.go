@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"cmp"
@@ -15,14 +15,14 @@ import (
 const chunkEvents = 4096
 
 // unsentCounter counts the unsent events of a local replica. The counts follow from the stored events and the
-// webhooks' settings, so nothing is stored for them. A change only marks a chunk, and survey counts that chunk again.
+// webhooks' settings, so nothing is stored for them. A change only marks a chunk, which CountUnsent reads again.
 type unsentCounter struct {
 	mu      sync.Mutex
 	changed map[uint32]bool            // webhooks whose events must be looked for; 0: all
 	marked  map[uint64]map[uint32]bool // by chunk, the webhooks to count; 0: those that have a count there
 	totals  map[uint32]relay.Unsent    // by webhook; replaced, never changed
 
-	// Only the goroutine of survey uses these.
+	// Only the goroutine of CountUnsent uses these.
 	chunks     map[uint64]map[uint32]relay.Unsent
 	switchedOn []uint32              // webhooks that the next events may still miss
 	status     partitionstate.Status // at the last round
@@ -88,38 +88,37 @@ func takeAny[K comparable, V any](mu *sync.Mutex, m map[K]V) (key K, value V, ok
 	return key, value, false
 }
 
-// countUnsent brings the counts up to date, as far as it gets before the deadline.
-func (p *Partition) countUnsent(r state.Reader, deadline time.Time) error {
-	c := p.unsent
+// CountUnsent brings the counts up to date, as far as it gets before the deadline.
+func (c *Counts) CountUnsent(r state.Reader, deadline time.Time) error {
 	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		return err
 	}
-	c.follow(status)
+	c.unsent.follow(status)
 
 	// All webhooks are marked first, so that a chunk is read once for all of them.
 	for time.Now().Before(deadline) {
-		webhook, _, ok := takeAny(&c.mu, c.changed)
+		webhook, _, ok := takeAny(&c.unsent.mu, c.unsent.changed)
 		if !ok {
 			break
 		}
-		err = cmp.Or(err, p.markWebhook(r, webhook))
+		err = cmp.Or(err, c.markWebhook(r, webhook))
 	}
 
 	counted := false
 	for !counted || time.Now().Before(deadline) {
-		chunk, webhooks, ok := takeAny(&c.mu, c.marked)
+		chunk, webhooks, ok := takeAny(&c.unsent.mu, c.unsent.marked)
 		if !ok {
 			break
 		}
-		err = cmp.Or(err, p.countChunk(r, chunk, webhooks))
+		err = cmp.Or(err, c.countChunk(r, chunk, webhooks))
 		counted = true
 	}
 
 	if err != nil {
-		c.webhookChanged(0)
+		c.unsent.webhookChanged(0)
 	} else if counted {
-		c.sum()
+		c.unsent.sum()
 	}
 	return err
 }
@@ -145,60 +144,59 @@ func (c *unsentCounter) follow(status partitionstate.Status) {
 }
 
 // markWebhook marks the chunks in which a webhook has or may have unsent events.
-func (p *Partition) markWebhook(r state.Reader, webhook uint32) error {
-	c := p.unsent
+func (c *Counts) markWebhook(r state.Reader, webhook uint32) error {
 	if webhook == 0 {
-		p.markEverything()
+		c.markEverything()
 		return nil
 	}
 
-	if c.totals[webhook].Total() > 0 {
-		for chunk, counts := range c.chunks {
+	if c.unsent.totals[webhook].Total() > 0 {
+		for chunk, counts := range c.unsent.chunks {
 			if counts[webhook].Total() > 0 {
-				c.mark(chunk, webhook)
+				c.unsent.mark(chunk, webhook)
 			}
 		}
 	}
 
-	w := p.opt.Registry.Webhook(webhook)
+	w := c.opt.Registry.Webhook(webhook)
 	if w == nil {
 		return nil
 	}
 
 	off := timesOff(w)
-	if len(off) > 0 && c.status.Stamp < off[len(off)-1].until {
-		c.switchedOn = append(c.switchedOn, webhook)
+	if len(off) > 0 && c.unsent.status.Stamp < off[len(off)-1].until {
+		c.unsent.switchedOn = append(c.unsent.switchedOn, webhook)
 	}
 
-	withErrors, err := p.timesWithErrors(r, w)
+	withErrors, err := c.timesWithErrors(r, w)
 	for _, t := range append(off, withErrors...) {
-		err = cmp.Or(err, c.markPeriod(r, w, t))
+		err = cmp.Or(err, c.unsent.markPeriod(r, w, t))
 	}
 	return err
 }
 
-func (p *Partition) markEverything() {
-	for chunk := range p.unsent.chunks {
-		p.unsent.mark(chunk, 0)
+func (c *Counts) markEverything() {
+	for chunk := range c.unsent.chunks {
+		c.unsent.mark(chunk, 0)
 	}
 
-	for _, tenant := range p.opt.Registry.Tenants() {
-		for _, webhook := range p.opt.Registry.OfTenant(tenant).Ordinals {
-			w := p.opt.Registry.Webhook(webhook)
-			if w != nil && (len(w.Earlier) > 0 || w.Filter != "" || p.opt.Registry.DropsOnError(webhook)) {
-				p.unsent.webhookChanged(webhook)
+	for _, tenant := range c.opt.Registry.Tenants() {
+		for _, webhook := range c.opt.Registry.OfTenant(tenant).Ordinals {
+			w := c.opt.Registry.Webhook(webhook)
+			if w != nil && (len(w.Earlier) > 0 || w.Filter != "" || c.opt.Registry.DropsOnError(webhook)) {
+				c.unsent.webhookChanged(webhook)
 			}
 		}
 	}
 }
 
 // timesWithErrors returns when a webhook's filter has failed, and when its plugins may have.
-func (p *Partition) timesWithErrors(r state.Reader, w *relay.Webhook) (all []period, _ error) {
+func (c *Counts) timesWithErrors(r state.Reader, w *relay.Webhook) (all []period, _ error) {
 	var counters []partitionstate.Counter
 	if everFiltered(w) {
 		counters = append(counters, partitionstate.Counter{Kind: partitionstate.CountFilterErrors})
 	}
-	if p.opt.Registry.DropsOnError(w.Ordinal) {
+	if c.opt.Registry.DropsOnError(w.Ordinal) {
 		dropped := partitionstate.Counter{Kind: partitionstate.CountState, Arg: uint32(relay.Filtered)}
 		counters = append(counters, dropped)
 	}
@@ -240,9 +238,9 @@ type audience struct {
 }
 
 // countChunk replaces the counts of the marked webhooks in a chunk.
-func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]bool) error {
+func (c *Counts) countChunk(r state.Reader, chunk uint64, marked map[uint32]bool) error {
 	counts := map[uint32]relay.Unsent{}
-	for webhook, n := range p.unsent.chunks[chunk] {
+	for webhook, n := range c.unsent.chunks[chunk] {
 		if marked[0] || marked[webhook] {
 			marked[webhook] = true
 		} else {
@@ -259,7 +257,7 @@ func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]b
 
 	open := map[audience][]*relay.Webhook{}
 	for webhook := range marked {
-		w := p.opt.Registry.Webhook(webhook)
+		w := c.opt.Registry.Webhook(webhook)
 		if w != nil && (last == nil || last.AcceptedAt > w.UnsentDismissedAt) {
 			to := audience{w.Store, w.Customer}
 			open[to] = append(open[to], w)
@@ -273,7 +271,7 @@ func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]b
 		}
 
 		for _, w := range webhooks {
-			one, err := p.WhyUnsent(r, w, e)
+			one, err := c.WhyUnsent(r, w, e)
 			if err != nil {
 				return err
 			}
@@ -287,9 +285,9 @@ func (p *Partition) countChunk(r state.Reader, chunk uint64, marked map[uint32]b
 		err = partitionstate.EachHeader(r, chunk*chunkEvents, end, count)
 	}
 
-	p.unsent.chunks[chunk] = counts
+	c.unsent.chunks[chunk] = counts
 	if len(counts) == 0 {
-		delete(p.unsent.chunks, chunk)
+		delete(c.unsent.chunks, chunk)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package partition
+package counts
 
 import (
 	"testing"
@@ -20,13 +20,18 @@ func (d *deliveryCounter) checkLimit(tenant uint32, n, limit int, now time.Time)
 
 // Deliveries count from their admission, so publishes that wait for the same commit can't exceed a share together.
 func TestReservedDeliveriesCountUntilTheyAreReleased(t *testing.T) {
-	b, now := newCounter(), time.Unix(1_800_000_000, 0)
-	var r reservation
+	c := New(Options{})
+	b := &c.deliveries
+	now := time.Unix(1_800_000_000, 0)
+
+	var r Reservation
 	r.add(b, relay.Owner{Tenant: 1}, 400)
 	if err := b.checkLimit(1, 101, 1000, now); err == nil || err.RetryAfter != 1 {
 		t.Errorf("501 of 1000: %+v", err)
 	}
-	if b.release(&r); b.pending.Total() != 0 {
+
+	c.Release(&r)
+	if b.pending.Total() != 0 {
 		t.Errorf("%d are still reserved", b.pending.Total())
 	}
 }
@@ -86,18 +91,6 @@ func TestEmptyPendingLimitAcceptsALargeRequest(t *testing.T) {
 	b.add(relay.Owner{Tenant: 2}, 2, 1, now)
 	if err := b.checkLimit(1, 600, 1000, now); err == nil {
 		t.Error("accepted although another tenant has pending deliveries")
-	}
-}
-
-// The field "customer" makes a reader skip those customers' events. Skipping doesn't help if the tenant is overloaded.
-func TestBatchBlamesCustomersOnlyIfAllPartitionsDo(t *testing.T) {
-	customer := &relay.Error{Code: relay.CodeOverloaded, Field: "customer", Refused: []string{"a"}}
-	tenant := &relay.Error{Code: relay.CodeOverloaded}
-	for _, c := range [][3]error{{customer, tenant, tenant}, {tenant, customer, tenant}, {customer, customer, customer}} {
-		parts := []subBatch{{positions: []int{0}, err: c[0]}, {positions: []int{1}, err: c[1]}}
-		if _, err := mergeResults(parts, 2); err != c[2] {
-			t.Errorf("%#v and %#v: %#v", c[0], c[1], err)
-		}
 	}
 }
 
