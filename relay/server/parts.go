@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -187,6 +186,7 @@ func (n *Node) newReplicas(context.Context) error {
 	n.replicas = replica.New(replica.Options{
 		Node:                 n.cluster,
 		Self:                 n.self,
+		NeighbourFormat:      state.NeighbourFormat,
 		Partitions:           record.Partitions,
 		Voters:               record.InitialVoters(),
 		Founders:             record.Addresses(),
@@ -396,7 +396,6 @@ func (n *Node) newAPI() (*api.Server, error) {
 			Cores:         n.cores,
 			OnBurst:       setGCPercent,
 			MaxEventBytes: c.eventLimit(),
-			FormerLimit:   n.hasFormerLimit,
 			StrictNumbers: c.StrictNumbers,
 			Now:           n.clock.Now,
 			Random:        rand.Reader,
@@ -446,12 +445,4 @@ func (n *Node) newAPI() (*api.Server, error) {
 		IdleTimeout:    c.IdleTimeout,
 		TrustedProxies: c.TrustedProxies.ranges,
 	}), nil
-}
-
-// hasFormerLimit reports whether the cluster has nodes on which the default of --max-event-bytes is lower.
-func (n *Node) hasFormerLimit() bool {
-	isOlder := func(other *relay.Node) bool { return other.CommandFormat < state.Format9 }
-	meta := n.replicas.Metadata
-	return n.config.MaxEventBytes == 0 && !meta.UsesFormat(state.Format9) &&
-		slices.ContainsFunc(meta.Members.All(), isOlder)
 }

@@ -74,7 +74,7 @@ type pluginStore struct{ *metadata.Changes }
 
 func (s pluginStore) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte) (*relay.Plugin, error) {
 	if _, engine, ok := javascript.Unpack(module); ok {
-		if err := s.CheckImports(p); err != nil {
+		if err := s.CheckImports(ctx, p); err != nil {
 			return nil, err
 		}
 		if err := s.StoreEngine(ctx, javascript.Engine()); err != nil {

@@ -37,7 +37,7 @@ type Acceptor interface {
 	PrefersID(tenant uint32, id string) bool
 }
 
-// Options configures an Intake. All fields are required except Cores, OnBurst and FormerLimit.
+// Options configures an Intake. All fields are required except Cores and OnBurst.
 type Options struct {
 	Acceptor      Acceptor
 	MaxEventBytes int // limit for the request body of a delivery
@@ -48,8 +48,6 @@ type Options struct {
 	Cores         *cputurn.Cores // on which batches and large events are checked
 	// OnBurst is called when many large events begin to wait in memory, and when that ends.
 	OnBurst func(active bool)
-	// FormerLimit reports whether some nodes have the default limits of older releases.
-	FormerLimit func() bool
 }
 
 // Limits of a batch.

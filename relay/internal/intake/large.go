@@ -62,26 +62,16 @@ func (i *Intake) roomOf(tenant uint32) *semaphore.Weighted {
 	return i.rooms[tenant]
 }
 
-// formerLimit was the default of --max-event-bytes. Filters and plugins fail for larger events on nodes that have it.
-const formerLimit = 96 << 10
-
 // checkSize returns an error if the event would be delivered with too many bytes.
 func (i *Intake) checkSize(e *relay.Event) *relay.Error {
 	size := bodySize(e)
 	limit := i.opt.MaxEventBytes
-	upgrading := size > formerLimit && i.opt.FormerLimit != nil && i.opt.FormerLimit()
-	if upgrading {
-		limit = formerLimit
-	}
 	if size <= limit {
 		return nil
 	}
 
 	remedy := "; shorten data, or raise --max-event-bytes"
-	switch {
-	case upgrading:
-		remedy = ", which is the default of --max-event-bytes until all nodes are upgraded"
-	case limit >= MaxEventBytes:
+	if limit >= MaxEventBytes {
 		remedy = ", the most that --max-event-bytes allows; shorten data, or send a link to the rest"
 	}
 

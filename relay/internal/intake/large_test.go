@@ -90,16 +90,3 @@ func TestBurstLastsUntilFewRequestsWait(t *testing.T) {
 		t.Errorf("got %v, want one beginning and one end", changes)
 	}
 }
-
-func TestFormerLimitAppliesUntilAllNodesAreUpgraded(t *testing.T) {
-	for _, upgrading := range []bool{true, false} {
-		in := newIntake(new(acceptor), func(o *Options) {
-			o.MaxEventBytes = MaxEventBytes
-			o.FormerLimit = func() bool { return upgrading }
-		})
-
-		if _, err := in.Publish(t.Context(), 1, paddedOrder(formerLimit), ""); (err != nil) != upgrading {
-			t.Errorf("upgrading %v: %v", upgrading, err)
-		}
-	}
-}

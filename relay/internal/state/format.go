@@ -16,14 +16,18 @@ import "github.com/omnisales/edgerelay/relay"
 //   - A kind of command: add it at the end of the list in its machine's kinds.go, and to introducedIn there. The tests
 //     want a sample of it in formats() of format_test.go, and its struct in stored() of format_fields_test.go and in
 //     testdata/fields.txt; the fields that a new struct begins with need no tag. The gateway proposes the command when
-//     metadata.Group.Format() is at least its format. Before, metadata.Group.CheckCommand refuses it.
+//     metadata.Group.FormatActive reports its format. Before, metadata.Group.CheckCommand refuses it.
 //
-// Format rises by one in the first release that adds anything. Once a format has been used, no older node can join the
-// cluster: see metastate.RaiseFormat.
+// Format rises by one in the first release that adds anything. The nodes activate a format as soon as all of them know
+// it. After that, no older node can join the cluster: see metastate.RaiseFormat.
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
 const Format = Format9
+
+// NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
+// to this program. Their data directories and backups still open.
+const NeighbourFormat = Format9
 
 const (
 	// FirstFormat is the format of releases that did not report one.
@@ -70,8 +74,6 @@ func ClusterFormat(nodes []*relay.Node, members []string) int {
 type Needs struct {
 	Format int
 	Field  string // the field that requires Format, if a user set it; for error messages
-	// Newest is the newest format of anything in the command, including fields that are left out for older nodes.
-	Newest int
 }
 
 // Add raises Format to at least format.
@@ -79,5 +81,4 @@ func (n *Needs) Add(format int, field string) {
 	if format > n.Format {
 		n.Format, n.Field = format, field
 	}
-	n.Newest = max(n.Newest, format)
 }

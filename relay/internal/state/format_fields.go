@@ -101,18 +101,14 @@ func valuesOf(f reflect.StructField) map[string]int {
 // place.
 func CheckFields(c any, format int, needs *Needs) (removed bool, err error) {
 	v := reflect.ValueOf(c)
-	return FieldRulesOf(v.Type()).Fit(v, format, needs)
+	return FieldRulesOf(v.Type()).fit(v, format, needs)
 }
 
-// Fit clears the fields that the gateway fills in by itself and that some nodes do not know. It is for Accept and
-// partitionstate.RecordOutcomes, which the leader makes itself and in large numbers, so they are not checked. Without
-// such fields, it costs little and does not call format.
-func Fit(c any, format func() int) {
-	if !FieldRulesOf(reflect.TypeOf(c)).Used(reflect.ValueOf(c)) {
-		return
-	}
-	if known := format(); known < Format {
-		_, _ = CheckFields(c, known, &Needs{}) // the values need no check: the gateway set them
+// OmitNewer clears the fields that the gateway fills in by itself and that are newer than a format. It costs nothing
+// except during an upgrade.
+func OmitNewer(c any, format int) {
+	if format < Format {
+		_, _ = CheckFields(c, format, &Needs{}) // the values need no check: the gateway set them
 	}
 }
 
@@ -144,12 +140,12 @@ func (r *FieldRules) Used(v reflect.Value) bool {
 	return false
 }
 
-func (r *FieldRules) Fit(v reflect.Value, format int, needs *Needs) (removed bool, err error) {
+func (r *FieldRules) fit(v reflect.Value, format int, needs *Needs) (removed bool, err error) {
 	if r == nil {
 		return false, nil
 	}
 	each := func(v reflect.Value) {
-		cleared, e := r.Fit(v, format, needs)
+		cleared, e := r.fit(v, format, needs)
 		removed, err = removed || cleared, cmp.Or(err, e)
 	}
 	switch v.Kind() {
@@ -184,9 +180,7 @@ func (f *fieldRule) fit(v reflect.Value, format int, needs *Needs) (removed bool
 	case f.gateway && f.since > format:
 		v.SetZero()
 		return true, nil
-	case f.gateway:
-		needs.Newest = max(needs.Newest, f.since)
-	default:
+	case !f.gateway:
 		needs.Add(f.since, f.name)
 	}
 	if f.values != nil {
@@ -194,7 +188,7 @@ func (f *fieldRule) fit(v reflect.Value, format int, needs *Needs) (removed bool
 			return false, err
 		}
 	}
-	return f.inside.Fit(v, format, needs)
+	return f.inside.fit(v, format, needs)
 }
 
 // empty reports whether omitempty leaves the value out of JSON.

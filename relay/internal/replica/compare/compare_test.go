@@ -138,7 +138,7 @@ func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
 
 		service := r.Nodes["n1"].Service
 		_, err := service.Comparer.Verify(r.Context(), true)
-		if err == nil || service.Metadata.UsesFormat(state.Format9) {
+		if err == nil || service.Metadata.FormatActive(state.Format9) {
 			r.Errorf("the replicas were compared: %v", err)
 		}
 	})

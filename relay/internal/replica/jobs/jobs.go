@@ -45,7 +45,7 @@ func (j *Jobs) stamp() int64 { return j.clock.Now().UnixMilli() }
 // StartJob starts a replay job. If a job with the same id exists, it returns that one.
 func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
 	job.CreatedAt = j.stamp()
-	if j.meta.Format() >= state.Format8 {
+	if j.meta.FormatActive(state.Format8) {
 		job.DropQuotes()
 	}
 	return j.proposeJob(ctx, &metastate.PutJob{Job: job})

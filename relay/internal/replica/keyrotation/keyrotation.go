@@ -28,7 +28,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -87,10 +86,6 @@ func (r *Rotator) rotate(ctx context.Context) (webhooks int, err error) {
 	err = r.onAllNodes(ctx, func(c *change) error {
 		old, _, err := c.needed()
 		if err != nil {
-			return err
-		}
-		// An older program can't read a file with several keys.
-		if err := r.Metadata.UseFormat(ctx, state.Format5); err != nil {
 			return err
 		}
 		if err := c.record(ctx, old); err != nil {

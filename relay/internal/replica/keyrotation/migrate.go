@@ -2,6 +2,7 @@ package keyrotation
 
 import (
 	"context"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"time"
 )
 
@@ -32,7 +33,7 @@ func (r *Rotator) migrate(ctx context.Context) {
 			return
 		case <-time.After(pause):
 		}
-		if r.Metadata.CheckLease() != nil || !r.Metadata.SealsMasked() {
+		if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format8) {
 			continue
 		}
 		done, err := r.migrateOnce(ctx)

@@ -43,7 +43,8 @@ type nodeKeys struct {
 // onAllNodes reserves all nodes and calls do. If a node is down, it does nothing and returns an error that names the
 // node.
 func (r *Rotator) onAllNodes(ctx context.Context, do func(c *change) error) (err error) {
-	if err := r.Metadata.RequireFormat(state.Needs{Format: state.Format5}); err != nil {
+	// An older program can't read a file with several keys.
+	if err := r.Metadata.RequireFormat(ctx, state.Needs{Format: state.Format5}); err != nil {
 		return err
 	}
 	c := &change{Rotator: r, id: rand.Text(), reserved: map[string]bool{}}
@@ -107,8 +108,11 @@ func (c *change) replace(ctx context.Context, want func(has keys) keys) error {
 
 // record stores which keys belong to the cluster: those of the given ones that every node has.
 func (c *change) record(ctx context.Context, all keys) error {
-	format := state.ClusterFormat(c.Metadata.Members.All(), metadata.NodesOf(c.Metadata.Raft()))
-	if format < state.Format9 && !c.Metadata.UsesFormat(state.Format9) {
+	// Right after an upgrade, another node may be about to write the first record, with the keys from before.
+	if err := c.Metadata.ActivateFormat(ctx); err != nil {
+		return err
+	}
+	if !c.Metadata.FormatActive(state.Format9) {
 		return nil
 	}
 

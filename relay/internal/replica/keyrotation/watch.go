@@ -31,7 +31,7 @@ func (g *Guard) Watch() {
 		}
 
 		needsRecord := recorded.Version == 0 || g.isGivenUp(recorded)
-		if needsRecord && g.Metadata.Format() >= state.Format9 {
+		if needsRecord && g.Metadata.CheckLease() == nil && g.Metadata.FormatActive(state.Format9) {
 			if err := g.recordOwn(own, recorded); err != nil {
 				g.Logger.Debug("retrying: failed to record the ids of the secret keys", "error", err)
 			}

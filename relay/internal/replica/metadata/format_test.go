@@ -18,7 +18,7 @@ import (
 // Commands that some node could not apply are rejected, whichever node sends them. Commands that need a newer program
 // are accepted once all nodes run it.
 func TestCommandsWaitForOlderNodes(t *testing.T) {
-	replicatest.WithThreeNodesOf(t, 0, func(r *replicatest.Cluster) {
+	replicatest.WithThreeNodesOf(t, state.FormatDeleteReplayed, func(r *replicatest.Cluster) {
 		n, leader := r.Nodes[replicatest.NodeNames[0]], r.MetaLeader()
 		for _, other := range replicatest.NodeNames {
 			n := r.Nodes[other]
@@ -45,22 +45,18 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 			}
 		}
 		for i, name := range replicatest.NodeNames {
-			if _, err := n.Service.Metadata.Propose(r.Context(), &metastate.ResetToSingleNode{ID: name}); peer.CodeOf(err) != relay.CodeUnavailable {
+			if err := n.Service.Cluster.PauseDeliveries(r.Context(), true); peer.CodeOf(err) != relay.CodeUnavailable {
 				t.Errorf("with %d of three nodes upgraded: %v", i, err)
 			}
-			announce(name, state.Format8) // with a later format, recorded retentions would lock out older nodes
+			announce(name, state.Format8)
 		}
-		for _, name := range replicatest.NodeNames {
-			if got := r.Nodes[name].Service.Metadata.Format(); got != state.Format8 {
-				t.Errorf("%s uses format %d", name, got)
-			}
+
+		if err := n.Service.Metadata.RequireFormat(r.Context(), state.Needs{Format: state.Format8}); err != nil {
+			t.Fatal(err)
 		}
-		// An older node joins, or a node goes back to an older version.
-		announce(replicatest.NodeNames[1], state.FormatDeleteReplayed)
-		r.Publish(n, "evt_1") // earlier, it would have started the totals, which lock out older nodes
-		for _, name := range replicatest.NodeNames {
-			if got := r.Nodes[name].Service.Metadata.Format(); got != state.FormatDeleteReplayed {
-				t.Errorf("%s uses format %d although there is an older node", name, got)
+		for name, n := range r.Nodes {
+			if meta := n.Service.Metadata; !meta.FormatActive(state.Format8) || meta.FormatActive(state.Format9) {
+				t.Errorf("8 is not the newest active format on %s", name)
 			}
 		}
 	})
@@ -68,7 +64,7 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 
 // The leader may be the old node, which would drop the new field. So the node that creates the command rejects it.
 func TestNewFieldWaitsForAllNodes(t *testing.T) {
-	replicatest.WithThreeNodesOf(t, state.FormatPartitionSets-1, func(r *replicatest.Cluster) {
+	replicatest.WithThreeNodesOf(t, state.FormatDeleteReplayed, func(r *replicatest.Cluster) {
 		w := r.Put(r.Nodes[replicatest.NodeNames[0]], "w")
 		for _, name := range replicatest.NodeNames {
 			n := r.Nodes[name].Service
@@ -77,7 +73,7 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 				_, err := n.Jobs.StartJob(r.Context(), &j)
 				return err
 			}
-			for field, j := range map[string]relay.ReplayJob{"event": {Event: "order.created"}, "response_code": {ResponseCode: 500}, "error": {Error: "timeout"}, "all_webhooks": {AllWebhooks: true}} {
+			for field, j := range map[string]relay.ReplayJob{"response_code": {ResponseCode: 500}, "error": {Error: "timeout"}, "all_webhooks": {AllWebhooks: true}} {
 				if err, _ := relay.AsError(job(field, j)); err == nil || err.Code != relay.CodeUnavailable || err.Field != field {
 					t.Errorf("%s accepts a field that other nodes do not know: %v", name, err)
 				}
@@ -150,31 +146,12 @@ func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
 	})
 }
 
-// An older node can join until something newer is used. After that it would stop at the log. The nodes have
-// format 8, because later ones use their format at once, to record their retention.
-func TestUsedFormatKeepsOlderNodesOut(t *testing.T) {
-	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
-		n := r.Nodes["n1"].Service
-		older := func(name string) error {
-			return n.Cluster.AddNode(r.Context(), bootstrap.Member{Node: relay.Node{ID: name, Address: name, CommandFormat: state.FormatDeleteReplayed}, RaftServerID: name})
-		}
-		if err := r.Nodes["n2"].Service.Changes.PutEventType(r.Context(), &relay.EventType{Store: 1, Name: "a.b"}); err != nil {
-			t.Fatal(err)
-		}
-		if err := older("n4"); err != nil {
-			t.Fatalf("an older node cannot join although nothing newer is used: %v", err)
-		}
-		for _, name := range replicatest.NodeNames {
-			if err := r.Nodes[name].Service.Cluster.PauseDeliveries(r.Context(), true); peer.CodeOf(err) != relay.CodeUnavailable {
-				t.Errorf("%s pauses deliveries although n4 does not support it: %v", name, err)
-			}
-		}
-		if _, err := n.Metadata.Propose(r.Context(), &metastate.DeleteNode{ID: "n4"}); err != nil {
-			t.Fatal(err)
-		}
-		r.Pause("n3", true)
-		r.Pause("n3", false)
-		if err := older("n5"); peer.CodeOf(err) != relay.CodeConflict {
+// An older node would stop at the log.
+func TestActiveFormatKeepsOlderNodesOut(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		older := relay.Node{ID: "n4", Address: "n4", CommandFormat: state.Format - 1}
+		err := r.Nodes["n1"].Service.Cluster.AddNode(r.Context(), bootstrap.Member{Node: older, RaftServerID: "n4"})
+		if peer.CodeOf(err) != relay.CodeConflict {
 			t.Errorf("an older node can join: %v", err)
 		}
 	})
@@ -189,8 +166,8 @@ func TestLostDiskDoesNotLowerTheFormat(t *testing.T) {
 		r.AddNode("n3")
 		n := r.Nodes["n1"].Service
 		r.WaitFor("both servers are members", func() bool { return len(n.Metadata.Raft().Members()) == 4 })
-		if got := n.Metadata.Format(); got != state.Format {
-			t.Errorf("format %d", got)
+		if !n.Metadata.FormatActive(state.Format) {
+			t.Error("the format is no longer active")
 		}
 	})
 }

@@ -19,7 +19,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	if n := len(module); n == 0 || n > metastate.MaxModule {
 		return nil, relay.Invalid("module", fmt.Sprintf("has %d bytes, but must have from 1 to %d", n, metastate.MaxModule))
 	}
-	if err := cmp.Or(c.checkDisk(), c.CheckImports(p)); err != nil {
+	if err := cmp.Or(c.checkDisk(), c.CheckImports(ctx, p)); err != nil {
 		return nil, err
 	}
 	sum := sha256.Sum256(module)
@@ -40,11 +40,11 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 
 // CheckImports returns an error if some node lacks a function that a plugin imports. No part of its module may be sent
 // to the nodes then.
-func (c *Changes) CheckImports(p *relay.Plugin) error {
+func (c *Changes) CheckImports(ctx context.Context, p *relay.Plugin) error {
 	if !p.LaterImports {
 		return nil
 	}
-	err := c.group.RequireFormat(state.Needs{Format: state.Format8, Field: "module"})
+	err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format8, Field: "module"})
 	if e, ok := relay.AsError(err); ok && e.Field != "" {
 		e.Message = "older nodes lack functions that this plugin or its JavaScript engine imports, so the " + e.Message
 	}
@@ -53,7 +53,7 @@ func (c *Changes) CheckImports(p *relay.Plugin) error {
 
 // StoreEngine stores the module of an engine, unless scripts refer to it already. They must be created soon after.
 func (c *Changes) StoreEngine(ctx context.Context, module []byte) error {
-	if err := c.group.RequireFormat(state.Needs{Format: state.Format6}); err != nil {
+	if err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format6}); err != nil {
 		return err
 	}
 	if err := c.checkDisk(); err != nil {

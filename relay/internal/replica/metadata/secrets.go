@@ -13,11 +13,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
-// SealsMasked reports whether all nodes can read encrypted URLs and plugin configs.
-func (g *Group) SealsMasked() bool {
-	return g.usedFormat.Load() >= state.Format8 || g.Format() >= state.Format8
-}
-
 // seal returns a webhook in the form in which it is stored. stored is the webhook before the change, or nil.
 func (g *Group) seal(w, stored *relay.Webhook) (_ *relay.Webhook, err error) {
 	keyring := g.opt.Keyring
@@ -26,7 +21,7 @@ func (g *Group) seal(w, stored *relay.Webhook) (_ *relay.Webhook, err error) {
 		sealed.SealedURL = nil // the new URL replaces one that could not be decrypted
 	}
 	// What a wrong secret.key encrypts would be lost when the right one is back.
-	if g.SealsMasked() && (w.Secret.KeyID == "" || keyring.Has(w.Secret.KeyID)) {
+	if g.FormatActive(state.Format8) && (w.Secret.KeyID == "" || keyring.Has(w.Secret.KeyID)) {
 		if sealed, err = keyring.SealMasked(rand.Reader, sealed); err != nil {
 			return nil, err
 		}
@@ -71,7 +66,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.PutWebhook(ctx, again); err != nil || !c.group.SealsMasked() {
+	if _, err := c.PutWebhook(ctx, again); err != nil || !c.group.FormatActive(state.Format8) {
 		return err
 	}
 	chains, err := metastate.ChainsOf(c.group.View(), w.Ordinal)
@@ -118,5 +113,5 @@ func (c *Changes) reseal(w *relay.Webhook) (*relay.Webhook, error) {
 func (g *Group) Outdated(stored *relay.Webhook) bool {
 	current := g.opt.Keyring.ID()
 	return slices.ContainsFunc(stored.KeyIDs(), func(id string) bool { return id != current }) ||
-		access.HasPlainSecrets(stored) && g.SealsMasked()
+		access.HasPlainSecrets(stored) && g.FormatActive(state.Format8)
 }

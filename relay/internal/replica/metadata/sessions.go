@@ -10,7 +10,7 @@ import (
 // EndSession ends a session on every node, and forgets ended sessions with ids below expiredBelow. While the cluster
 // has nodes that can't end sessions, it only stores the audit record, and returns false.
 func (c *Changes) EndSession(ctx context.Context, id, expiredBelow string) (ended bool, err error) {
-	if c.group.Format() < state.Format9 {
+	if !c.group.FormatActive(state.Format9) {
 		return false, c.RecordAudit(ctx)
 	}
 

@@ -52,7 +52,7 @@ func (r *Reporter) Announce(ctx context.Context, judge Judge) {
 		case <-tick.C:
 		}
 
-		if !r.Metadata.Leads() || r.Metadata.Format() < state.Format7 {
+		if !r.Metadata.Leads() || r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format7) {
 			a.announced = nil
 		} else if err := a.round(ctx, judge); err != nil && ctx.Err() == nil {
 			r.Logger.Warn("failed to publish system events about what needs attention; trying again", "error", err)

@@ -76,7 +76,7 @@ func New(opt Options) *Reporter {
 // Down notes that webhook.failing or webhook.disabled was raised for a webhook, so that its recovery is reported too,
 // and its breaker stays open after a restart. It doesn't block.
 func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
-	if r.Metadata.Format() < state.Format7 && !systemevent.Wanted(r.Registry, w, recovered) {
+	if !r.Metadata.FormatActive(state.Format7) && !systemevent.Wanted(r.Registry, w, recovered) {
 		return
 	}
 	r.mu.Lock()
@@ -145,7 +145,7 @@ func (r *Reporter) put(ctx context.Context, c *metastate.PutOutageReport) error 
 
 // report publishes what is due.
 func (r *Reporter) report(ctx context.Context) error {
-	if r.Metadata.Format() < state.Format7 {
+	if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format7) {
 		return nil
 	}
 	if err := r.beginSummaries(ctx); err != nil {

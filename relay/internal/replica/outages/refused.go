@@ -92,7 +92,7 @@ func (r *Refused) store(ctx context.Context) {
 	defer r.writing.Unlock()
 
 	counts := r.listUnstored()
-	if len(counts) == 0 || r.meta.Format() < state.Format9 {
+	if len(counts) == 0 || !r.meta.FormatActive(state.Format9) {
 		return
 	}
 	counts = counts[:min(len(counts), maxRefusedPerCommand)]

@@ -3,12 +3,9 @@ package partition
 import (
 	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -31,7 +28,6 @@ func (p *Publisher) Accept(ctx context.Context, events []partitionstate.NewEvent
 	if err := p.meta.CheckLease(); err != nil {
 		return nil, err
 	}
-	p.checkTraces(ctx, events)
 	return p.withoutReusedIDs(events, func(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 		return p.route(ctx, events)
 	})
@@ -52,26 +48,6 @@ func (p *Publisher) serveForwarded(ctx context.Context, to *Partition, request [
 		return to.admit(ctx, events)
 	})
 	return partitionstate.AppendAccepted(nil, accepted), err
-}
-
-// traceFormatWait limits how long the first publish with a trace waits until the cluster has recorded that it uses the
-// format of traces.
-const traceFormatWait = 5 * time.Second
-
-// checkTraces removes the traces of events if some node could not read them. An event is never refused because of its
-// trace, which the publisher's HTTP client may have added by itself.
-func (p *Publisher) checkTraces(ctx context.Context, events []partitionstate.NewEvent) {
-	if !slices.ContainsFunc(events, func(n partitionstate.NewEvent) bool { return n.Event.Trace != nil }) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, traceFormatWait)
-	defer cancel()
-	if p.meta.UseFormat(ctx, state.Format5) == nil {
-		return
-	}
-	for i := range events {
-		events[i].Event.Trace = nil
-	}
 }
 
 // withoutReusedIDs calls next for all events except those whose id was recently used with another ordering key. Those

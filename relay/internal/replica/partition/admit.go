@@ -19,7 +19,7 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err := p.checkDisk(); err != nil {
 		return nil, err
 	}
-	if err := p.meta.RequireFormat(partitionstate.EventNeeds(events)); err != nil {
+	if err := p.meta.RequireFormat(ctx, partitionstate.EventNeeds(events)); err != nil {
 		return nil, err
 	}
 	webhooks := p.opt.Registry

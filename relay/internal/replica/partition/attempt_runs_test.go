@@ -16,7 +16,7 @@ func TestAttemptsShareRowsFromFormat7(t *testing.T) {
 	for format, wantShared := range map[int]bool{state.Format6: false, state.Format7: true} {
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
 			node := r.Nodes["n1"].Service
-			r.WaitFor("all nodes have reported their format", func() bool { return node.Metadata.Format() == format })
+			r.WaitFor("all nodes have reported their format", func() bool { return node.Metadata.FormatActive(format) })
 			w := &relay.Webhook{ID: "w", Store: 1, Name: "n", Active: true, Events: []string{"*"}}
 			if _, err := node.Changes.PutWebhook(r.Context(), w); err != nil {
 				r.Fatal(err)

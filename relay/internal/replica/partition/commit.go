@@ -53,18 +53,16 @@ func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
 // commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
 // the result of each event.
 func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate.Accepted, error) {
-	// A publish must not wait for another node to record the format, because that node may hang.
-	if !p.triedTotals && (p.meta.UsesFormat(state.Format8) || p.meta.Leads()) {
+	// The totals of a new partition must include its first event.
+	if !p.triedTotals {
 		p.triedTotals = p.StartTotals()
 	}
+
 	c := partitionstate.Accept{Stamp: p.stamp(), Events: make([]partitionstate.NewEvent, 0, count)}
 	for _, request := range batch {
 		c.Events = append(c.Events, request.events...)
 	}
-
-	// The metadata lease may have ended since the events were queued. They must keep their references, because one
-	// event without them makes all earlier events of its type count as unindexed.
-	state.Fit(&c, p.meta.FieldFormat)
+	p.meta.OmitInactive(&c)
 
 	since := time.Now()
 	result, err := p.group.Propose(c.Encode()).Wait()
@@ -77,13 +75,13 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate
 	return result.(*partitionstate.Result).Accepted, nil
 }
 
-// totalsWait limits how long the first publish waits for the totals, whose format the metadata group may have to record.
+// totalsWait limits how long the first publish waits for the totals.
 const totalsWait = time.Second
 
-// StartTotals makes the partition keep the totals of tenants, and reports whether all nodes can. This node must lead
+// StartTotals makes the partition keep the totals of tenants, and reports whether it could try. This node must lead
 // the partition. If the command fails, retention.Keeper sends it again.
 func (p *Partition) StartTotals() bool {
-	if p.meta.Format() < state.Format8 {
+	if p.meta.CheckLease() != nil || !p.meta.FormatActive(state.Format8) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, totalsWait)

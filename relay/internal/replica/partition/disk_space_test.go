@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -29,6 +30,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 	free := uint64(0)
 	d := NewDisk(func() (uint64, uint64, error) { return free, 100 * gb, nil }, slog.New(slog.DiscardHandler))
 	opt := Options{Options: metadata.Options{Registry: registry.New(), Clock: clock.New(nil)}, MaxPending: 1000, Disk: d}
+	opt.Types = catalogue.New()
 	partitions := &Partitions{host: host{opt: opt, meta: &metadata.Group{}}}
 	p := partitions.newPartition(Identity{})
 	p.leading.dispatcher = struct{ partitionstate.Dispatcher }{}

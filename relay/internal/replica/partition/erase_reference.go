@@ -70,7 +70,7 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 		return nil, err
 	}
 	if !q.CountOnly {
-		if err := e.meta.RequireFormat(state.Needs{Format: state.Format9, Field: "ref"}); err != nil {
+		if err := e.meta.RequireFormat(ctx, state.Needs{Format: state.Format9, Field: "ref"}); err != nil {
 			return nil, err
 		}
 	}

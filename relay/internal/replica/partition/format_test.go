@@ -15,10 +15,7 @@ func TestQueuedEventKeepsFieldsOfTheUsedFormatWithoutTheMetadataLease(t *testing
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
 			for _, name := range replicatest.NodeNames {
 				meta := r.Nodes[name].Service.Metadata
-				if err := meta.UseFormat(r.Context(), format); err != nil {
-					r.Fatal(err)
-				}
-				r.WaitFor("the format is in use", func() bool { return meta.UsesFormat(format) })
+				r.WaitFor("the format is in use", func() bool { return meta.FormatActive(format) })
 			}
 
 			for _, n := range r.Nodes {

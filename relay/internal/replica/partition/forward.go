@@ -105,7 +105,7 @@ func clearOwnDuplicates(events []partitionstate.NewEvent, accepted []partitionst
 // callLeader sends events to the leader in one call, which Publisher.serveForwarded receives. If this node has become
 // the leader in the meantime, it admits them itself.
 func (p *Partition) callLeader(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
-	if err := p.meta.RequireFormat(partitionstate.EventNeeds(events)); err != nil {
+	if err := p.meta.RequireFormat(ctx, partitionstate.EventNeeds(events)); err != nil {
 		return nil, err
 	}
 	admitHere := func() ([]partitionstate.Accepted, error) { return p.admit(ctx, events) }
@@ -113,6 +113,7 @@ func (p *Partition) callLeader(ctx context.Context, events []partitionstate.NewE
 		for _, n := range events {
 			n.Event.Targets, n.Event.FilterErrors = nil, nil // the leader matches the webhooks
 		}
+		p.meta.OmitInactive(events)
 		return append([]byte{byte(p.Index)}, encodeForwarded(events)...)
 	}
 	return peer.AtLeader(ctx, p.peers, p, admitHere, peer.MethodAccept, request, partitionstate.DecodeAccepted)

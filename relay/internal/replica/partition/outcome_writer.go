@@ -252,7 +252,6 @@ func endsWithinRequest(entry []*relay.Outcome) bool {
 // committed. More outcomes are queued in the meantime.
 func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	batch := w.fillEntry(first)
-	inRuns := len(batch) >= runsFrom && w.mayUseRuns()
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
@@ -265,9 +264,9 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 		Cursor:       w.sentCursor,
 		Outcomes:     batch,
 		SystemEvents: w.p.systemEventsOf(&reserved, batch),
-		InRuns:       inRuns,
+		InRuns:       len(batch) >= runsFrom,
 	}
-	state.Fit(&c, w.p.meta.FieldFormat)
+	w.p.meta.OmitInactive(&c)
 	data := c.Encode()
 	for {
 		proposal := w.p.group.Propose(data)
@@ -284,13 +283,6 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 		}
 		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
 	}
-}
-
-// mayUseRuns reports whether every node can read attempts that share a row, including nodes that join later.
-func (w *outcomeWriter) mayUseRuns() bool {
-	ctx, cancel := context.WithTimeout(w.ctx, maxBatchWindow)
-	defer cancel()
-	return w.p.meta.UseFormat(ctx, state.Format7) == nil
 }
 
 func overloaded(err error) bool { return errors.Is(err, cluster.ErrOverloaded) }

@@ -61,9 +61,8 @@ type Partitions struct {
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
 
-	erased       atomic.Int64 // events, by all replicas on this node
-	purges       sync.Map     // *purgeRun in progress, by *Partition
-	formatFailed atomic.Bool  // a publish has waited in vain to record the format of references
+	erased atomic.Int64 // events, by all replicas on this node
+	purges sync.Map     // *purgeRun in progress, by *Partition
 }
 
 // New returns the partitions of a node that stops when ctx ends. There are none before Open.

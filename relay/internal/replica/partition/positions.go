@@ -1,8 +1,6 @@
 package partition
 
 import (
-	"context"
-
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -31,10 +29,7 @@ func (w *outcomeWriter) SetPositions(p *partitionstate.Positions) {
 
 // proposePositions does not wait for the commit. If positions are lost, the next leader only reads more events.
 func (w *outcomeWriter) proposePositions(p *partitionstate.Positions) {
-	ctx, cancel := context.WithTimeout(w.ctx, maxBatchWindow)
-	defer cancel()
-
-	if w.p.meta.UseFormat(ctx, state.Format9) == nil {
+	if w.p.meta.FormatActive(state.Format9) {
 		w.p.group.Propose(p.Encode())
 	}
 }

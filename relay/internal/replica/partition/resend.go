@@ -46,7 +46,7 @@ func (e *Events) SelectChain(ctx context.Context, webhook uint32, partition int,
 	if p == nil {
 		return false, relay.NotFound("no such event; it is past its retention")
 	}
-	if p.meta.Format() < state.Format9 {
+	if !p.meta.FormatActive(state.Format9) {
 		return false, nil
 	}
 

@@ -160,7 +160,7 @@ func (c *Clocks) correctTimes() {
 			by, err := c.timeAhead(p)
 			switch certain := c.Clock.Certain(); {
 			case err != nil || by <= clock.MaxOffset:
-			case certain && c.Metadata.Format() >= state.Format5:
+			case certain && c.Metadata.CheckLease() == nil && c.Metadata.FormatActive(state.Format5):
 				c.Logger.Warn("corrected the time of a partition that a wrong clock had moved ahead", "partition", p.ID, "ahead", by)
 				err = c.correctTime(p)
 			case !certain && !c.status.timeAhead.Load():

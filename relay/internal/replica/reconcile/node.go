@@ -78,6 +78,8 @@ func (n *Node) run() {
 		}
 		return err
 	})
+	n.wg.Go(n.followUpgrade)
+	n.retry("activate the command format", n.activateFormat)
 	if n.ctx.Err() != nil {
 		return
 	}

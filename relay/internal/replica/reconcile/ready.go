@@ -28,6 +28,9 @@ func (s *Status) Ready() error {
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
 			return errors.New("the metadata group has no leader yet")
 		}
+		if err := s.checkRunningMembers(); err != nil {
+			return err
+		}
 		return errors.New("this node is still catching up with the metadata group")
 	}
 	if !s.foundLeaders.Load() {

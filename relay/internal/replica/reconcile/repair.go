@@ -57,7 +57,7 @@ func (c *Cluster) Repair(ctx context.Context) (lost []placement.Lost, err error)
 
 // clearStatus returns the status of the cluster as soon as every node that runs tells which replicas it has.
 func (c *Cluster) clearStatus(ctx context.Context) ([]relay.NodeStatus, *relay.Placement, error) {
-	if err := c.Metadata.RequireFormat(state.Needs{Format: state.Format8}); err != nil {
+	if err := c.Metadata.RequireFormat(ctx, state.Needs{Format: state.Format8}); err != nil {
 		return nil, nil, err
 	}
 	for deadline := time.Now().Add(clearWait); ; {

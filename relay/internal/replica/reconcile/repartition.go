@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -184,7 +183,7 @@ func (r *Reconciler) needsMorePartitions(nodes []relay.NodeStatus, placed *relay
 	if r.shortage.nodes != n { // more nodes may be joining
 		r.shortage.nodes, r.shortage.since = n, time.Now()
 	}
-	if time.Since(r.shortage.since) < r.AutoRepartitionAfter || r.Metadata.Format() < state.FormatPartitionSets {
+	if time.Since(r.shortage.since) < r.AutoRepartitionAfter || r.Metadata.CheckLease() != nil {
 		return false
 	}
 	r.shortage.nodes = 0

@@ -165,12 +165,12 @@ func TestFoundersKeepTheirPartitions(t *testing.T) {
 	})
 }
 
-func TestRepartitionNeedsAValidCountAndNewNodes(t *testing.T) {
-	replicatest.WithThreeNodesOf(t, state.FormatPartitionSets-1, func(r *replicatest.Cluster) {
+func TestRepartitionNeedsAValidCount(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
-		for partitions, want := range map[int]string{0: relay.CodeInvalid, 65: relay.CodeInvalid, 6: relay.CodeUnavailable, 4: ""} {
+		for partitions, want := range map[int]string{0: relay.CodeInvalid, 65: relay.CodeInvalid, 4: ""} {
 			if err := n.Cluster.Repartition(r.Context(), partitions); peer.CodeOf(err) != want {
-				r.Errorf("%d partitions with an older program: %v", partitions, err)
+				r.Errorf("%d partitions: %v", partitions, err)
 			}
 		}
 	})
@@ -219,7 +219,7 @@ func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
 		r.Format = state.FormatPartitionSets - 1
 		r.Restart("n3")
 		time.Sleep(time.Minute)
-		if r.Nodes["n3"].Service.Partitions.All() != nil || n.Metadata.Format() != state.Format {
+		if r.Nodes["n3"].Service.Partitions.All() != nil || !n.Metadata.FormatActive(state.Format) {
 			r.Error("a node that went back to an older version opens its partitions")
 		}
 	})

@@ -51,7 +51,7 @@ func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command [
 	k.deleted.mu.Lock()
 	k.deleted.byReason[reason] += result.Dropped
 	k.deleted.mu.Unlock()
-	if k.Metadata.Format() >= state.Format8 {
+	if k.Metadata.FormatActive(state.Format8) {
 		note := &metastate.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: result.Dropped}
 		if _, err := k.Metadata.Propose(ctx, note); err != nil {
 			k.Logger.Warn("failed to record deleted failures for edgerelay doctor", "error", err)

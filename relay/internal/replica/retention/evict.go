@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -137,7 +138,7 @@ func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err e
 	wanted := excess + limit/100*evictPercent
 	p.takeDetails(wanted - p.freed())
 	if p.freed() < needed {
-		exhausted = !p.takeEvents(wanted, k.hasFormat9())
+		exhausted = !p.takeEvents(wanted, k.Metadata.FormatActive(state.Format9))
 	}
 	if err := p.err(); err != nil {
 		return nil, false, err

@@ -61,7 +61,7 @@ func (k *Keeper) findProblems() {
 
 func (k *Keeper) overLimitAdvice() string {
 	switch {
-	case !k.hasFormat9():
+	case !k.Metadata.FormatActive(state.Format9):
 		return "upgrade all nodes, so that whole events can be deleted"
 	case k.Node.Usage().Pinned:
 		return "space is freed when the running backup or copy of a replica ends"

@@ -75,11 +75,6 @@ func (k *Keeper) progressOf(p *partition.Partition) *progress {
 	return k.progress[p.ID]
 }
 
-// hasFormat9 reports whether all nodes know format 9. Once the format is in use, the answer needs no lease.
-func (k *Keeper) hasFormat9() bool {
-	return k.Metadata.UsesFormat(state.Format9) || k.Metadata.Format() >= state.Format9
-}
-
 // Run deletes data that is past its retention or exceeds the size limit. It also stores the last use of API keys and
 // deletes unused plugins.
 func (k *Keeper) Run() {
@@ -175,7 +170,7 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 	}
 
 	c := partitionstate.Expire{FailedBefore: at, Day: uint32(max(at, 0) / (24 * 3600 * 1000)), Details: number}
-	if k.hasFormat9() {
+	if k.Metadata.FormatActive(state.Format9) {
 		c.ReplaysBefore = k.Metadata.Pauses().Back(time.UnixMilli(at), k.Partitions.Retention()).UnixMilli()
 	}
 
@@ -217,7 +212,7 @@ func (k *Keeper) proposeExpiry(p *partition.Partition, c partitionstate.Expire, 
 // deleteReplayed deletes expired events that were kept only for a dead letter which has since been replayed. It waits
 // until the attempts of that replay, those numbered below the given one, are past the retention too.
 func (k *Keeper) deleteReplayed(ctx context.Context, p *partition.Partition, done *progress, below uint64) error {
-	if k.Metadata.Format() < state.FormatDeleteReplayed {
+	if k.Metadata.CheckLease() != nil {
 		return nil
 	}
 	if done.checkedAttempt != below {

@@ -43,7 +43,10 @@ func (k *Keeper) recordLimits(ctx context.Context) error {
 	}
 
 	own := k.ownLimits()
-	if self.Retention != nil && sameLimits(*self.Retention, own) || k.Metadata.Format() < state.Format9 {
+	if self.Retention != nil && sameLimits(*self.Retention, own) {
+		return nil
+	}
+	if k.Metadata.CheckLease() != nil || !k.Metadata.FormatActive(state.Format9) {
 		return nil
 	}
 

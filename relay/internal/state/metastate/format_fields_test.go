@@ -42,16 +42,16 @@ func TestNewFieldsWaitForAllNodes(t *testing.T) {
 		needs   state.Needs
 		want    string
 	}{
-		"nothing new":                       {guarded{Name: "a", Mode: "fast"}, 1, state.Needs{Format: 1, Newest: 1}, `{"name":"a","mode":"fast"}`},
-		"a new field":                       {guarded{Region: "eu"}, 5, state.Needs{Format: 6, Field: "region", Newest: 6}, `{"name":"","region":"eu"}`},
-		"a new value":                       {guarded{Mode: "lazy"}, 5, state.Needs{Format: 6, Field: "mode", Newest: 6}, `{"name":"","mode":"lazy"}`},
-		"a new value in a list":             {guarded{Modes: []string{"fast", "lazy"}}, 5, state.Needs{Format: 6, Field: "modes", Newest: 6}, `{"name":"","modes":["fast","lazy"]}`},
-		"a new field inside":                {guarded{Inner: &guarded2{Size: 3}}, 5, state.Needs{Format: 6, Field: "size", Newest: 6}, `{"name":"","inner":{"size":3}}`},
-		"the gateway's field":               {guarded{Agent: "cli"}, 6, state.Needs{Format: 1, Newest: 1}, `{"name":""}`},
-		"the gateway's field, known to all": {guarded{Agent: "cli"}, 7, state.Needs{Format: 1, Newest: 7}, `{"name":"","agent":"cli"}`},
-		"the gateway's field inside": {guarded{Many: []guarded2{{Source: 3}}, ByName: map[string]guarded2{"a": {Source: 3}}}, 5, state.Needs{Format: 1, Newest: 1},
+		"nothing new":                       {guarded{Name: "a", Mode: "fast"}, 1, state.Needs{Format: 1}, `{"name":"a","mode":"fast"}`},
+		"a new field":                       {guarded{Region: "eu"}, 5, state.Needs{Format: 6, Field: "region"}, `{"name":"","region":"eu"}`},
+		"a new value":                       {guarded{Mode: "lazy"}, 5, state.Needs{Format: 6, Field: "mode"}, `{"name":"","mode":"lazy"}`},
+		"a new value in a list":             {guarded{Modes: []string{"fast", "lazy"}}, 5, state.Needs{Format: 6, Field: "modes"}, `{"name":"","modes":["fast","lazy"]}`},
+		"a new field inside":                {guarded{Inner: &guarded2{Size: 3}}, 5, state.Needs{Format: 6, Field: "size"}, `{"name":"","inner":{"size":3}}`},
+		"the gateway's field":               {guarded{Agent: "cli"}, 6, state.Needs{Format: 1}, `{"name":""}`},
+		"the gateway's field, known to all": {guarded{Agent: "cli"}, 7, state.Needs{Format: 1}, `{"name":"","agent":"cli"}`},
+		"the gateway's field inside": {guarded{Many: []guarded2{{Source: 3}}, ByName: map[string]guarded2{"a": {Source: 3}}}, 5, state.Needs{Format: 1},
 			`{"name":"","many":[{}],"by_name":{"a":{}}}`},
-		"both": {guarded{Region: "eu", Agent: "cli"}, 5, state.Needs{Format: 6, Field: "region", Newest: 6}, `{"name":"","region":"eu"}`},
+		"both": {guarded{Region: "eu", Agent: "cli"}, 5, state.Needs{Format: 6, Field: "region"}, `{"name":"","region":"eu"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			body := c.command.Encode()

@@ -78,7 +78,7 @@ type Result struct {
 func (r *Result) AffectsRegistry() bool {
 	return r.Webhook != nil || len(r.Plugins) > 0 || r.Type != nil || r.Tenant != nil || len(r.Keys) > 0 ||
 		r.Node != nil || r.Placement != nil || r.Job != nil || r.Pauses != nil || r.Comparison != nil ||
-		len(r.Refreshed) > 0 || r.Inbound != nil || r.EndedSession != ""
+		len(r.Refreshed) > 0 || r.Inbound != nil || r.EndedSession != "" || r.Format != 0
 }
 
 // Encode writes the command.

@@ -15,7 +15,7 @@ func TestOlderNodesGetNoTraces(t *testing.T) {
 	c := &Accept{Events: []NewEvent{{Event: sampleEvent()}, {Event: sampleEvent()}}}
 	plain := c.Encode()
 	if n := testing.AllocsPerRun(100, func() {
-		state.Fit(c, func() int { panic("nothing depends on the format") })
+		state.OmitNewer(c, state.Format)
 		if EventNeeds(c.Events).Format != state.FirstFormat {
 			t.Error("the events need a later format")
 		}
@@ -23,13 +23,13 @@ func TestOlderNodesGetNoTraces(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 	c.Events[1].Event.Trace = &relay.TraceContext{Flags: relay.TraceSampled}
-	if state.Fit(c, func() int { return state.Format5 }); c.Events[1].Event.Trace == nil || EventNeeds(c.Events).Format != state.FirstFormat {
+	if state.OmitNewer(c, state.Format5); c.Events[1].Event.Trace == nil || EventNeeds(c.Events).Format != state.FirstFormat {
 		t.Error("the trace is lost, or the event is refused")
 	}
 	if sent, _, err := Check(c.Encode(), state.FormatDeleteReplayed); err != nil || !bytes.Equal(sent, plain) {
 		t.Errorf("an older node gets the trace of a checked command: %v", err)
 	}
-	if state.Fit(c, func() int { return state.FormatDeleteReplayed }); !bytes.Equal(c.Encode(), plain) {
+	if state.OmitNewer(c, state.FormatDeleteReplayed); !bytes.Equal(c.Encode(), plain) {
 		t.Error("an older node gets the trace")
 	}
 	c.Events[0].Event.Customer = "blue"

@@ -83,7 +83,7 @@ func EventNeeds(events []NewEvent) state.Needs {
 	for i := range events {
 		if newEventRules.Used(reflect.ValueOf(&events[i])) {
 			needs := state.Needs{Format: state.FirstFormat}
-			_, _ = newEventRules.Fit(reflect.ValueOf(events), state.Format, &needs) // the API has checked the values
+			_, _ = state.CheckFields(events, state.Format, &needs) // the API has checked the values
 			return needs
 		}
 	}
