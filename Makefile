@@ -67,10 +67,10 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
 	go generate ./relay/internal/api/openapi
-	go generate ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay
+	go generate ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay/internal/program
 
 offered: ## Record the routes, flags, metrics, Go names and stored formats of a release, which later releases must keep
-	$(TEST) ./cmd/edgerelay ./relay/internal/api ./relay/server ./sdk \
+	$(TEST) ./cmd/edgerelay/internal/program ./relay/internal/api ./relay/server ./sdk \
 		./relay/internal/state/metastate ./relay/internal/state/partitionstate -run Offered -add-release
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)

@@ -18,6 +18,8 @@ import (
 const (
 	module     = "github.com/omnisales/edgerelay/"
 	program    = "cmd/edgerelay"
+	commands   = program + "/internal/program"
+	servecmd   = program + "/internal/servecmd"
 	server     = "relay/server"
 	servertest = "relay/server/servertest"
 	internal   = "relay/internal/"
@@ -37,14 +39,17 @@ var wrappers = map[string][]string{
 		api, api + "/web", api + "/webtest", api + "/probes", api + "/publishing", api + "/sessions",
 		api + "/inbounds", program + "/internal/bench", servertest,
 	},
-	"github.com/alecthomas/kong":    {program, program + "/internal/cli", program + "/internal/cli/clitest", server, servertest},
+	"github.com/alecthomas/kong": {
+		commands, commands + "/generate", servecmd, program + "/internal/cli", program + "/internal/cli/clitest",
+		server, servertest,
+	},
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/coreos/go-oidc":     {api + "/openid"},
 	"golang.org/x/oauth2":           {api + "/openid"},
 	"github.com/aws":                {internal + "deliver/sender"},
 	"github.com/golang-jwt":         {internal + "deliver/token"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},
-	"go.yaml.in/yaml":               {program, program + "/internal/applycmd", program + "/internal/yamlfile", api + "/openapi"},
+	"go.yaml.in/yaml":               {servecmd, program + "/internal/applycmd", program + "/internal/yamlfile", api + "/openapi"},
 	"github.com/prometheus":         {api, api + "/probes", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},
@@ -137,8 +142,10 @@ func refuse(pkg, name string) string {
 		return ""
 	case strings.HasPrefix(local, "cmd/") && !strings.HasPrefix(pkg, "cmd/"):
 		return "nothing depends on the program"
-	case strings.HasSuffix(local, "cmd") && pkg != program && !strings.HasSuffix(pkg, "test"):
-		return "only cmd/edgerelay runs commands: what several of them need belongs in its package cli"
+	case pkg == servecmd && local == program+"/internal/plugincmd":
+		return "" // a node starts the command that compiles plugins
+	case strings.HasSuffix(local, "cmd") && !within(pkg, commands):
+		return "only package program runs commands: what several of them need belongs in package cli"
 	case pkg == "cluster" || strings.HasPrefix(pkg, "cluster/"):
 		if local != "cluster" && !strings.HasPrefix(local, "cluster/") {
 			return "cluster knows nothing about webhooks"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster/syncedfile"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/certs"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -25,12 +25,12 @@ func TestClusterCAIsReplacedWithoutDowntime(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name ...string) string { return filepath.Join(append([]string{dir}, name...)...) }
 	for _, certs := range []string{"certs", "certs-new"} {
-		local(t, "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").Want(t, 0)
+		clitest.Local(t, "cluster", "init-ca", "--dir", file(certs), "node-1", "node-2", "node-3").Want(t, 0)
 	}
 	install := func(node, from, cas string) {
-		put(t, file(node, "ca.pem"), cas)
-		put(t, file(node, "node.pem"), readText(t, file(from, node+".pem")))
-		put(t, file(node, "node.key"), readText(t, file(from, node+".key")))
+		clitest.WriteFile(t, file(node, "ca.pem"), cas)
+		clitest.WriteFile(t, file(node, "node.pem"), readText(t, file(from, node+".pem")))
+		clitest.WriteFile(t, file(node, "node.key"), readText(t, file(from, node+".key")))
 	}
 	before, after := readText(t, file("certs", "ca.pem")), readText(t, file("certs-new", "ca.pem"))
 	for i := range 3 {
@@ -101,15 +101,4 @@ func readText(t testing.TB, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-// put writes a file so that it is replaced at once, as tools do.
-func put(t testing.TB, path, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := syncedfile.Write(path, []byte(text)); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -92,7 +93,7 @@ func newWalkthrough(t *testing.T) *walkthrough {
 	slack := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(slack.Close)
 	slackCA := filepath.Join(t.TempDir(), "slack.pem")
-	put(t, slackCA, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: slack.Certificate().Raw})))
+	clitest.WriteFile(t, slackCA, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: slack.Certificate().Raw})))
 
 	onLoopback := strings.NewReplacer(
 		"10.0.0.1:8080", free[0], "10.0.0.2:8080", free[1], "10.0.0.3:8080", free[2],

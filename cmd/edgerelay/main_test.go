@@ -5,22 +5,20 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// Tests belong here only if they need a process or the whole tree of commands. The others use package servertest.
+// Tests belong here only if they need a process. The others use package servertest.
 //
 // The test binary also acts as the program, so that child.Start can run it as a separate process that can be killed.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
-		os.Exit(run(os.Args[1:]))
+		main()
 	}
 	os.Exit(servertest.MainWithTCP(m))
 }
@@ -40,13 +38,6 @@ func startNode(t testing.TB, dir string, flags ...string) *child.Process {
 
 func apiOf(n *child.Process) servertest.API { return servertest.API{URL: n.URL} }
 
-// local runs a command that needs no node, in this process.
-func local(t testing.TB, args ...string) clitest.Result {
-	var out, errs strings.Builder
-	code := cli.Report(&errs, execute(t.Context(), args, &cli.Terminal{Out: &out, Err: &errs}))
-	return clitest.Result{Code: code, Out: out.String(), Err: errs.String()}
-}
-
 // command runs the program as a process against a node.
 func command(t testing.TB, server string, args ...string) clitest.Result {
 	t.Helper()
@@ -65,14 +56,4 @@ func commandIn(t testing.TB, server, stdin string, args ...string) clitest.Resul
 		t.Fatal(err)
 	}
 	return clitest.Result{Code: cmd.ProcessState.ExitCode(), Out: out.String(), Err: errs.String()}
-}
-
-// The tests of the client commands can't import the program, so they have a tree of their own.
-func TestClientCommandsAreTestedUnderTheirNames(t *testing.T) {
-	for tested := range reflect.TypeFor[clitest.Commands]().Fields() {
-		offered, _ := reflect.TypeFor[program]().FieldByName(tested.Name)
-		if offered.Type != tested.Type || offered.Tag.Get("name") != "" || offered.Tag.Get("aliases") != tested.Tag.Get("aliases") {
-			t.Errorf("clitest has %s %v `%s`, and the program %v `%s`", tested.Name, tested.Type, tested.Tag, offered.Type, offered.Tag)
-		}
-	}
 }

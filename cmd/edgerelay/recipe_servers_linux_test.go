@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -102,7 +103,7 @@ func (r *recipeTest) fetch(method, url, body string) string {
 
 func (r *recipeTest) apply(recipe string) {
 	dir := r.TempDir()
-	local(r, "recipe", recipe, "--dir", dir).Want(r, 0, "a real server")
+	clitest.Local(r, "recipe", recipe, "--dir", dir).Want(r, 0, "a real server")
 	command(r, r.node.URL, "apply", "-f", dir).Want(r, 0)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -32,19 +33,19 @@ func TestRecover(t *testing.T) {
 		r.at(i).Kill()
 	}
 	dir := filepath.Join(r.Dir, child.NodeName(2))
-	local(t, "cluster", "recover", "--data-dir", dir).Want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
+	clitest.Local(t, "cluster", "recover", "--data-dir", dir).Want(t, 1, "partition 3", "node-1,node-2,node-3", "nothing was changed", "--yes")
 	before, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	yes := []string{"cluster", "recover", "--data-dir", dir, "--yes"}
-	local(t, yes...).Want(t, 0, "recovered")
+	clitest.Local(t, yes...).Want(t, 0, "recovered")
 	// As if the node had been killed before it wrote the cluster record.
 	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), before, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	local(t, yes...).Want(t, 0, "recovered")
-	local(t, yes...).Want(t, 0, "nothing to do")
+	clitest.Local(t, yes...).Want(t, 0, "recovered")
+	clitest.Local(t, yes...).Want(t, 0, "nothing to do")
 	after, err := os.ReadFile(filepath.Join(dir, "cluster.json"))
 	if err != nil || strings.Contains(string(after), child.NodeName(0)) {
 		t.Errorf("the founding is %s, %v", after, err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/certs"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -48,12 +49,12 @@ func startReloaded(t testing.TB, config string) *reloadedNode {
 	t.Helper()
 	r := &reloadedNode{TB: t, dir: t.TempDir()}
 	for _, name := range []string{"one", "two"} { // each has a CA of its own
-		local(t, "cluster", "init-ca", "--dir", r.file(name), "localhost").Want(t, 0)
+		clitest.Local(t, "cluster", "init-ca", "--dir", r.file(name), "localhost").Want(t, 0)
 	}
 	r.copy("one/localhost.pem", "api.pem")
 	r.copy("one/localhost.key", "api.key")
-	put(t, r.file("admin.key"), "first-admin-key-1234")
-	put(t, r.file("config.yaml"), config)
+	clitest.WriteFile(t, r.file("admin.key"), "first-admin-key-1234")
+	clitest.WriteFile(t, r.file("config.yaml"), config)
 	var err error
 	r.node, err = child.StartWith(t.Context(), (*exec.Cmd).Start, &r.log, "serve", "--config", r.file("config.yaml"), "--data-dir", r.file("data"), "--http-addr", "127.0.0.1:0",
 		"--log-format", "json", "--admin-key-file", r.file("admin.key"), "--tls-cert", r.file("api.pem"), "--tls-key", r.file("api.key"))
@@ -68,7 +69,7 @@ func (r *reloadedNode) file(name string) string { return filepath.Join(r.dir, na
 
 func (r *reloadedNode) copy(from, to string) {
 	r.Helper()
-	put(r, r.file(to), readText(r, r.file(from)))
+	clitest.WriteFile(r, r.file(to), readText(r, r.file(from)))
 }
 
 // hangUp sends SIGHUP, and waits until the node has handled it.
@@ -120,8 +121,8 @@ func TestHangUpReloadsFiles(t *testing.T) {
 	servertest.Eventually(t, "the node responds", func() bool { return r.status(old, "GET", "/api/cluster", "first-admin-key-1234", "") == 200 })
 
 	r.copy("two/localhost.pem", "api.pem") // the key follows later
-	put(t, r.file("admin.key"), "short-secret")
-	put(t, r.file("config.yaml"), "log-level: debug\nretention: never\n")
+	clitest.WriteFile(t, r.file("admin.key"), "short-secret")
+	clitest.WriteFile(t, r.file("config.yaml"), "log-level: debug\nretention: never\n")
 	r.hangUp()
 	log := r.log.String() // all of it, because the node also looks at its certificates by itself, and logs a fault once
 	for _, want := range []string{"doesn't belong to the certificate", "--admin-key-file must contain", "config.yaml: line 2: --retention"} {
@@ -134,8 +135,8 @@ func TestHangUpReloadsFiles(t *testing.T) {
 	}
 
 	r.copy("two/localhost.key", "api.key")
-	put(t, r.file("admin.key"), "second-admin-key-1234")
-	put(t, r.file("config.yaml"), "log-level: warn\nmax-backlog: 5000\n")
+	clitest.WriteFile(t, r.file("admin.key"), "second-admin-key-1234")
+	clitest.WriteFile(t, r.file("config.yaml"), "log-level: warn\nmax-backlog: 5000\n")
 	r.hangUpQuietly()
 	if s := r.status(old, "GET", "/api/cluster", "second-admin-key-1234", ""); s != 200 {
 		t.Errorf("on the connection with the old certificate: %d", s)
@@ -159,7 +160,7 @@ func TestHangUpChangesRetentionAndDestinations(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer receiver.Close()
 	config := filepath.Join(t.TempDir(), "config.yaml")
-	put(t, config, "retention: 7d\nallow-destinations: 127.0.0.0/8\n")
+	clitest.WriteFile(t, config, "retention: 7d\nallow-destinations: 127.0.0.0/8\n")
 	n := startNode(t, t.TempDir(), "--config", config)
 	slow := `,"max_retries":9,"retry":{"initial_delay_ms":3600000,"max_delay_ms":3600000}`
 	create := func() *servertest.Response {
@@ -172,7 +173,7 @@ func TestHangUpChangesRetentionAndDestinations(t *testing.T) {
 	var webhook servertest.Created
 	created.Into(t, &webhook)
 	for _, networks := range []string{"10.0.0.0/8", "127.0.0.0/8", ""} { // without any, the open API allows loopback addresses
-		put(t, config, "retention: 2h\nretention-bytes: 1GB\nallow-destinations: "+networks+"\n")
+		clitest.WriteFile(t, config, "retention: 2h\nretention-bytes: 1GB\nallow-destinations: "+networks+"\n")
 		if err := n.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -67,7 +68,7 @@ func TestStopWhileWaitingForCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	local(t, "cluster", "init-ca", "--dir", dir, "n").Want(t, 0)
+	clitest.Local(t, "cluster", "init-ca", "--dir", dir, "n").Want(t, 0)
 	node := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir", filepath.Join(dir, "data"), "--http-addr", addresses[0], "--tls-cert", filepath.Join(dir, "n.pem"), "--tls-key", filepath.Join(dir, "n.key"),
 		"--log-format", "json", "--cluster-addr", addresses[1], "--join", addresses[1]+","+addresses[2])
 	var log bytes.Buffer

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source/dbtest"
 )
 
@@ -25,7 +26,7 @@ func newOutboxDatabase(t *testing.T, server *dbtest.Server) *outboxDatabase {
 	t.Helper()
 	o := &outboxDatabase{Server: server}
 	o.dsn, o.db = server.NewDatabase(t)
-	schema := local(t, "source", server.Kind, "--print-schema")
+	schema := clitest.Local(t, "source", server.Kind, "--print-schema")
 	schema.Want(t, 0)
 	o.exec(t, schema.Out)
 	return o

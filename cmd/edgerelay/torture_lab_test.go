@@ -22,6 +22,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/nettest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -64,7 +65,7 @@ func newLab(t testing.TB, size int, seed uint64) *lab {
 		l.check(err)
 		l.logs = append(l.logs, log)
 	}
-	local(t, append([]string{"cluster", "init-ca", "--dir", l.dir}, names...)...).Want(t, 0)
+	clitest.Local(t, append([]string{"cluster", "init-ca", "--dir", l.dir}, names...)...).Want(t, 0)
 	l.check(os.WriteFile(filepath.Join(l.dir, "admin.key"), []byte(labKey), 0o600))
 	l.makeDisk()
 	l.start(l.all()...)

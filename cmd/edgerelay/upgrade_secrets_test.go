@@ -16,6 +16,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -131,7 +132,7 @@ func upgradeData(t *testing.T, program string) (dataDir string) {
 	old.Nodes[0].Stop()
 
 	key := filepath.Join(old.DataDir(0), "secret.key")
-	local(t, "cluster", "restore", backup, "--data-dir", restored, "--secret-key", key, "--deliver").Want(t, 0)
+	clitest.Local(t, "cluster", "restore", backup, "--data-dir", restored, "--secret-key", key, "--deliver").Want(t, 0)
 	s.check(t, startNode(t, restored, "--cluster-addr", "127.0.0.1:0"), restored)
 	return old.DataDir(0)
 }

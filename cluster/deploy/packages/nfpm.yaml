@@ -39,9 +39,9 @@ contents:
   - src: cluster/deploy/config.yaml
     dst: /etc/edgerelay/config.yaml
     type: config|noreplace
-  - src: cmd/edgerelay/completion.bash
+  - src: cmd/edgerelay/internal/program/completion.bash
     dst: /usr/share/bash-completion/completions/edgerelay
-  - src: cmd/edgerelay/completion.fish
+  - src: cmd/edgerelay/internal/program/completion.fish
     dst: /usr/share/fish/vendor_completions.d/edgerelay.fish
   - src: LICENSE
     dst: /usr/share/doc/edgerelay/copyright

@@ -155,3 +155,8 @@ func (m pathMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error 
 	}
 	return m.next.Decode(ctx, target)
 }
+
+// Variable returns the name of a flag's environment variable, such as EDGERELAY_DATA_DIR.
+func Variable(flag string) string {
+	return "EDGERELAY_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}

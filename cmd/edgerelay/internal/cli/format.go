@@ -144,3 +144,24 @@ func DeliveryStatus(status string) string { return strings.Replace(status, "dead
 func WebhookStatus(status string) string {
 	return strings.NewReplacer("breaker_open", "on hold", "disabled", "switched off").Replace(status)
 }
+
+// Wrap breaks text into lines of at most width characters.
+func Wrap(text string, width int) string {
+	var b strings.Builder
+	column := 0
+	for word := range strings.FieldsSeq(text) {
+		n := len([]rune(word))
+		switch {
+		case column == 0:
+		case column+1+n > width:
+			b.WriteByte('\n')
+			column = 0
+		default:
+			b.WriteByte(' ')
+			column++
+		}
+		b.WriteString(word)
+		column += n
+	}
+	return b.String()
+}

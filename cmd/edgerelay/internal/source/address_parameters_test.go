@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 )
 
 var noLog = slog.New(slog.DiscardHandler)
@@ -116,7 +114,7 @@ func TestUnusableParameterIsNamed(t *testing.T) {
 	} {
 		for parameter := range strings.FieldsSeq(parameters) {
 			name, _, _ := strings.Cut(parameter, "=")
-			r := start(t, clitest.NoNode, command+"://u:hunter2@127.0.0.1:1/d?"+parameter, command).wait(t)
+			r := start(t, noNode, command+"://u:hunter2@127.0.0.1:1/d?"+parameter, command).wait(t)
 			if strings.Contains(r.Want(t, 2, name).Out, "hunter2") {
 				t.Errorf("the error for %s has the password", name)
 			}
@@ -126,7 +124,7 @@ func TestUnusableParameterIsNamed(t *testing.T) {
 
 func TestLogNamesEachHostThatFails(t *testing.T) {
 	for _, command := range []string{"postgres", "mysql"} {
-		reader := start(t, clitest.NoNode, command+"://u@127.0.0.1:1,127.0.0.1:2/d", command)
+		reader := start(t, noNode, command+"://u@127.0.0.1:1,127.0.0.1:2/d", command)
 		reader.waitFor(t, "waiting for the source")
 		reader.stop().Want(t, 0, "127.0.0.1:1: ", "127.0.0.1:2: ")
 	}

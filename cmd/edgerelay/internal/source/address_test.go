@@ -11,8 +11,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 )
 
 // A part of the password would otherwise appear in an error as the name of a host, a database or a parameter.
@@ -34,7 +32,7 @@ func TestMalformedAddressIsNotQuoted(t *testing.T) {
 	} {
 		for _, address := range addresses {
 			t.Run(address, func(t *testing.T) {
-				r := start(t, clitest.NoNode, address, command).wait(t).Want(t, 2, "such as "+command+"://")
+				r := start(t, noNode, address, command).wait(t).Want(t, 2, "such as "+command+"://")
 				if strings.Contains(r.Out, "hunter2") {
 					t.Error("the error has the password")
 				}
@@ -44,7 +42,7 @@ func TestMalformedAddressIsNotQuoted(t *testing.T) {
 }
 
 func TestMissingAddressNamesTheVariable(t *testing.T) {
-	start(t, clitest.NoNode, "", "postgres").wait(t).Want(t, 2, "address is missing", dsnVariable)
+	start(t, noNode, "", "postgres").wait(t).Want(t, 2, "address is missing", dsnVariable)
 }
 
 func TestAddressInsteadOfItsFileIsNotQuoted(t *testing.T) {
@@ -55,7 +53,7 @@ func TestAddressInsteadOfItsFileIsNotQuoted(t *testing.T) {
 }
 
 func TestAddressAsAnArgumentIsNotQuoted(t *testing.T) {
-	r := start(t, clitest.NoNode, "", "postgres", "postgres://shop:hunter2@127.0.0.1:1/shop").wait(t).Want(t, 2, dsnVariable)
+	r := start(t, noNode, "", "postgres", "postgres://shop:hunter2@127.0.0.1:1/shop").wait(t).Want(t, 2, dsnVariable)
 	if strings.Contains(r.Out, "hunter2") {
 		t.Error("the error has the password")
 	}

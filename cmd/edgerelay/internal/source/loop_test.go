@@ -15,7 +15,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -72,7 +71,7 @@ func TestReaderUsesTheNextNodeIfOneFails(t *testing.T) {
 			_, _ = io.Copy(io.Discard, r.Body)
 			<-r.Context().Done()
 		})
-		servers := []string{clitest.NoNode, servertest.Respond(t, 404, "another site"), hangs, n.URL}
+		servers := []string{noNode, servertest.Respond(t, 404, "another site"), hangs, n.URL}
 		log, err := records.publish(t.Context(), readerFlags{Servers: servers})
 		if err != nil || strings.Count(log, "waiting for the cluster") != 1 || !strings.Contains(log, "--server") ||
 			!strings.Contains(log, "the cluster works again") {

@@ -10,14 +10,18 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/resulttest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
+
+// noNode is an address on which nothing listens.
+const noNode = "http://127.0.0.1:1"
 
 func TestMain(m *testing.M) {
 	os.Unsetenv(dsnVariable)
 	os.Setenv("GOMEMLIMIT", "off") // a reader's own limit would apply to the nodes in this process too
-	os.Exit(clitest.Main(m))
+	os.Unsetenv("EDGERELAY_SERVER")
+	os.Exit(servertest.Main(m))
 }
 
 // running is a command that runs in the background.
@@ -65,7 +69,7 @@ func (r *running) String() string {
 }
 
 // wait waits until the command ends by itself.
-func (r *running) wait(t *testing.T) clitest.Result {
+func (r *running) wait(t *testing.T) resulttest.Result {
 	t.Helper()
 	servertest.Eventually(t, "the end of the command", func() bool {
 		select {
@@ -78,10 +82,10 @@ func (r *running) wait(t *testing.T) clitest.Result {
 	return r.stop()
 }
 
-func (r *running) stop() clitest.Result {
+func (r *running) stop() resulttest.Result {
 	r.cancel()
 	<-r.done
-	return clitest.Result{Code: r.code, Out: r.String()}
+	return resulttest.Result{Code: r.code, Out: r.String()}
 }
 
 func (r *running) waitFor(t *testing.T, text string) {

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source/dbtest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -275,7 +274,7 @@ func testStandby(s *shop) {
 
 func testStandbyWithAnotherRoute(s *shop) {
 	s.exec(insertion("a"))
-	first := s.start("--server", clitest.NoNode)
+	first := s.start("--server", noNode)
 	first.waitFor(s.T, "waiting for the cluster")
 	s.start()
 	s.wantIDs("a")
@@ -343,7 +342,7 @@ func testMistakes(s *shop) {
 }
 
 func testMetrics(s *shop) {
-	reader := s.start("--server", clitest.NoNode, "--metrics-addr", "127.0.0.1:0")
+	reader := s.start("--server", noNode, "--metrics-addr", "127.0.0.1:0")
 	s.waitForMetric(reader, "oldest_age_seconds 0")
 	s.waitForMetric(reader, `failing{side="cluster"} 1`)
 	anHourAgo := time.Now().UTC().Add(-time.Hour).Format(time.DateTime) + s.pick("Z", "")

@@ -1,4 +1,6 @@
-package main
+// Package servecmd has the commands serve and config, which read the settings of a node from flags, environment
+// variables and a configuration file.
+package servecmd
 
 import (
 	"context"
@@ -16,15 +18,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/server"
 )
 
-// serveCmd runs a node.
-type serveCmd struct {
+// Serve runs a node.
+type Serve struct {
 	server.Config `embed:""`
 
 	PrintConfig printConfigFlag `help:"Print the settings in effect and where each comes from, without starting the node."`
 }
 
 // Run starts a node, and stops it when ctx ends. SIGHUP makes the node read its files again.
-func (c *serveCmd) Run(ctx context.Context, k *kong.Context, file *configuration) error {
+func (c *Serve) Run(ctx context.Context, k *kong.Context, file *ConfigFile) error {
 	if err := file.finish(k); err != nil {
 		return err
 	}
@@ -44,7 +46,7 @@ func (c *serveCmd) Run(ctx context.Context, k *kong.Context, file *configuration
 	}
 }
 
-func (c *serveCmd) serve(ctx context.Context, machine server.Machine, hangups <-chan os.Signal, args []string) error {
+func (c *Serve) serve(ctx context.Context, machine server.Machine, hangups <-chan os.Signal, args []string) error {
 	node, err := server.Start(ctx, c.Config, machine)
 	if err != nil {
 		if errors.Is(err, ctx.Err()) { // it was told to stop while it waited for others
@@ -72,7 +74,7 @@ func (c *serveCmd) serve(ctx context.Context, machine server.Machine, hangups <-
 
 // readSettings returns the settings that a node would start with now.
 func readSettings(args []string) (*server.Config, error) {
-	file, err := configFile(args)
+	file, err := ReadConfigFile(args)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +83,7 @@ func readSettings(args []string) (*server.Config, error) {
 		err = c.Check()
 	}
 	if err != nil {
-		return nil, file.withLine(err)
+		return nil, file.WithLine(err)
 	}
 
 	c.logWarnings(file)
@@ -89,7 +91,7 @@ func readSettings(args []string) (*server.Config, error) {
 }
 
 // logWarnings writes the warnings about the settings in the format of the node's log.
-func (c *serveCmd) logWarnings(file *configuration) {
+func (c *Serve) logWarnings(file *ConfigFile) {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	if c.LogFormat == "json" {
 		log = slog.New(slog.NewJSONHandler(os.Stderr, nil))

@@ -1,16 +1,19 @@
-package main
+package servecmd_test
 
 import (
 	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/servecmd"
 )
 
 func TestConfigValues(t *testing.T) {
-	file, err := parseConfig([]byte("# a node\nnode-id: 007\nmax-streams: 1_000\nstrict-numbers: true\nzone:\nallow-destinations:\n  - 10.0.0.0/8\n  - 192.168.0.0/16\n"))
+	file, err := servecmd.ParseConfig([]byte("# a node\nnode-id: 007\nmax-streams: 1_000\nstrict-numbers: true\nzone:\nallow-destinations:\n  - 10.0.0.0/8\n  - 192.168.0.0/16\n"))
 	want := map[string]string{"node-id": "007", "max-streams": "1000", "strict-numbers": "true", "allow-destinations": "10.0.0.0/8,192.168.0.0/16"}
-	if err != nil || !maps.Equal(file.texts, want) || len(file.unknown) > 0 {
+	if err != nil || !maps.Equal(file.Texts(), want) || len(file.Unknown()) > 0 {
 		t.Errorf("%+v, %v, want %v", file, err, want)
 	}
 }
@@ -46,7 +49,7 @@ func TestUnusualConfigKeepsItsMeaning(t *testing.T) {
 		"zone:\n[a, b]":                 "a,b",
 		"zone: a # \u0093first\u0094":   "a",
 	} {
-		if file, err := parseConfig([]byte(text)); err != nil || file.texts["zone"] != want {
+		if file, err := servecmd.ParseConfig([]byte(text)); err != nil || file.Texts()["zone"] != want {
 			t.Errorf("%q: %+v, %v, want the zone %s", text, file, err, want)
 		}
 	}
@@ -75,8 +78,8 @@ func TestMistakesInConfig(t *testing.T) {
 		"\n\r\n# a node\r\ncolour: red\r\n":   "line 4: there is no flag colour",
 	} {
 		path := filepath.Join(t.TempDir(), "node.yaml")
-		put(t, path, text)
-		if file, err := configFile([]string{"serve", "--config", path}); err == nil || !strings.Contains(err.Error(), want) {
+		clitest.WriteFile(t, path, text)
+		if file, err := servecmd.ReadConfigFile([]string{"serve", "--config", path}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v, want %s", text, file, err, want)
 		}
 	}
@@ -91,7 +94,7 @@ func TestErrorsOfNodeFlags(t *testing.T) {
 		{"--retention-bytes", "5G", "a unit such as 500GB"},
 		{"--retention-bytes", "100MB", "must be 512MiB or more"},
 	} {
-		if s := local(t, "serve", one.flag, one.value).Want(t, 2, one.flag, one.want); strings.Contains(s.Err, "slog") || strings.Contains(s.Err, "time:") {
+		if s := clitest.Local(t, "serve", one.flag, one.value).Want(t, 2, one.flag, one.want); strings.Contains(s.Err, "slog") || strings.Contains(s.Err, "time:") {
 			t.Errorf("%s", s.Err)
 		}
 	}
@@ -104,7 +107,7 @@ func TestDefaultRetryIsRefused(t *testing.T) {
 		"max_retries=8,delay=5":     "\"delay\" is not a field of a schedule",
 		"max_retries=8,jitter=high": "jitter is \"high\"",
 	} {
-		local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", flag).Want(t, 2, want)
+		clitest.Local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", flag).Want(t, 2, want)
 	}
-	local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", "3d", "--retention", "24h").Want(t, 2, "--default-retry lasts 67h35m0s", "--retention 24h")
+	clitest.Local(t, "serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--default-retry", "3d", "--retention", "24h").Want(t, 2, "--default-retry lasts 67h35m0s", "--retention 24h")
 }

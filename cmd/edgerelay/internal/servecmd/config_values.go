@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"errors"
@@ -29,11 +29,11 @@ var (
 // variableText returns the environment variable of a setting, or "". Docker and systemd leave quotes, comments or
 // carriage returns in the values of an environment file.
 func variableText(f *kong.Flag) string {
-	return cli.Unquote(trailingComment.ReplaceAllString(os.Getenv(envar(f.Name)), ""))
+	return cli.Unquote(trailingComment.ReplaceAllString(os.Getenv(cli.Variable(f.Name)), ""))
 }
 
 // source returns the text of a setting as it was written, and where it comes from.
-func (c *configuration) source(k *kong.Context, f *kong.Flag) (text, source string) {
+func (c *ConfigFile) source(k *kong.Context, f *kong.Flag) (text, source string) {
 	if given := givenTexts(k, f); len(given) > 0 {
 		if f.IsCumulative() {
 			return strings.Join(given, ","), fromFlag
@@ -41,7 +41,7 @@ func (c *configuration) source(k *kong.Context, f *kong.Flag) (text, source stri
 		return given[len(given)-1], fromFlag
 	}
 	if text := variableText(f); text != "" {
-		return text, "environment variable " + envar(f.Name)
+		return text, "environment variable " + cli.Variable(f.Name)
 	}
 	if text, inFile := c.texts[f.Name]; inFile {
 		return text, fmt.Sprintf("%s, line %d", c.path, c.lines[f.Name])
@@ -49,9 +49,9 @@ func (c *configuration) source(k *kong.Context, f *kong.Flag) (text, source stri
 	return defaultText(f), fromDefault
 }
 
-// resolve returns the value of a flag of serve that is not on the command line. It returns nil if kong has read the
+// Resolve returns the value of a flag of serve that is not on the command line. It returns nil if kong has read the
 // right value from the environment or the default.
-func (c *configuration) resolve(k *kong.Context, at *kong.Path, f *kong.Flag) (any, error) {
+func (c *ConfigFile) Resolve(k *kong.Context, at *kong.Path, f *kong.Flag) (any, error) {
 	if k.Command() != "serve" || at.Command == nil || f.Name == printConfigName {
 		return nil, nil
 	}
@@ -64,7 +64,7 @@ func (c *configuration) resolve(k *kong.Context, at *kong.Path, f *kong.Flag) (a
 		return nil, nil
 	}
 
-	variable, isSet := os.LookupEnv(envar(f.Name))
+	variable, isSet := os.LookupEnv(cli.Variable(f.Name))
 	value, err := c.meaning(f, text)
 	switch {
 	case err != nil:
@@ -79,7 +79,7 @@ func (c *configuration) resolve(k *kong.Context, at *kong.Path, f *kong.Flag) (a
 
 // meaning returns the value that a text from the file or the environment stands for. It leaves paths to
 // cli.ExpandPathFlags and chooseDataDir.
-func (c *configuration) meaning(f *kong.Flag, text string) (string, error) {
+func (c *ConfigFile) meaning(f *kong.Flag, text string) (string, error) {
 	if c.used[f.Name] && c.nested[f.Name] {
 		return "", errors.New("write one value after the colon, and don't indent the keys below it")
 	}

@@ -1,10 +1,13 @@
-package main
+package servecmd_test
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/servecmd"
 )
 
 // inEmptyDirectory gives a test a working directory and a home directory of its own, and returns the latter.
@@ -25,7 +28,7 @@ func settingArgs(t *testing.T, setting string) []string {
 		return []string{"serve"}
 	}
 
-	put(t, "node.yaml", setting)
+	clitest.WriteFile(t, "node.yaml", setting)
 	return []string{"serve", "--config", "node.yaml"}
 }
 
@@ -46,20 +49,20 @@ func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
 		t.Run("", func(t *testing.T) {
 			home := inEmptyDirectory(t)
 			args := settingArgs(t, setting)
-			if c, err := readSettings(args); err != nil || c.DataDir != home+"/relay" {
+			if c, err := servecmd.ReadSettings(args); err != nil || c.DataDir != home+"/relay" {
 				t.Fatalf("%q without data: %+v, %v", setting, c, err)
 			}
 
-			put(t, filepath.Join(misread, "log/LOCK"), "")
-			if c, err := readSettings(args); err != nil || c.DataDir != misread {
+			clitest.WriteFile(t, filepath.Join(misread, "log/LOCK"), "")
+			if c, err := servecmd.ReadSettings(args); err != nil || c.DataDir != misread {
 				t.Fatalf("%q with data: %+v, %v", setting, c, err)
 			}
-			local(t, append(args, "--print-config")...).Want(t, 0, "keeps using its data")
+			clitest.Local(t, append(args, "--print-config")...).Want(t, 0, "keeps using its data")
 
 			if err := os.Rename(misread, home+"/relay"); err != nil {
 				t.Fatal(err)
 			}
-			if c, err := readSettings(args); err != nil || c.DataDir != home+"/relay" {
+			if c, err := servecmd.ReadSettings(args); err != nil || c.DataDir != home+"/relay" {
 				t.Errorf("%q after the move: %+v, %v", setting, c, err)
 			}
 		})
@@ -76,11 +79,11 @@ func TestUnclearDataDirIsRefusedUnlessItHasData(t *testing.T) {
 	} {
 		inEmptyDirectory(t)
 		args := settingArgs(t, "data-dir: "+one.value)
-		local(t, "config", "check", "node.yaml").Want(t, 1, "line 1: --data-dir", one.want)
-		local(t, append(args, "--retention=1m")...).Want(t, 2, "line 1: --data-dir", one.want)
+		clitest.Local(t, "config", "check", "node.yaml").Want(t, 1, "line 1: --data-dir", one.want)
+		clitest.Local(t, append(args, "--retention=1m")...).Want(t, 2, "line 1: --data-dir", one.want)
 
-		put(t, filepath.Join(one.misread, "log/LOCK"), "")
-		local(t, "config", "check", "node.yaml").Want(t, 0, "keeps using its data")
+		clitest.WriteFile(t, filepath.Join(one.misread, "log/LOCK"), "")
+		clitest.Local(t, "config", "check", "node.yaml").Want(t, 0, "keeps using its data")
 	}
 }
 
@@ -119,7 +122,7 @@ func TestSettingIsReadAsMeantOrGetsAWarning(t *testing.T) {
 	} {
 		t.Run(setting, func(t *testing.T) {
 			inEmptyDirectory(t)
-			local(t, append(settingArgs(t, setting), "--print-config")...).Want(t, 0, want)
+			clitest.Local(t, append(settingArgs(t, setting), "--print-config")...).Want(t, 0, want)
 		})
 	}
 }
@@ -128,7 +131,7 @@ func TestPasswordKeepsItsDollarSign(t *testing.T) {
 	inEmptyDirectory(t)
 	t.Setenv("PROXY", "127.0.0.1:3128")
 
-	c, err := readSettings(settingArgs(t, "egress-proxy: http://me:pa$$WORD@${PROXY}"))
+	c, err := servecmd.ReadSettings(settingArgs(t, "egress-proxy: http://me:pa$$WORD@${PROXY}"))
 	if err != nil || c.EgressProxy != "http://me:pa$$WORD@127.0.0.1:3128" {
 		t.Errorf("%+v, %v", c, err)
 	}
@@ -137,7 +140,7 @@ func TestPasswordKeepsItsDollarSign(t *testing.T) {
 func TestUnsetVariableShowsNoPartOfAPassword(t *testing.T) {
 	inEmptyDirectory(t)
 
-	_, err := readSettings(settingArgs(t, "egress-proxy: http://me:a${hunter2}b@127.0.0.1:3128"))
+	_, err := servecmd.ReadSettings(settingArgs(t, "egress-proxy: http://me:a${hunter2}b@127.0.0.1:3128"))
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Error(err)
 	}
@@ -145,18 +148,18 @@ func TestUnsetVariableShowsNoPartOfAPassword(t *testing.T) {
 
 func TestCopyOfTheSecretKeyIsNotTakenForData(t *testing.T) {
 	inEmptyDirectory(t)
-	put(t, "secret.key", "key")
+	clitest.WriteFile(t, "secret.key", "key")
 
-	if c, err := readSettings(settingArgs(t, "EDGERELAY_DATA_DIR=")); err != nil || c.DataDir != "./data" {
+	if c, err := servecmd.ReadSettings(settingArgs(t, "EDGERELAY_DATA_DIR=")); err != nil || c.DataDir != "./data" {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
 
 func TestWarningSaysIfBothDirectoriesHaveData(t *testing.T) {
-	put(t, inEmptyDirectory(t)+"/relay/log/LOCK", "")
-	put(t, "~/relay/log/LOCK", "")
+	clitest.WriteFile(t, inEmptyDirectory(t)+"/relay/log/LOCK", "")
+	clitest.WriteFile(t, "~/relay/log/LOCK", "")
 
-	local(t, "serve", "--data-dir=~/relay", "--print-config").Want(t, 0, "data-dir: ~/relay", "has data too")
+	clitest.Local(t, "serve", "--data-dir=~/relay", "--print-config").Want(t, 0, "data-dir: ~/relay", "has data too")
 }
 
 func TestVariablesOfKubernetesAndClientsGetNoWarning(t *testing.T) {
@@ -166,17 +169,17 @@ func TestVariablesOfKubernetesAndClientsGetNoWarning(t *testing.T) {
 		t.Setenv("EDGERELAY_"+name, "a")
 	}
 
-	file := &configuration{}
-	if _, err := file.parse([]string{"serve"}); err != nil || len(file.warnings) > 0 {
-		t.Error(file.warnings, err)
+	file := &servecmd.ConfigFile{}
+	if _, err := file.Parse([]string{"serve"}); err != nil || len(file.Warnings()) > 0 {
+		t.Error(file.Warnings(), err)
 	}
 }
 
 func TestExistingFolderKeepsItsDollarSign(t *testing.T) {
 	inEmptyDirectory(t)
-	put(t, "$NOT_SET/other", "")
+	clitest.WriteFile(t, "$NOT_SET/other", "")
 
-	local(t, "recipe", "elasticsearch", "--dir=$NOT_SET/config").Want(t, 0)
+	clitest.Local(t, "recipe", "elasticsearch", "--dir=$NOT_SET/config").Want(t, 0)
 	if _, err := os.Stat("$NOT_SET/config"); err != nil {
 		t.Error(err)
 	}
@@ -184,14 +187,14 @@ func TestExistingFolderKeepsItsDollarSign(t *testing.T) {
 
 func TestPathsOfAllCommandsAreExpanded(t *testing.T) {
 	home := inEmptyDirectory(t)
-	put(t, filepath.Join(home, "admin.key"), "0123456789abcdef")
-	put(t, filepath.Join(home, "node.yaml"), "admin-key-file: $HOME/admin.key\ndata-dir: relay")
+	clitest.WriteFile(t, filepath.Join(home, "admin.key"), "0123456789abcdef")
+	clitest.WriteFile(t, filepath.Join(home, "node.yaml"), "admin-key-file: $HOME/admin.key\ndata-dir: relay")
 
-	local(t, "config", "check", "~/node.yaml").Want(t, 0, "line 2: --data-dir: the path is relative to the working")
-	local(t, "serve", "--config=~/node.yaml", "--print-config").Want(t, 0, home+"/admin.key")
-	local(t, "serve", "--admin-key-file=", "--print-config").Want(t, 2, "the path is empty")
+	clitest.Local(t, "config", "check", "~/node.yaml").Want(t, 0, "line 2: --data-dir: the path is relative to the working")
+	clitest.Local(t, "serve", "--config=~/node.yaml", "--print-config").Want(t, 0, home+"/admin.key")
+	clitest.Local(t, "serve", "--admin-key-file=", "--print-config").Want(t, 2, "the path is empty")
 
-	local(t, "recipe", "elasticsearch", "--dir=~/config").Want(t, 0)
+	clitest.Local(t, "recipe", "elasticsearch", "--dir=~/config").Want(t, 0)
 	if _, err := os.Stat(filepath.Join(home, "config")); err != nil {
 		t.Error(err)
 	}
@@ -202,7 +205,7 @@ func FuzzConfigGivesSettingsOrALine(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if _, err := parseConfig(text); err != nil && !strings.HasPrefix(err.Error(), "line ") {
+		if _, err := servecmd.ParseConfig(text); err != nil && !strings.HasPrefix(err.Error(), "line ") {
 			t.Error(err)
 		}
 	})

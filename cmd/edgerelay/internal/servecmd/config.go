@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -17,8 +16,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
-// configuration is the file of --config. It is empty if there is none.
-type configuration struct {
+// ConfigFile is the file of --config. It is empty if there is none.
+type ConfigFile struct {
 	path    string
 	texts   map[string]string // the values that it sets, in the format of the flags
 	lines   map[string]int    // where it has a key
@@ -43,14 +42,14 @@ func (m mistake) String() string {
 	return fmt.Sprintf("line %d: %s", m.line, m.message)
 }
 
-// configFile reads the file of --config before the flags are parsed.
-func configFile(args []string) (*configuration, error) {
+// ReadConfigFile reads the file of --config before the flags are parsed.
+func ReadConfigFile(args []string) (*ConfigFile, error) {
 	path, err := configPath(args)
 	if err != nil {
 		return nil, userinput.Mistake("--config: " + err.Error())
 	}
 	if path == "" || len(args) > 0 && args[0] == "config" { // the commands of `config` report mistakes in the file
-		return &configuration{}, nil
+		return &ConfigFile{}, nil
 	}
 	text, err := userinput.ReadUntrimmed(path)
 	if err != nil {
@@ -68,10 +67,13 @@ func configFile(args []string) (*configuration, error) {
 }
 
 // parse returns the settings of a node that starts with this file and the given command line.
-func (c *configuration) parse(args []string) (*serveCmd, error) {
-	var parsed program
+func (c *ConfigFile) parse(args []string) (*Serve, error) {
+	var parsed struct {
+		FileFlag `embed:""`
+		Serve    Serve `cmd:""`
+	}
 	c.used = map[string]bool{}
-	parser, err := newParser(&parsed, kong.Resolvers(kong.ResolverFunc(c.resolve)))
+	parser, err := kong.New(&parsed, append(ParserOptions(), kong.Resolvers(kong.ResolverFunc(c.Resolve)))...)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +102,7 @@ func configPath(args []string) (string, error) {
 var flagName = regexp.MustCompile(`--([a-z][a-z-]*)`)
 
 // flagIn returns the first flag that a message names and whose value comes from the file, or "".
-func (c *configuration) flagIn(message string) string {
+func (c *ConfigFile) flagIn(message string) string {
 	for _, match := range flagName.FindAllStringSubmatch(message, -1) {
 		if c.used[match[1]] {
 			return match[1]
@@ -110,13 +112,13 @@ func (c *configuration) flagIn(message string) string {
 }
 
 // locate returns an error about settings with the line of the file that causes it.
-func (c *configuration) locate(err error) mistake {
+func (c *ConfigFile) locate(err error) mistake {
 	message := cli.PlainParseError(err.Error())
 	return mistake{c.lines[c.flagIn(message)], message}
 }
 
-// withLine adds the line of the file that causes an error, if there is one.
-func (c *configuration) withLine(err error) error {
+// WithLine adds the line of the file that causes an error, if there is one.
+func (c *ConfigFile) WithLine(err error) error {
 	m := c.locate(err)
 	if m.line == 0 {
 		return err
@@ -127,16 +129,10 @@ func (c *configuration) withLine(err error) error {
 	return fmt.Errorf("--config %s: line %d: %w", c.path, m.line, err)
 }
 
-// settingFlags returns the flags of serve that are settings of a node. Each is also an environment variable and a key of
-// the configuration file.
-func settingFlags(serve *kong.Node) []*kong.Flag {
-	return slices.DeleteFunc(slices.Clone(serve.Flags), func(f *kong.Flag) bool { return f.Name == printConfigName })
-}
-
 // serveModel returns a parser that has only the command serve, and the settings by name.
 func serveModel() (*kong.Kong, map[string]*kong.Flag, error) {
 	model, err := kong.New(&struct {
-		Serve serveCmd `cmd:""`
+		Serve Serve `cmd:""`
 	}{}, server.FlagVars, kong.NoDefaultHelp(), kong.IgnoreFields(`\.PrintConfig$`))
 	if err != nil {
 		return nil, nil, err
@@ -150,7 +146,7 @@ func serveModel() (*kong.Kong, map[string]*kong.Flag, error) {
 }
 
 // parseConfig returns what a configuration file sets. It returns an error if the text is not YAML.
-func parseConfig(text []byte) (*configuration, error) {
+func parseConfig(text []byte) (*ConfigFile, error) {
 	documents, err := readDocuments(text)
 	if err != nil {
 		return nil, err
@@ -160,7 +156,7 @@ func parseConfig(text []byte) (*configuration, error) {
 		return nil, err
 	}
 
-	c := &configuration{
+	c := &ConfigFile{
 		texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}, nested: map[string]bool{},
 	}
 	lines := strings.Split(string(text), "\n")
@@ -181,7 +177,7 @@ func parseConfig(text []byte) (*configuration, error) {
 }
 
 // set takes a member as the value of a flag. line is the text of the value's line.
-func (c *configuration) set(f *kong.Flag, m member, line string) {
+func (c *ConfigFile) set(f *kong.Flag, m member, line string) {
 	warn := func(message string) { c.warnings = append(c.warnings, mistake{m.line, m.key + message}) }
 	if remedy := cmp.Or(yamlfile.DroppedText(m.value, []rune(line)), yamlfile.PastedCharacter(m.value)); remedy != "" {
 		warn(": " + remedy)

@@ -1,4 +1,4 @@
-package main
+package program_test
 
 import (
 	"strings"
@@ -6,13 +6,14 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
 	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
 
 // Users call the program in scripts and service files, which have to keep working. testdata/offered.txt lists the
 // commands, flags, values and environment variables of all releases. Lines may only be added.
 func TestOfferedCommandsStillWork(t *testing.T) {
-	parser, err := newParser(new(program))
+	parser, err := program.NewParser()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,8 @@
-package main
+package program_test
 
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"reflect"
 	"regexp"
 	"slices"
@@ -14,11 +13,13 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 func mustParser(t *testing.T, options ...kong.Option) *kong.Kong {
 	t.Helper()
-	parser, err := newParser(new(program), options...)
+	parser, err := program.NewParser(options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,13 +82,12 @@ func TestHelpCompletionAndErrorsShowNoFormerWords(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		line := typedLine{command: command}
-		shown.WriteString(strings.Join(line.flags("--"), "\n"))
-		if status := line.find("--status"); status != nil {
-			shown.WriteString(strings.Join(line.values(status.Value, "", ""), "\n"))
+		shown.WriteString(strings.Join(program.CompleteFlags(command), "\n"))
+		if statuses, ok := program.CompleteValues(command, "--status"); ok {
+			shown.WriteString(strings.Join(statuses, "\n"))
 
 			args := slices.Concat(path, slices.Repeat([]string{"w"}, len(command.Positional)), []string{"--status=x"})
-			shown.WriteString(local(t, args...).Want(t, 2, "--status must be one of").Err)
+			shown.WriteString(clitest.Local(t, args...).Want(t, 2, "--status must be one of").Err)
 		}
 
 		if word := former.FindString(shown.String()); word != "" {
@@ -99,7 +99,7 @@ func TestHelpCompletionAndErrorsShowNoFormerWords(t *testing.T) {
 // A node gets the tenant in the header that every release knows.
 func TestWaysToNameTheTenant(t *testing.T) {
 	// The server is both an Outpost without destinations and a node, whose errors repeat the tenant.
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/topics" || r.URL.Path == "/tenants/acme/destinations" {
 			io.WriteString(w, "[]")
 			return
@@ -109,12 +109,11 @@ func TestWaysToNameTheTenant(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 		io.WriteString(w, `{"error":{"code":"forbidden","message":"got `+r.Header.Get("Edgerelay-Store")+`"}}`)
 	}))
-	defer server.Close()
 	t.Setenv("EDGERELAY_SERVER", server.URL)
 	t.Setenv("OUTPOST_TOKEN", "token")
 
 	export := t.TempDir() + "/svix.json"
-	put(t, export, `{"eventTypes":[{"name":"invoice.paid","description":"Paid"}]}`)
+	clitest.WriteFile(t, export, `{"eventTypes":[{"name":"invoice.paid","description":"Paid"}]}`)
 	svix := "import svix --file " + export
 	outpost := "import outpost --tenant acme --from " + server.URL
 
@@ -133,7 +132,7 @@ func TestWaysToNameTheTenant(t *testing.T) {
 	} {
 		t.Setenv("EDGERELAY_TENANT", c.variable)
 		t.Setenv("EDGERELAY_STORE", c.formerVariable)
-		if got := local(t, strings.Fields(c.line)...); !strings.Contains(got.Err, "got shop") {
+		if got := clitest.Local(t, strings.Fields(c.line)...); !strings.Contains(got.Err, "got shop") {
 			t.Errorf("%+v: %s", c, got.Err)
 		}
 	}
@@ -144,5 +143,5 @@ func TestVariablesWithDifferentTenantsAreRefused(t *testing.T) {
 	t.Setenv("EDGERELAY_TENANT", "a")
 	t.Setenv("EDGERELAY_STORE", "b")
 
-	local(t, "webhooks", "list").Want(t, 2, `EDGERELAY_TENANT is "a", but EDGERELAY_STORE is "b"`)
+	clitest.Local(t, "webhooks", "list").Want(t, 2, `EDGERELAY_TENANT is "a", but EDGERELAY_STORE is "b"`)
 }

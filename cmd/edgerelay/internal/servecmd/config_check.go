@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"context"
@@ -14,7 +14,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
-type configCmd struct {
+// Config has the commands that check and create a configuration file.
+type Config struct {
 	Check  configCheckCmd  `cmd:"" help:"Check whether a node would start with a configuration file."`
 	Sample configSampleCmd `cmd:"" help:"Print a configuration file that explains every setting."`
 }
@@ -42,7 +43,7 @@ func (c *configCheckCmd) Run(ctx context.Context, k *kong.Context) error {
 		return err
 	}
 
-	file, name := &configuration{}, "the environment"
+	file, name := &ConfigFile{}, "the environment"
 	if path != "" {
 		name = userinput.Name(path)
 		text, err := userinput.ReadUntrimmed(path)
@@ -69,7 +70,7 @@ func (c *configCheckCmd) Run(ctx context.Context, k *kong.Context) error {
 
 // mistakes returns everything in the file that would keep a node from starting, by line. If there are wrong names or
 // values, it stops there, because the other checks need the values.
-func (c *configuration) mistakes(ctx context.Context) []mistake {
+func (c *ConfigFile) mistakes(ctx context.Context) []mistake {
 	found := c.unknown
 	node, err := c.parse([]string{"serve"})
 	for err != nil {
@@ -94,7 +95,7 @@ type configSampleCmd struct{}
 
 // Run prints the file.
 func (configSampleCmd) Run(k *kong.Context) error {
-	_, err := io.WriteString(k.Stdout, sampleConfig(subcommand(k.Model.Node, "serve")))
+	_, err := io.WriteString(k.Stdout, Sample(Settings(k.Model.Node)))
 	return err
 }
 
@@ -103,39 +104,18 @@ const sampleStart = `# Settings of an edgerelay node. Lines that begin with # sh
 # After a change, run "edgerelay config check" with the name of this file.
 `
 
-// sampleConfig returns a configuration file that explains every setting and changes none.
-func sampleConfig(serve *kong.Node) string {
+// Sample returns a configuration file that explains every setting and changes none.
+func Sample(settings []*kong.Flag) string {
 	var b strings.Builder
 	b.WriteString(sampleStart)
 	group := ""
-	for _, f := range settingFlags(serve) {
+	for _, f := range settings {
 		if f.Group.Title != group {
 			group = f.Group.Title
 			fmt.Fprintf(&b, "\n\n### %s\n", group)
 		}
 		help := strings.ReplaceAll(f.Help, "--", "") // the keys are the names without the dashes
-		fmt.Fprintf(&b, "\n# %s\n#%s\n", strings.ReplaceAll(wrap(help, 118), "\n", "\n# "), yamlLine(f, defaultText(f)))
-	}
-	return b.String()
-}
-
-// wrap breaks text into lines of at most width characters.
-func wrap(text string, width int) string {
-	var b strings.Builder
-	column := 0
-	for word := range strings.FieldsSeq(text) {
-		n := len([]rune(word))
-		switch {
-		case column == 0:
-		case column+1+n > width:
-			b.WriteByte('\n')
-			column = 0
-		default:
-			b.WriteByte(' ')
-			column++
-		}
-		b.WriteString(word)
-		column += n
+		fmt.Fprintf(&b, "\n# %s\n#%s\n", strings.ReplaceAll(cli.Wrap(help, 118), "\n", "\n# "), yamlLine(f, defaultText(f)))
 	}
 	return b.String()
 }

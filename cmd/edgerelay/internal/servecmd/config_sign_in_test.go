@@ -1,16 +1,19 @@
-package main
+package servecmd_test
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/servecmd"
 )
 
 func TestPrintConfigHidesClientSecret(t *testing.T) {
 	for _, secret := range []string{"s3cret", "a@s3cret", "${s3cret}", "$s3cret"} {
 		t.Setenv("EDGERELAY_OIDC_CLIENT_SECRET", secret)
-		got := local(t, "serve", "--print-config")
+		got := clitest.Local(t, "serve", "--print-config")
 		if text := got.Out + got.Err; strings.Contains(text, "s3cret") || !strings.Contains(text, "client-secret") {
 			t.Errorf("%s: %s", secret, text)
 		}
@@ -18,14 +21,14 @@ func TestPrintConfigHidesClientSecret(t *testing.T) {
 }
 
 func TestConfigKeepsNamesOfGroups(t *testing.T) {
-	file, err := parseConfig([]byte(`oidc-roles:
+	file, err := servecmd.ParseConfig([]byte(`oidc-roles:
   - read:*=Sales\, EMEA
   - admin=CORP\$ops
 `))
 	if err != nil {
 		t.Fatal(err)
 	}
-	serve, err := file.parse([]string{"serve"})
+	serve, err := file.Parse([]string{"serve"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +49,7 @@ func TestMistakesInSingleSignOnNameTheRemedy(t *testing.T) {
 		"--oidc-roles=read=cn=a,ou=b":    `write \,`,
 		"--oidc-roles=admin:eu=a":        "use the role manage",
 	} {
-		serve, err := (&configuration{}).parse(strings.Fields(valid + flag))
+		serve, err := (&servecmd.ConfigFile{}).Parse(strings.Fields(valid + flag))
 		if err == nil {
 			err = serve.Check()
 		}

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
 )
 
 func TestReferenceIsCurrent(t *testing.T) {
@@ -13,14 +15,14 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 
 	for path, want := range files {
-		if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		if got, err := os.ReadFile("../" + repository + path); err != nil || string(got) != want {
 			t.Errorf("%s doesn't match the program's flags and commands: run make reference", path)
 		}
 	}
 }
 
 func TestReferenceDescribesSharedFlagsOnce(t *testing.T) {
-	parser, err := newParser(&program{})
+	parser, err := program.NewParser()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,19 +6,20 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/servecmd"
 )
 
-//go:generate go run -tags reference .
-
-// referenceFiles returns the files that are generated from the commands and flags, by their path from this folder.
+// referenceFiles returns the files that are generated from the commands and flags, by their path in the repository.
 func referenceFiles() (map[string]string, error) {
-	parser, err := newParser(&program{})
+	parser, err := program.NewParser()
 	if err != nil {
 		return nil, err
 	}
 
 	root := parser.Model.Node
-	settings := settingFlags(subcommand(root, "serve"))
+	settings := servecmd.Settings(root)
 	for _, f := range settings {
 		if f.Group == nil {
 			return nil, fmt.Errorf("--%s belongs to no group: add a group tag", f.Name)
@@ -26,10 +27,10 @@ func referenceFiles() (map[string]string, error) {
 	}
 
 	return map[string]string{
-		"../../relay/docs/configuration.md":      configurationPage(settings),
-		"../../relay/docs/cli.md":                commandPage(root),
-		"../../cluster/deploy/config.yaml":       installedConfig(root),
-		"../../cluster/deploy/helm/settings.txt": chartSettings(settings),
+		"relay/docs/configuration.md":      configurationPage(settings),
+		"relay/docs/cli.md":                commandPage(root),
+		"cluster/deploy/config.yaml":       installedConfig(settings),
+		"cluster/deploy/helm/settings.txt": chartSettings(settings),
 	}, nil
 }
 
@@ -46,8 +47,8 @@ func chartSettings(settings []*kong.Flag) string {
 const generated = "<!-- Generated from the program's flags by `make reference`. -->\n"
 
 // installedConfig is the sample configuration with the data directory of packages.
-func installedConfig(root *kong.Node) string {
-	return strings.Replace(sampleConfig(subcommand(root, "serve")), "#data-dir: ./data\n", "data-dir: /var/lib/edgerelay\n", 1)
+func installedConfig(settings []*kong.Flag) string {
+	return strings.Replace(servecmd.Sample(settings), "#data-dir: ./data\n", "data-dir: /var/lib/edgerelay\n", 1)
 }
 
 // howValuesAreRead has single quotes in the place of backticks.

@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ type printConfigFlag bool
 const printConfigName = "print-config"
 
 // AfterApply prints the settings as a configuration file, with the source of each as a comment, and ends the program.
-func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error {
+func (p printConfigFlag) AfterApply(k *kong.Context, file *ConfigFile) error {
 	if !p {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (p printConfigFlag) AfterApply(k *kong.Context, file *configuration) error 
 	file.printWarnings(k.Stderr)
 
 	var out bytes.Buffer
-	for _, f := range settingFlags(k.Selected()) {
+	for _, f := range Settings(k.Model.Node) {
 		text, source := file.source(k, f)
 		if isPath(f) {
 			text = f.Target.String()

@@ -1,4 +1,4 @@
-package main
+package program
 
 import (
 	"github.com/alecthomas/kong"
@@ -69,7 +69,7 @@ func printHelp(options kong.HelpOptions, k *kong.Context) error {
 			f.Hidden = selected != nil
 		}
 	}
-	hideAliases(k.Model.Node)
+	HideAliases(k.Model.Node)
 	return kong.DefaultHelpPrinter(options, k)
 }
 
@@ -87,8 +87,8 @@ func arrangeHelp(k *kong.Kong) error {
 	return nil
 }
 
-// hideAliases removes the former names of commands and environment variables from the help that is being printed.
-func hideAliases(node *kong.Node) {
+// HideAliases removes the former names of commands and environment variables from the help that is being printed.
+func HideAliases(node *kong.Node) {
 	node.Aliases = nil
 	for _, f := range node.Flags {
 		if len(f.Tag.Envs) > 1 {
@@ -97,7 +97,7 @@ func hideAliases(node *kong.Node) {
 	}
 
 	for _, child := range node.Children {
-		hideAliases(child)
+		HideAliases(child)
 	}
 }
 

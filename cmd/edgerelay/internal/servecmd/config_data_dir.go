@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ const dataDirName = "data-dir"
 
 // chooseDataDir sets the data directory. If an earlier release has misread the setting and stored data, the node stays
 // with that data, because it would otherwise start empty.
-func (c *configuration) chooseDataDir(k *kong.Context, f *kong.Flag) error {
+func (c *ConfigFile) chooseDataDir(k *kong.Context, f *kong.Flag) error {
 	dir, err := c.intendedDataDir(k, f)
 	former := cmp.Or(c.formerDataDir(k, f), ".")
 
@@ -41,7 +41,7 @@ func (c *configuration) chooseDataDir(k *kong.Context, f *kong.Flag) error {
 	return err
 }
 
-func (c *configuration) intendedDataDir(k *kong.Context, f *kong.Flag) (string, error) {
+func (c *ConfigFile) intendedDataDir(k *kong.Context, f *kong.Flag) (string, error) {
 	text, _ := c.source(k, f)
 	text, err := c.meaning(f, text)
 	if err != nil {
@@ -64,12 +64,12 @@ func (c *configuration) intendedDataDir(k *kong.Context, f *kong.Flag) (string, 
 
 // formerDataDir returns the directory that earlier releases used. They took the setting literally, and read only the
 // first document of the file.
-func (c *configuration) formerDataDir(k *kong.Context, f *kong.Flag) string {
+func (c *ConfigFile) formerDataDir(k *kong.Context, f *kong.Flag) string {
 	if text, source := c.source(k, f); source == fromFlag {
 		return text
 	}
 
-	variable, isSet := os.LookupEnv(envar(f.Name))
+	variable, isSet := os.LookupEnv(cli.Variable(f.Name))
 	text, inFile := c.firstTexts[f.Name]
 	switch {
 	case inFile && variable == "":

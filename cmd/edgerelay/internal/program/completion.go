@@ -1,4 +1,4 @@
-package main
+package program
 
 import (
 	"bytes"
@@ -254,13 +254,13 @@ func (l *typedLine) client() (*client.Client, error) {
 		if v, ok := l.given[flag]; ok {
 			return v
 		}
-		return os.Getenv(envar(flag))
+		return os.Getenv(cli.Variable(flag))
 	}
 
 	tenant, given := l.given["tenant"]
 	if !given {
 		var err error
-		if tenant, err = cli.Getenv(envar("tenant"), envar("store")); err != nil {
+		if tenant, err = cli.Getenv(cli.Variable("tenant"), cli.Variable("store")); err != nil {
 			return nil, err
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package servecmd_test
 
 import (
 	"net"
@@ -8,6 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/servecmd"
 )
 
 // writeConfig writes a configuration file whose data directory doesn't exist, and returns the paths of both.
@@ -15,8 +18,8 @@ func writeConfig(t *testing.T, text string) (path, data string) {
 	t.Helper()
 	dir := t.TempDir()
 	path, data = filepath.Join(dir, "node.yaml"), filepath.Join(dir, "data")
-	put(t, path, strings.ReplaceAll(text, "{dir}", dir))
-	put(t, filepath.Join(dir, "admin.key"), "0123456789abcdef")
+	clitest.WriteFile(t, path, strings.ReplaceAll(text, "{dir}", dir))
+	clitest.WriteFile(t, filepath.Join(dir, "admin.key"), "0123456789abcdef")
 	t.Setenv("EDGERELAY_DATA_DIR", data)
 	return path, data
 }
@@ -24,7 +27,7 @@ func writeConfig(t *testing.T, text string) (path, data string) {
 // config check reports all wrong names and values at once, in the order of their lines.
 func TestConfigCheckFindsWrongValues(t *testing.T) {
 	path, _ := writeConfig(t, "retention: never\ncolour: red\nmax-streams: many\nlog-format: xml\nzone: a\n")
-	got := local(t, "config", "check", path).Want(t, 1, "a node would not start with "+path)
+	got := clitest.Local(t, "config", "check", path).Want(t, 1, "a node would not start with "+path)
 	want := []string{"line 1: --retention: ", "line 2: there is no flag colour", "line 3: --max-streams: ", "line 4: --log-format must be "}
 	lines := strings.Split(strings.TrimSpace(got.Out), "\n")
 	if len(lines) != len(want) {
@@ -40,10 +43,10 @@ func TestConfigCheckFindsWrongValues(t *testing.T) {
 // serve names the line of a wrong value, unless the value comes from the command line.
 func TestServeNamesTheLine(t *testing.T) {
 	path, _ := writeConfig(t, "zone: a\ndrain-timeout: 1 day\n")
-	local(t, "serve", "--config", path).Want(t, 2, "--config "+path+`: line 2: --drain-timeout: "1 day" is not a duration such as`)
-	local(t, "serve", "--config", path, "--drain-timeout", "soon").Want(t, 2, `edgerelay: --drain-timeout: "soon" is not`)
+	clitest.Local(t, "serve", "--config", path).Want(t, 2, "--config "+path+`: line 2: --drain-timeout: "1 day" is not a duration such as`)
+	clitest.Local(t, "serve", "--config", path, "--drain-timeout", "soon").Want(t, 2, `edgerelay: --drain-timeout: "soon" is not`)
 	path, _ = writeConfig(t, "zone: a\nretention: 1m\n")
-	local(t, "serve", "--config", path).Want(t, 2, "--config "+path+": line 2: --retention must be 1h or more")
+	clitest.Local(t, "serve", "--config", path).Want(t, 2, "--config "+path+": line 2: --retention must be 1h or more")
 }
 
 // config check finds what serve refuses, and names the line.
@@ -63,13 +66,13 @@ func TestConfigCheckFindsWhatServeRefuses(t *testing.T) {
 		"http-addr: 127.0.0.1:0\njoin: [127.0.0.1]\nbootstrap-expect: 3\n": "line 2: --join must be host:port",
 	} {
 		path, data := writeConfig(t, text)
-		if got := local(t, "config", "check", path).Want(t, 1); !strings.Contains(got.Out, path+": "+want) {
+		if got := clitest.Local(t, "config", "check", path).Want(t, 1); !strings.Contains(got.Out, path+": "+want) {
 			t.Errorf("%q: %s, want %s", text, got.Out, want)
 		}
 		if _, err := os.Stat(data); err == nil {
 			t.Errorf("%q: the check creates the data directory", text)
 		}
-		if got := local(t, "serve", "--config", path); got.Code != 1 && got.Code != 2 {
+		if got := clitest.Local(t, "serve", "--config", path); got.Code != 1 && got.Code != 2 {
 			t.Errorf("%q: serve exits with %d\n%s", text, got.Code, got.Err)
 		}
 	}
@@ -78,12 +81,12 @@ func TestConfigCheckFindsWhatServeRefuses(t *testing.T) {
 // A data directory that can't be used is a mistake, and so is one whose key is missing.
 func TestConfigCheckLooksAtTheDataDirectory(t *testing.T) {
 	dir := t.TempDir()
-	put(t, filepath.Join(dir, "file"), "text")
-	put(t, filepath.Join(dir, "old", "cluster.json"), `{"format":2,"partitions":1,"members":[{"id":"node-1"}]}`)
+	clitest.WriteFile(t, filepath.Join(dir, "file"), "text")
+	clitest.WriteFile(t, filepath.Join(dir, "old", "cluster.json"), `{"format":2,"partitions":1,"members":[{"id":"node-1"}]}`)
 	for data, want := range map[string]string{"file": "not a directory", "file/data": "not a directory", "old": "secret.key is missing"} {
 		path := filepath.Join(dir, "node.yaml")
-		put(t, path, "data-dir: "+filepath.Join(dir, data)+"\n")
-		local(t, "config", "check", path).Want(t, 1, path+": line 1: --data-dir: ", want)
+		clitest.WriteFile(t, path, "data-dir: "+filepath.Join(dir, data)+"\n")
+		clitest.Local(t, "config", "check", path).Want(t, 1, path+": line 1: --data-dir: ", want)
 	}
 }
 
@@ -95,26 +98,26 @@ func TestConfigCheckOfARunningNode(t *testing.T) {
 	}
 	defer running.Close()
 	path, _ := writeConfig(t, "http-addr: "+running.Addr().String()+"\n")
-	local(t, "config", "check", path).Want(t, 0, path+" is valid")
+	clitest.Local(t, "config", "check", path).Want(t, 0, path+" is valid")
 	t.Setenv("EDGERELAY_CONFIG", path)
-	local(t, "config", "check").Want(t, 0, path+" is valid")
+	clitest.Local(t, "config", "check").Want(t, 0, path+" is valid")
 	t.Setenv("EDGERELAY_RETENTION", "never")
-	local(t, "config", "check").Want(t, 1, path+": --retention: ", "EDGERELAY_RETENTION")
+	clitest.Local(t, "config", "check").Want(t, 1, path+": --retention: ", "EDGERELAY_RETENTION")
 }
 
 // A node that uses the sample has the default settings, whether its lines are comments or not.
 func TestSampleHasTheDefaults(t *testing.T) {
-	defaults, err := new(configuration).parse([]string{"serve"})
+	defaults, err := new(servecmd.ConfigFile).Parse([]string{"serve"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	sample := local(t, "config", "sample").Want(t, 0).Out
+	sample := clitest.Local(t, "config", "sample").Want(t, 0).Out
 	for _, text := range []string{sample, regexp.MustCompile(`(?m)^#([a-z])`).ReplaceAllString(sample, "$1")} {
-		file, err := parseConfig([]byte(text))
-		if err != nil || len(file.unknown) > 0 {
+		file, err := servecmd.ParseConfig([]byte(text))
+		if err != nil || len(file.Unknown()) > 0 {
 			t.Fatalf("%+v, %v in\n%s", file, err, text)
 		}
-		node, err := file.parse([]string{"serve"})
+		node, err := file.Parse([]string{"serve"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -129,7 +132,7 @@ func TestPrintConfig(t *testing.T) {
 	path, data := writeConfig(t, "zone: a\nretention: 3d\nnode-id: 007\nlog-level: debug\nmax-backlog: 5000\n")
 	t.Setenv("EDGERELAY_LOG_LEVEL", "warn")
 	t.Setenv("EDGERELAY_EGRESS_PROXY", "http://user:s3cret@proxy.example:3128")
-	got := local(t, "serve", "--config", path, "--print-config", "--join", "127.0.0.1:1,127.0.0.1:2", "--join=127.0.0.1:3", "--strict-numbers", "--http-addr", "[::1]:0", "--max-backlog", "6000", "--otlp-endpoint", "http://user:s3cret@collector.example")
+	got := clitest.Local(t, "serve", "--config", path, "--print-config", "--join", "127.0.0.1:1,127.0.0.1:2", "--join=127.0.0.1:3", "--strict-numbers", "--http-addr", "[::1]:0", "--max-backlog", "6000", "--otlp-endpoint", "http://user:s3cret@collector.example")
 	got.Want(t, 0,
 		"zone: a # "+path+", line 1\n",
 		"retention: 3d # "+path+", line 2\n",
@@ -146,7 +149,7 @@ func TestPrintConfig(t *testing.T) {
 	if strings.Contains(got.Out+got.Err, "s3cret") {
 		t.Errorf("the password is shown:\n%s", got.Out)
 	}
-	if file, err := parseConfig([]byte(got.Out)); err != nil || len(file.unknown) > 0 || file.texts["data-dir"] != data {
+	if file, err := servecmd.ParseConfig([]byte(got.Out)); err != nil || len(file.Unknown()) > 0 || file.Texts()["data-dir"] != data {
 		t.Errorf("it is not a configuration file: %+v, %v", file, err)
 	}
 }

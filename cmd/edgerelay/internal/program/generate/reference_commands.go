@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
 )
 
 // commandsIntroduction has single quotes in the place of backticks.
@@ -31,7 +34,7 @@ const minSharedFlags = 3
 
 // commandPage returns the page with the commands and their help.
 func commandPage(root *kong.Node) string {
-	hideAliases(root)
+	program.HideAliases(root)
 
 	var w commandWriter
 	w.WriteString(generated + strings.ReplaceAll(commandsIntroduction, "'", "`"))
@@ -74,7 +77,7 @@ func (w *commandWriter) children(n *kong.Node, heading string) {
 }
 
 func (w *commandWriter) section(n *kong.Node, heading string) {
-	fmt.Fprintf(w, "\n%s %s\n\n%s\n", heading, n.Path(), wrap(escaped(n.Help), 120))
+	fmt.Fprintf(w, "\n%s %s\n\n%s\n", heading, n.Path(), cli.Wrap(escaped(n.Help), 120))
 	if usage := strings.TrimSuffix(n.Summary(), " [flags]"); n.Leaf() && usage != n.Path() {
 		fmt.Fprintf(w, "\n```\nedgerelay %s\n```\n", usage)
 	}
@@ -119,7 +122,7 @@ func (w *commandWriter) withoutShared(flags []*kong.Flag) (own []*kong.Flag, lin
 
 		anchor := strings.ReplaceAll(e.command, " ", "-")
 		text := fmt.Sprintf("These flags work as in [%s](#%s): %s.", e.command, anchor, strings.Join(shared, ", "))
-		links += "\n" + wrap(text, 120) + "\n"
+		links += "\n" + cli.Wrap(text, 120) + "\n"
 		flags = rest
 	}
 	return flags, links
@@ -167,7 +170,7 @@ func detailText(detail string) string {
 		if strings.HasPrefix(block, "    ") {
 			block = "```\n" + strings.ReplaceAll(block[4:], "\n    ", "\n") + "\n```"
 		} else {
-			block = wrap(escaped(strings.Join(strings.Fields(block), " ")), 120)
+			block = cli.Wrap(escaped(strings.Join(strings.Fields(block), " ")), 120)
 		}
 		blocks = append(blocks, block)
 	}

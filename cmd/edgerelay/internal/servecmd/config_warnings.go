@@ -1,4 +1,4 @@
-package main
+package servecmd
 
 import (
 	"errors"
@@ -18,8 +18,8 @@ import (
 var errEmptyPath = errors.New("the path is empty; write one, or remove the setting")
 
 // finish completes the parsed settings of serve. It chooses the data directory, and collects the warnings.
-func (c *configuration) finish(k *kong.Context) error {
-	for _, f := range settingFlags(k.Selected()) {
+func (c *ConfigFile) finish(k *kong.Context) error {
+	for _, f := range Settings(k.Model.Node) {
 		text, source := c.source(k, f)
 
 		var err error
@@ -40,7 +40,7 @@ func (c *configuration) finish(k *kong.Context) error {
 var bareVariable = regexp.MustCompile(`\$\(?([A-Z_][A-Z\d_]+)`)
 
 // warnOfValue warns of a valid value that may not mean what it seems to.
-func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
+func (c *ConfigFile) warnOfValue(f *kong.Flag, text, source string) {
 	m := bareVariable.FindStringSubmatch(f.Target.String())
 	if m != nil && needsBraces(f) && source != fromFlag && os.Getenv(m[1]) != "" {
 		c.warn(f, "$NAME is only text inside this setting; write ${NAME} for a variable")
@@ -49,8 +49,8 @@ func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
 		return
 	}
 
-	if _, isSet := os.LookupEnv(envar(f.Name)); isSet && source == fromDefault {
-		c.warn(f, envar(f.Name)+" is empty and has no effect; give it a value, or unset it")
+	if _, isSet := os.LookupEnv(cli.Variable(f.Name)); isSet && source == fromDefault {
+		c.warn(f, cli.Variable(f.Name)+" is empty and has no effect; give it a value, or unset it")
 	}
 	if source != fromDefault && f.Target.IsZero() {
 		c.warn(f, "the path is empty, so no file is used; write one, or remove the setting")
@@ -66,7 +66,7 @@ func (c *configuration) warnOfValue(f *kong.Flag, text, source string) {
 
 // warnOfMisspelledVariables warns only of names that resemble a setting, because other commands and Kubernetes use the
 // prefix too.
-func (c *configuration) warnOfMisspelledVariables() error {
+func (c *ConfigFile) warnOfMisspelledVariables() error {
 	model, flags, err := serveModel()
 	if err != nil {
 		return err
@@ -81,19 +81,19 @@ func (c *configuration) warnOfMisspelledVariables() error {
 		}
 
 		similar := similarFlag(model, flags, name)
-		if similar != "" && os.Getenv(envar(similar)) == "" {
-			message := fmt.Sprintf("the environment variable %q is not a setting. Did you mean %s?", name, envar(similar))
+		if similar != "" && os.Getenv(cli.Variable(similar)) == "" {
+			message := fmt.Sprintf("the environment variable %q is not a setting. Did you mean %s?", name, cli.Variable(similar))
 			c.warnings = append(c.warnings, mistake{message: message})
 		}
 	}
 	return nil
 }
 
-func (c *configuration) warn(f *kong.Flag, message string) {
+func (c *ConfigFile) warn(f *kong.Flag, message string) {
 	c.warnings = append(c.warnings, c.locate(errors.New("--"+f.Name+": "+message)))
 }
 
-func (c *configuration) printWarnings(w io.Writer) {
+func (c *ConfigFile) printWarnings(w io.Writer) {
 	for _, m := range c.warnings {
 		fmt.Fprintln(w, "warning:", cli.StripControl(m.String()))
 	}
