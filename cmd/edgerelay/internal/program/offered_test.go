@@ -1,6 +1,7 @@
 package program_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,4 +56,21 @@ func offered(n *kong.Node, path string) (all []string) {
 		}
 	}
 	return all
+}
+
+// A released command has to keep working, so further benchmarks for developers must not become commands.
+func TestNoBenchmarkCommandIsAdded(t *testing.T) {
+	released := []string{
+		"bench", "bench-beside", "bench-compare", "bench-filled", "bench-import", "bench-join", "bench-listen",
+		"bench-lists", "bench-load", "bench-many", "bench-receiver", "bench-scale", "bench-soak", "bench-still",
+		"bench-streams",
+	}
+
+	for _, command := range mustParser(t).Model.Leaves(false) {
+		name := command.Path()
+		isBenchmark := strings.HasPrefix(name, "bench") || strings.HasSuffix(command.Target.Type().PkgPath(), "/bench")
+		if isBenchmark && !slices.Contains(released, name) {
+			t.Errorf("%s is a new benchmark in the program: write a Go benchmark or a test with the tag slow", name)
+		}
+	}
 }
