@@ -12,7 +12,7 @@ import (
 
 // A chain of one plugin, which removes personal data from an event.
 func Example() {
-	module, err := os.ReadFile("../testdata/plugins/redact.wasm")
+	module, err := os.ReadFile("examples/redact.wasm")
 	if err != nil {
 		panic(err)
 	}

@@ -5,11 +5,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -92,10 +94,16 @@ func (th *testHost) add(name string, module []byte, config string) relay.Resolve
 	return l
 }
 
-// guest returns a module from testdata.
+// guest returns a module from testdata or from package examples.
 func guest(tb testing.TB, name string) []byte {
 	tb.Helper()
 	switch name {
+	case "set_field":
+		return slices.Clone(examples.SetField)
+	case "redact":
+		return slices.Clone(examples.Redact)
+	case "large_orders":
+		return slices.Clone(examples.LargeOrders)
 	case "set_field_go":
 		return goGuest(tb, "../testdata/plugins/set_field")
 	case "set_field_js":

@@ -55,6 +55,8 @@ func TestGuestsConform(t *testing.T) {
 	files := []string{*guestFlag}
 	if *guestFlag == "" {
 		files, _ = filepath.Glob("../testdata/plugins/*.wasm")
+		embedded, _ := filepath.Glob("examples/*.wasm")
+		files = append(files, embedded...)
 	}
 	modules := map[string][]byte{}
 	for _, file := range files {

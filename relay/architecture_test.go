@@ -140,6 +140,8 @@ func refuse(pkg, name string) string {
 			return "a pure package does no I/O and has no randomness" // relay/retry reads HTTP dates
 		}
 		return ""
+	case slices.Contains(strings.Split(local, "/"), "testdata"):
+		return "only tests use testdata"
 	case strings.HasPrefix(local, "cmd/") && !strings.HasPrefix(pkg, "cmd/"):
 		return "nothing depends on the program"
 	case pkg == servecmd && local == program+"/internal/plugincmd":

@@ -12,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/sdk"
 )
 
-// TestModules: the modules kept in testdata/plugins are those that their
+// TestModules: the modules kept in the repository are those that their
 // sources gave, which needs no compiler to find out; make e2e builds them anew.
 func TestModules(t *testing.T) {
 	sums, err := os.ReadFile("../testdata/plugins/SHA256SUMS")
@@ -20,6 +20,8 @@ func TestModules(t *testing.T) {
 		t.Fatal(err)
 	}
 	modules, _ := filepath.Glob("../testdata/plugins/*.wasm")
+	embedded, _ := filepath.Glob("../plugins/examples/*.wasm")
+	modules = append(modules, embedded...)
 	for _, m := range modules {
 		if !strings.Contains(string(sums), strings.TrimPrefix(filepath.ToSlash(m), "../")+"\n") {
 			t.Errorf("%s is not in SHA256SUMS: what was it built from?", m)

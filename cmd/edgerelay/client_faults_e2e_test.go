@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
-	"github.com/omnisales/edgerelay/testdata"
 )
 
 const lastStreamed = "last-streamed"
@@ -49,8 +49,8 @@ func testNetworkFaults(t *testing.T, drivers map[string]clientDriver) {
 // fill stores what the reading calls read.
 func (s *faultSuite) fill(api servertest.API) {
 	s.reported = map[string]clientResult{}
-	s.whole = map[string][]string{"download": {hex.EncodeToString(testdata.SetField)}, "stream": {"a", "b", lastStreamed}}
-	if _, err := s.node.PushPlugin(s.t.Context(), "plugin", testdata.SetField, client.PushOptions{}); err != nil {
+	s.whole = map[string][]string{"download": {hex.EncodeToString(examples.SetField)}, "stream": {"a", "b", lastStreamed}}
+	if _, err := s.node.PushPlugin(s.t.Context(), "plugin", examples.SetField, client.PushOptions{}); err != nil {
 		s.t.Fatal(err)
 	}
 	for row, err := range s.node.ListEventTypes(s.t.Context()) {

@@ -60,7 +60,7 @@ func TestFilesAsWindowsSavesThem(t *testing.T) {
 			run("publish", "order.created", "--data", "@"+saveEncoded(t, saving, "{\"n\": 12345678901234567890}")).Want(t, 1, "data.n")
 			run("event-types", "put", "invoice.sent", "--schema", "@"+saveEncoded(t, saving, "{\"type\": \"object\"}\n")).Want(t, 0, "invoice.sent")
 			cases := saveEncoded(t, saving, "[{\"about\": \"an email\", \"event\": \"order.created\", \"data\": {\"email\": \"a\"}, \"config\": {\"fields\": [\"email\"]}, \"expect\": {\"decision\": \"output\"}}]\n")
-			run("plugins", "test", "../../testdata/plugins/redact.wasm", "--cases", cases).Want(t, 0, "ok     an email")
+			run("plugins", "test", "../../plugins/examples/redact.wasm", "--cases", cases).Want(t, 0, "ok     an email")
 		})
 	}
 }

@@ -64,7 +64,8 @@ func TestModules(t *testing.T) {
 	if err != nil || len(kept) == 0 {
 		t.Fatal(kept, err)
 	}
-	for _, file := range kept {
+	embedded, _ := filepath.Glob("../../plugins/examples/*.wasm")
+	for _, file := range append(kept, embedded...) {
 		want, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -10,14 +10,14 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/sdk/client"
-	"github.com/omnisales/edgerelay/testdata"
 )
 
 // subscribe creates the webhooks, and returns them by the path of their receiver.
 func (l *lab) subscribe() map[string]*client.Webhook {
 	api := l.api(0)
-	_, err := api.PushPlugin(l.Context(), "large", testdata.LargeOrders, client.PushOptions{})
+	_, err := api.PushPlugin(l.Context(), "large", examples.LargeOrders, client.PushOptions{})
 	l.check(err)
 	hooks := map[string]*client.Webhook{}
 	for at, f := range map[string]client.WebhookFields{

@@ -200,6 +200,8 @@ func trap(err error) string {
 // modules returns the compiled guests by name. The environment variable GUESTS is a pattern for more.
 func modules(tb testing.TB) map[string][]byte {
 	names, _ := filepath.Glob("../../testdata/plugins/*.wasm")
+	embedded, _ := filepath.Glob("../examples/*.wasm")
+	names = append(names, embedded...)
 	if extra := os.Getenv("GUESTS"); extra != "" {
 		more, _ := filepath.Glob(extra)
 		names = append(names, more...)

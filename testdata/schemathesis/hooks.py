@@ -5,7 +5,8 @@ from pathlib import Path
 import schemathesis
 from hypothesis import strategies as st
 
-modules = st.sampled_from([(Path(__file__).parents[1] / "plugins" / name).read_bytes() for name in ("echo.wasm", "set_field.wasm", "probe.wasm")])
+files = ("testdata/plugins/echo.wasm", "plugins/examples/set_field.wasm", "testdata/plugins/probe.wasm")
+modules = st.sampled_from([(Path(__file__).parents[2] / name).read_bytes() for name in files])
 
 
 def damage(module: bytes, at: int, by: bytes) -> bytes:

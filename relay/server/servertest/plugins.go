@@ -6,10 +6,14 @@ import (
 	"testing"
 )
 
-// Module returns a plugin of testdata. echo returns its input, set_field sets data.status, and probe does what its
-// configuration says.
+// Module returns a plugin of testdata or of package examples. echo returns its input, set_field sets data.status, and
+// probe does what its configuration says.
 func Module(t testing.TB, name string) string {
 	t.Helper()
+	switch name {
+	case "large_orders", "redact", "set_field":
+		return ReadFile(t, "plugins/examples/"+name+".wasm")
+	}
 	return ReadFile(t, "testdata/plugins/"+name+".wasm")
 }
 
@@ -19,7 +23,7 @@ func (a API) Push(t testing.TB, query, module string, headers ...string) *Respon
 	return a.Ask(t, "POST", "/api/plugins?"+query, module, append(headers, "Content-Type: application/wasm")...)
 }
 
-// Pushed uploads a plugin of testdata under a name, and returns the new version.
+// Pushed uploads a Module under a name, and returns the new version.
 func (a API) Pushed(t testing.TB, name, file string, headers ...string) map[string]any {
 	t.Helper()
 	r := a.Push(t, "name="+name, Module(t, file), headers...)

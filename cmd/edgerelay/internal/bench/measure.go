@@ -8,8 +8,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/sdk/client"
-	"github.com/omnisales/edgerelay/testdata"
 )
 
 // clientGoroutines is the number of publishers in a workload that uses the Go client.
@@ -78,7 +78,7 @@ func (r *Runner) Prepare(ctx context.Context, nodes *child.Cluster, fanout, batc
 	api := nodes.Nodes[0].Client()
 	all = []*workload{{event: "order.created"}}
 	if r.cmd.Plugin {
-		if _, err := api.PushPlugin(ctx, "review", testdata.SetField, client.PushOptions{}); err != nil {
+		if _, err := api.PushPlugin(ctx, "review", examples.SetField, client.PushOptions{}); err != nil {
 			return nil, err
 		}
 		all = append(all, &workload{event: "order.updated", row: resultRow{Plugin: true}})

@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/sdk/client"
-	"github.com/omnisales/edgerelay/testdata"
 )
 
 // pluginHooks has the webhooks of the demo that use plugins.
 var pluginHooks = []*hook{
-	{name: "private", events: []string{"customer.updated"}, description: "redact plugin: no email, phone or address", answers: always(200), module: testdata.Redact,
+	{name: "private", events: []string{"customer.updated"}, description: "redact plugin: no email, phone or address", answers: always(200), module: examples.Redact,
 		plugin: client.PluginUse{Name: "redact", Config: json.RawMessage(`{"fields":["email","phone","address"]}`)}},
-	{name: "large", events: []string{"order.updated"}, description: "large_orders plugin: only totals of 100 or more", answers: always(200), module: testdata.LargeOrders,
+	{name: "large", events: []string{"order.updated"}, description: "large_orders plugin: only totals of 100 or more", answers: always(200), module: examples.LargeOrders,
 		plugin: client.PluginUse{Name: "large_orders", Config: json.RawMessage(`{"min_total":100}`)}},
 }
 

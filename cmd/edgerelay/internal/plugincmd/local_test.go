@@ -19,9 +19,9 @@ var goEnv = os.Environ()
 // compile, so -short skips it.
 func TestExamplesOfPlugins(t *testing.T) {
 	files := map[string]string{
-		"rust":           "../../../../testdata/plugins/redact.wasm",
+		"rust":           "../../../../plugins/examples/redact.wasm",
 		"assemblyscript": "../../../../testdata/plugins/slack.wasm",
-		"c":              "../../../../testdata/plugins/large_orders.wasm",
+		"c":              "../../../../plugins/examples/large_orders.wasm",
 	}
 	if !testing.Short() {
 		files["plugin"] = filepath.Join(t.TempDir(), "enrich.wasm")
