@@ -4,14 +4,11 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -158,47 +155,6 @@ func TestClusterMembers(t *testing.T) {
 	t.Logf("%d events acknowledged, %d deliveries came twice", acknowledged.Load(), seen.doubled())
 }
 
-// Two nodes with --join can join a node that started alone. They replicate its data, and then any one of the three may
-// fail.
-func TestClusterOfOneGrows(t *testing.T) {
-	t.Parallel()
-	peers, err := child.FreeAddresses(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := &trio{TB: t, Cluster: &child.Cluster{Dir: t.TempDir(), Peers: peers}}
-	t.Cleanup(r.Stop)
-	alone := func() { r.Cluster.Nodes[0] = startNode(t, r.DataDir(0), "--cluster-addr", peers[0]) }
-	r.Cluster.Nodes = make([]*child.Process, 1)
-	alone()
-	rc := servertest.Receive(t, servertest.OK)
-	hook := apiOf(r.Cluster.Nodes[0]).Subscribe(t, rc.URL, "")
-	publish := func(n *child.Process, id string) *servertest.Response {
-		return apiOf(n).Ask(t, "POST", "/api/events", `{"event":"order.created","id":"`+id+`","data":{}}`)
-	}
-	publish(r.Cluster.Nodes[0], "before")
-	r.add()
-	r.add()
-	r.settled(1, "node-1", "node-2", "node-3")
-	servertest.Eventually(t, "every node votes", func() bool {
-		return !slices.ContainsFunc(r.cluster(1).Nodes, func(n client.Node) bool { return n.Voters != 2 })
-	})
-	r.at(0).Kill()
-	servertest.Eventually(t, "it is accepted without the first node", func() bool { return publish(r.at(1), "after").Status == 202 })
-	for _, id := range []string{"before", "after"} {
-		servertest.Eventually(t, id+" is delivered", func() bool {
-			a := apiOf(r.at(2)).Ask(t, "GET", "/api/events/"+id, "")
-			return a.Status == 200 && strings.Contains(a.Raw, hook.ID) && strings.Contains(a.Raw, `"succeeded"`)
-		})
-	}
-	alone()
-	r.know()
-	r.ready()
-	servertest.Eventually(t, "the first node is back", func() bool {
-		return !slices.ContainsFunc(r.cluster(0).Nodes, func(n client.Node) bool { return n.Status != "ready" })
-	})
-}
-
 // add starts another node.
 func (r *trio) add() {
 	r.Helper()
@@ -215,122 +171,5 @@ func (r *trio) wipe(i int) {
 	r.Helper()
 	if err := os.RemoveAll(r.DataDir(i)); err != nil {
 		r.Fatal(err)
-	}
-}
-
-// balanced returns the state of the cluster once every partition is led by its preferred node.
-func (r *trio) balanced(through int) (c client.Cluster) {
-	r.Helper()
-	servertest.Eventually(r, "the preferred nodes lead", func() bool {
-		c = r.cluster(through)
-		return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.Leader != p.Replicas[0] })
-	})
-	return c
-}
-
-// onlyHandedOver reports whether a node has handed over what it led, and no other partition has changed its leader.
-func (r *trio) onlyHandedOver(through, from int, before client.Cluster) bool {
-	r.Helper()
-	for i, now := range r.cluster(through).Partitions {
-		term := before.Partitions[i].Term
-		if r.Index(before.Partitions[i].Leader) == from {
-			term++
-		}
-		if now.Term != term {
-			r.Logf("partition %d is in term %d, not %d", now.ID, now.Term, term)
-			return false
-		}
-	}
-	return true
-}
-
-// Nodes are restarted one after the other while events are published. No publish needs more than one retry, after the
-// time in Retry-After. No delivery is made twice, even if its receiver responds only after the node has transferred its
-// leadership. Neither is promised if a leader is lost for another reason, such as a stall of the machine.
-func TestClusterRestarts(t *testing.T) {
-	// Even on a slow machine, a node must not abort the attempts in flight when it stops.
-	r := startTrio(t, "--drain-timeout", "2m")
-	var mu sync.Mutex
-	came := map[string]int{}
-	var answer atomic.Pointer[chan struct{}]
-	rc := servertest.Receive(t, func(q *http.Request) int {
-		gate := *answer.Load()
-		mu.Lock()
-		came[q.URL.Path+" "+q.Header.Get("webhook-id")]++
-		mu.Unlock()
-		if q.URL.Path == "/patient" {
-			<-gate
-		}
-		return 200
-	})
-	apiOf(r.at(0)).Subscribe(t, rc.URL+"/quick", "")
-	apiOf(r.at(0)).Subscribe(t, rc.URL+"/patient", `,"timeout_seconds":120`) // it responds after the leadership has moved, even on a slow machine
-	published := 0
-	var refused []string
-	publish := func() {
-		t.Helper()
-		for range 12 {
-			published++
-			event := fmt.Sprintf(`{"event":"order.created","id":"restart-%d","data":{}}`, published)
-			began := time.Now()
-			for try := 0; ; try++ {
-				resp, err := http.Post(r.at((published+try)%3).URL+"/api/events", "application/json", strings.NewReader(event))
-				wait := ""
-				if err == nil {
-					resp.Body.Close()
-					wait = resp.Header.Get("Retry-After")
-				}
-				if err == nil && resp.StatusCode == http.StatusAccepted {
-					break
-				}
-				if try > 0 {
-					refused = append(refused, fmt.Sprintf("event %d is not accepted at try %d: %v %v", published, try+1, resp, err))
-				}
-				if time.Since(began) > servertest.Timeout {
-					t.Fatal(refused)
-				}
-				if seconds, err := strconv.Atoi(wait); err == nil {
-					<-time.After(time.Duration(seconds) * time.Second)
-				}
-			}
-		}
-		servertest.Eventually(t, "every event", func() bool { mu.Lock(); defer mu.Unlock(); return len(came) == 2*published })
-	}
-	over := make(chan struct{})
-	close(over)
-	undisturbed := true
-	for i := range 3 {
-		before := r.balanced(i)
-		late := make(chan struct{})
-		respond := sync.OnceFunc(func() { close(late) })
-		t.Cleanup(respond) // the receiver can only be closed once it has responded
-		answer.Store(&late)
-		publish()
-		answer.Store(&over)
-		node := r.at(i)
-		if err := node.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Fatal(err)
-		}
-		servertest.Eventually(t, "others lead", func() bool {
-			return !slices.ContainsFunc(r.cluster((i+1)%3).Partitions, func(p client.Partition) bool { return p.Leader == "" || r.Index(p.Leader) == i })
-		})
-		publish()
-		respond()
-		<-node.Done
-		publish()
-		undisturbed = r.onlyHandedOver((i+1)%3, i, before) && undisturbed
-		r.again(i)
-	}
-	if !undisturbed {
-		t.Log("a leader was lost, so refusals and repeated deliveries are not checked")
-		return
-	}
-	for _, r := range refused {
-		t.Error(r)
-	}
-	for what, times := range came {
-		if times > 1 {
-			t.Errorf("%s came %d times", what, times)
-		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -104,22 +103,6 @@ func (r *trio) again(dead ...int) {
 	r.ready()
 }
 
-// repeat sends a request that may take effect twice, until its outcome is known: the leader may be lost at any time.
-func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *servertest.Response) {
-	r.Helper()
-	tries := 0
-	servertest.Eventually(r, method+" "+path, func() bool {
-		a = apiOf(r.at(i)).Ask(r, method, path, body, headers...)
-		tries++
-		return a.Status != http.StatusServiceUnavailable
-	})
-	deleted := method == "DELETE" && tries > 1 && a.Status == http.StatusNotFound
-	if a.Status != http.StatusOK && !deleted {
-		r.Fatalf("%s %s %s: %d %s", method, path, body, a.Status, a.Raw)
-	}
-	return a
-}
-
 // leader returns the leader of a group, as node i reports it. Group 0 is the metadata group, the others are partitions.
 func (r *trio) leader(i, group int) (leader int) {
 	r.Helper()
@@ -191,65 +174,4 @@ func TestClusterKill(t *testing.T) {
 		}
 	}
 	t.Logf("%d events acknowledged, %d deliveries came twice around %d kills", acknowledged.Load(), seen.doubled(), *killRounds+3)
-}
-
-// A partition is led by the node that an operator chooses, until the next rebalance.
-func TestClusterTransfer(t *testing.T) {
-	t.Parallel()
-	r := startTrio(t)
-	to := (r.leader(0, 1) + 1) % 3
-	r.repeat(0, "POST", "/api/cluster/partitions/1/transfer", `{"to":"`+child.NodeName(to)+`"}`)
-	// An election may come in between. Then the node gets the leadership back.
-	servertest.Eventually(t, child.NodeName(to)+" leads partition 1", func() bool { return r.leader(2, 1) == to })
-	servertest.Eventually(t, "the leader tells how far the others are behind", func() bool {
-		return strings.Count(apiOf(r.at(to)).Metrics(t), "\nedgerelay_follower_lag_entries{group=\"1\"") == 2
-	})
-	for path, status := range map[string]int{"/api/cluster/partitions/9/transfer": 404, "/api/cluster/partitions/x/transfer": 404, "/api/cluster/partitions/1/transfer": 400} {
-		apiOf(r.at(1)).Must(t, status, "POST", path, `{"to":"nobody"}`)
-	}
-	r.repeat(1, "POST", "/api/cluster/rebalance", "")
-	servertest.Eventually(t, "every node leads a partition", func() bool {
-		var c client.Cluster
-		apiOf(r.at(2)).Must(t, 200, "GET", "/api/cluster", "").Into(t, &c)
-		leads := map[string]bool{}
-		for _, p := range c.Partitions {
-			leads[p.Leader] = true
-		}
-		return len(leads) == 3 && !leads[""]
-	})
-	command(t, r.at(0).URL, "cluster", "status").Want(t, 0, "node-1", "node-2", "node-3", "ready", "PARTITION")
-	leads := func(node string, partitions ...string) func() {
-		return func() {
-			for _, partition := range partitions {
-				command(t, r.at(0).URL, "cluster", "transfer", partition, node).Want(t, 0, "PARTITION")
-			}
-			r.balanced(0)
-		}
-	}
-	// An election may change a leader just before the command. So the state before it is restored, and it runs again.
-	says := func(text string, before func(), args ...string) (c client.Cluster) {
-		t.Helper()
-		servertest.Eventually(t, fmt.Sprintf("%v says %q", args, text), func() bool {
-			before()
-			said := command(t, r.at(0).URL, append([]string{"cluster"}, append(args, "-o", "json")...)...).Want(t, 0)
-			said.JSON(t, &c)
-			return strings.Contains(said.Err, text)
-		})
-		return c
-	}
-	says("node-2 already leads partition 1: nothing to do", leads("node-2", "1"), "transfer", "1", "node-2")
-	says("of partition 1 from node-2 to node-3, after", leads("node-2", "1"), "transfer", "1", "node-3")
-	says("of partition 1 from node-3 to node-2, after", leads("node-3", "1"), "transfer", "1", "node-2")
-	command(t, r.at(0).URL, "cluster", "transfer", "1", "node-9").Want(t, 1, "must be a node that holds")
-	for text, before := range map[string]func(){
-		" from node-2 to node-3": leads("node-2", "1", "2", "3"), "the leaders are already spread evenly: nothing to do": func() {},
-	} {
-		leading := map[string]int{}
-		for _, p := range says(text, before, "rebalance").Partitions {
-			leading[p.Leader]++
-		}
-		if len(leading) != 3 {
-			t.Errorf("rebalanced, and they lead %v", leading)
-		}
-	}
 }

@@ -370,3 +370,19 @@ func (l *outboxLab) judge() {
 		}
 	}
 }
+
+// repeat sends a request that may take effect twice, until its outcome is known: the leader may be lost at any time.
+func (r *trio) repeat(i int, method, path, body string, headers ...string) (a *servertest.Response) {
+	r.Helper()
+	tries := 0
+	servertest.Eventually(r, method+" "+path, func() bool {
+		a = apiOf(r.at(i)).Ask(r, method, path, body, headers...)
+		tries++
+		return a.Status != http.StatusServiceUnavailable
+	})
+	deleted := method == "DELETE" && tries > 1 && a.Status == http.StatusNotFound
+	if a.Status != http.StatusOK && !deleted {
+		r.Fatalf("%s %s %s: %d %s", method, path, body, a.Status, a.Raw)
+	}
+	return a
+}

@@ -19,7 +19,7 @@ import (
 // twice its normal value within 30 s. It needs strace, and a machine that does nothing else.
 func BenchmarkSlowDisk(b *testing.B) {
 	r := startTrio(b)
-	r.balanced(0)
+	apiOf(r.at(0)).Balanced(r)
 	apiOf(r.at(0)).Subscribe(b, servertest.Receive(b, servertest.OK).URL, "")
 	healthy := r.Nodes[:2]
 	publishP99(b, healthy) // warms up
@@ -92,7 +92,7 @@ func BenchmarkFitUnderFullLoad(b *testing.B) {
 	b.Cleanup(run.Close)
 
 	r := startTrio(b)
-	r.balanced(0)
+	apiOf(r.at(0)).Balanced(r)
 	loads, err := run.Prepare(b.Context(), r.Cluster, 1, 1)
 	if err != nil {
 		b.Fatal(err)

@@ -168,6 +168,16 @@ func (a API) Settled(t testing.TB, replicas int) (c client.Cluster) {
 	return c
 }
 
+// Balanced waits until every partition is led by its preferred node, and returns the cluster.
+func (a API) Balanced(t testing.TB) (c client.Cluster) {
+	t.Helper()
+	Eventually(t, "the preferred nodes to lead", func() bool {
+		c = a.Cluster(t)
+		return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.Leader != p.Replicas[0] })
+	})
+	return c
+}
+
 // Leader waits until a group has a leader, and returns its index in the Cluster. Group 0 is the metadata group, and
 // the others are partitions.
 func (a API) Leader(t testing.TB, group int) (leader int) {
