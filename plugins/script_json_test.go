@@ -84,6 +84,17 @@ func exceedsLimit(result string) bool {
 	return strings.HasPrefix(result, "its output of") || strings.HasPrefix(result, "its output is nested deeper")
 }
 
+// agrees reports whether a result is the expected one. The host may refuse an output, unless the expected one is well
+// within its limits.
+func (s *jsonScripts) agrees(got, want string) bool {
+	if !exceedsLimit(got) {
+		return got == want
+	}
+
+	_, _, err := canonical.Append(nil, []byte(want))
+	return err != nil || len(want) > s.host.maxOutput/2
+}
+
 // jsonInputs returns the body and the configuration with which a line gets some data.
 func jsonInputs(line int, data string) []string {
 	return []string{string(event(strconv.Itoa(line), data).Body), `{"status":"seen","copy":` + data + `}`}
@@ -94,14 +105,11 @@ func (s *jsonScripts) compare(t *testing.T, line int, data string) {
 	t.Helper()
 	inputs := jsonInputs(line, data)
 	got := s.run(s.native, line, inputs[1], data)
-	if exceedsLimit(got) {
-		return
-	}
 	quoted := fmt.Sprintf("[%s,%s]", canonical.AppendString(nil, inputs[0]), canonical.AppendString(nil, inputs[1]))
-	if want := s.run(s.plain, line, "", quoted); got != want {
+	if want := s.run(s.plain, line, "", quoted); !s.agrees(got, want) {
 		t.Errorf("%s\nwith %s\n got %s\nwant %s", s.lines[line], data, got, want)
 	}
-	if s.other == nil {
+	if s.other == nil || exceedsLimit(got) {
 		return
 	}
 	if want := s.run(s.other, line, inputs[1], data); got != want {
@@ -141,7 +149,7 @@ func TestScriptsReadAndWriteJSONLikeNode(t *testing.T) {
 	for i, input := range inputs {
 		line, data := i%len(s.lines), events[i/len(s.lines)]
 		got, want := s.run(s.native, line, input[1], data), canonicalResult(results[i])
-		if got != want && !exceedsLimit(got) {
+		if !s.agrees(got, want) {
 			t.Errorf("%s\nwith %s\n    got %s\nNode.js %s", s.lines[line], data, got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package plugins
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -45,8 +46,11 @@ func needNode(t *testing.T, component, major string) {
 	t.Helper()
 
 	version, err := exec.CommandContext(t.Context(), "node", "--print", "process.versions."+component).Output()
-	if err != nil {
+	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("this test compares results with Node.js:", err)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 
 	if !strings.HasPrefix(string(version), major+".") {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os/exec"
 	"runtime"
@@ -19,12 +18,14 @@ import (
 func TestScriptDeliversIfSetrlimitFails(t *testing.T) {
 	t.Parallel()
 
+	// A kernel that supports filters tries to read this one from the address 0.
+	if _, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, 0); errno != unix.EFAULT {
+		t.Skip("this kernel does not support seccomp filters:", errno)
+	}
+
 	var log strings.Builder
 	node, err := child.StartWith(t.Context(), startWithoutSetrlimit, &log,
 		"serve", "--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--log-format", "json")
-	if errors.Is(err, errNoSeccomp) {
-		t.Skip(err)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,8 +51,6 @@ func TestScriptDeliversIfSetrlimitFails(t *testing.T) {
 	}
 }
 
-var errNoSeccomp = errors.New("this kernel does not support seccomp filters")
-
 // startWithoutSetrlimit starts a process that cannot set resource limits. Its children inherit this restriction.
 func startWithoutSetrlimit(cmd *exec.Cmd) error {
 	started := make(chan error)
@@ -59,7 +58,7 @@ func startWithoutSetrlimit(cmd *exec.Cmd) error {
 		runtime.LockOSThread() // never unlocked, so that the restricted thread ends with the goroutine
 
 		if err := refuseSetrlimit(); err != nil {
-			started <- fmt.Errorf("%w: %w", errNoSeccomp, err)
+			started <- fmt.Errorf("install the seccomp filter: %w", err)
 			return
 		}
 		started <- cmd.Start()

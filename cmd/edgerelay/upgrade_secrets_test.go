@@ -53,8 +53,9 @@ func leavePlainSecrets(t testing.TB, api servertest.API) *plainSecrets {
 		"max_retries":50,"retry":{"initial_delay_ms":1000,"max_delay_ms":1000},`+chain(s.oldConfig)+`}`).Into(t, &w)
 	s.path = "/api/webhooks/" + w.ID
 	auth := `{"auth":{"type":"oauth2","token_url":"` + provider.URL + "/?" + s.tokenURL + `","client_id":"a","client_secret":"b"}}`
-	if a := api.Ask(t, "PATCH", s.path, auth); a.Status != 200 {
-		t.Logf("the release has no OAuth 2.0: %s", a.Raw)
+	_, description := api.Fetch(t, "GET", "/api/openapi.json", "")
+	if strings.Contains(description, "token_url") { // 0.1.0 has no OAuth 2.0
+		api.Must(t, 200, "PATCH", s.path, auth)
 	}
 	api.Must(t, 202, "POST", "/api/events", `{"event":"product.created","data":{}}`)
 	servertest.Eventually(t, "a failed attempt", func() bool { return len(api.Must(t, 200, "GET", s.path+"/logs", "").IDs(t)) > 0 })

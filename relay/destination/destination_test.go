@@ -159,8 +159,11 @@ func TestEveryReleaseUsesStoredURLs(t *testing.T) {
 			typed += parts[rng.IntN(len(parts))]
 		}
 		target, err := ParseURL(typed, false)
+		if err != nil && strings.HasSuffix(typed, " ") {
+			continue
+		}
 		if err != nil {
-			continue // it ends with a space
+			t.Fatalf("%q: %v", typed, err)
 		}
 		stored, err := StoredURL(typed, false)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -52,8 +53,11 @@ func TestFilesAreEscapedOnlyOnATerminal(t *testing.T) {
 		t.Errorf("a pipe gets %q", pipe.String())
 	}
 	device, err := os.Open("/dev/zero") // a character device, like a terminal
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no /dev/zero")
+	}
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	defer device.Close()
 	if _, escapes := FileOutput(&escaper{to: device}).(*escaper); !escapes {

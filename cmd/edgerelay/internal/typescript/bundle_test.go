@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -175,7 +176,10 @@ func TestBundleDoesNotSayWhereLinksLead(t *testing.T) {
 	dir := folder(t, map[string]string{"main.js": main, "node_modules/.keep": ""})
 	for link, target := range map[string]string{"node_modules/money": "money", "lib": "shared"} {
 		if err := os.Symlink(filepath.Join(elsewhere, "private", target), filepath.Join(dir, link)); err != nil {
-			t.Skip(err)
+			if runtime.GOOS == "windows" {
+				t.Skip("symbolic links need a privilege:", err)
+			}
+			t.Fatal(err)
 		}
 	}
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -19,8 +20,11 @@ func needLoopbackRange(t *testing.T) {
 	t.Helper()
 
 	l, err := net.Listen("tcp", "127.1.2.3:0")
-	if err != nil {
+	if err != nil && runtime.GOOS != "linux" {
 		t.Skip("needs more loopback addresses than 127.0.0.1:", err)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 	l.Close()
 }
