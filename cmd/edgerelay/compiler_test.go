@@ -9,6 +9,7 @@ import (
 )
 
 func TestCompilerMustBeTheSameBuild(t *testing.T) {
+	t.Parallel()
 	command, err := plugincmd.CompileCommand()
 	if err != nil {
 		t.Fatal(err)

@@ -52,7 +52,7 @@ func TestFilesAsWindowsSavesThem(t *testing.T) {
 			n := startNode(t, t.TempDir(), "--config", saveEncoded(t, saving, "\nstrict-numbers: true\nadmin-key-file: "+saveEncoded(t, saving, key+"\n")+"\n"))
 			run := func(args ...string) clitest.Result {
 				t.Helper()
-				return command(t, n.URL, append(args, "--api-key", "\ufeff"+key+"\r")...)
+				return clitest.Run(t, n.URL, append(args, "--api-key", "\ufeff"+key+"\r")...)
 			}
 			run("publish", "--file", saveEncoded(t, saving, "\n  {\"event\":\"order.created\",\"data\":{\"n\":1}}\n\n{\"event\":\"order.created\",\"data\":{\"n\":2}}  \n")).Want(t, 0, "2 accepted, 0 duplicates, 0 failed")
 			run("publish", "--file", saveEncoded(t, saving, "[\n{\n\"event\":\"order.created\",\n\"data\":{}\n},\n{\"event\":\"order.created\",\"data\":{}}]\n")).Want(t, 0, "2 accepted, 0 duplicates, 0 failed")
@@ -60,7 +60,7 @@ func TestFilesAsWindowsSavesThem(t *testing.T) {
 			run("publish", "order.created", "--data", "@"+saveEncoded(t, saving, "{\"n\": 12345678901234567890}")).Want(t, 1, "data.n")
 			run("event-types", "put", "invoice.sent", "--schema", "@"+saveEncoded(t, saving, "{\"type\": \"object\"}\n")).Want(t, 0, "invoice.sent")
 			cases := saveEncoded(t, saving, "[{\"about\": \"an email\", \"event\": \"order.created\", \"data\": {\"email\": \"a\"}, \"config\": {\"fields\": [\"email\"]}, \"expect\": {\"decision\": \"output\"}}]\n")
-			run("plugins", "test", "../../plugins/examples/redact.wasm", "--cases", cases).Want(t, 0, "ok     an email")
+			command(t, n.URL, "plugins", "test", "../../plugins/examples/redact.wasm", "--cases", cases).Want(t, 0, "ok     an email")
 		})
 	}
 }

@@ -217,7 +217,8 @@ func TestStopUnderLoad(t *testing.T) {
 	node.Store(startNode(t, dir))
 	seen := newArrivals()
 	rc := servertest.Receive(t, func(r *http.Request) int {
-		if r.Header.Get("X-Webhook-Attempt") == "1" && r.Header.Get("webhook-id")[len("stop-0-")]%4 == 0 {
+		// The failures are spread out, because a series of them can make the test wait for the circuit breaker.
+		if r.Header.Get("X-Webhook-Attempt") == "1" && strings.HasSuffix(r.Header.Get("webhook-id"), "0") {
 			return 500
 		}
 		seen.take(r.URL.Path, r.Header.Get("webhook-id"))

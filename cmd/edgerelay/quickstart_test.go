@@ -27,6 +27,7 @@ func TestQuickStarts(t *testing.T) {
 	skipWithout(t, "bash", "curl", "python3", "awk")
 	for _, path := range []string{"README.md", "relay/docs/quickstart.md", "relay/docs/recipes.md"} {
 		t.Run(path, func(t *testing.T) {
+			t.Parallel()
 			api, second := pasteDocument(t, filepath.Join("../..", path))
 
 			events := regexp.MustCompile(`"id":"(evt_[^"]+)"`).FindAllStringSubmatch(get(api, "/api/events"), -1)

@@ -63,6 +63,7 @@ func TestRespondsWhileWaitingForCluster(t *testing.T) {
 // A node that is stopped while it waits exits without an error. Every line of its log is JSON, even if a client doesn't
 // speak TLS.
 func TestStopWhileWaitingForCluster(t *testing.T) {
+	t.Parallel()
 	addresses, err := child.FreeAddresses(3)
 	if err != nil {
 		t.Fatal(err)

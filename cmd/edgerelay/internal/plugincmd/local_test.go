@@ -2,7 +2,6 @@ package plugincmd_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,24 +11,12 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// goEnv is the environment before clitest moves the user's cache, which has the compiled packages of Go.
-var goEnv = os.Environ()
-
-// The examples of the SDKs pass their test cases. The Go example has to be built, and its module takes seconds to
-// compile, so -short skips it.
+// The examples of the SDKs pass their test cases. The Go example has to be built, so make e2e runs its cases.
 func TestExamplesOfPlugins(t *testing.T) {
 	files := map[string]string{
 		"rust":           "../../../../plugins/examples/redact.wasm",
 		"assemblyscript": "../../../../testdata/plugins/slack.wasm",
 		"c":              "../../../../plugins/examples/large_orders.wasm",
-	}
-	if !testing.Short() {
-		files["plugin"] = filepath.Join(t.TempDir(), "enrich.wasm")
-		build := exec.CommandContext(t.Context(), "go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", files["plugin"], "../../../../sdk/plugin/example")
-		build.Env = append(goEnv, "GOOS=wasip1", "GOARCH=wasm")
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
 	}
 	for sdk, file := range files {
 		s := clitest.Run(t, clitest.NoNode, "plugins", "test", file, "--cases", "../../../../sdk/"+sdk+"/example/cases.json").Want(t, 0)
