@@ -1,5 +1,6 @@
 .DEFAULT_GOAL := help
 .PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
+	slow-load slow-upgrade slow-interop slow-kubernetes slow-seeds slow-race slow-browser race-all \
 	full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
@@ -7,36 +8,33 @@ FUZZTIME ?= 30s
 PREVIOUS_RELEASE ?= 4e20d78
 # The commits of 0.1.0, 0.2.0 and 0.3.0, whose data directories and backups make slow opens too.
 OLDER_RELEASES ?= abf8cbc ef99a25 a520784
+# Tests of one package that run at once. They outnumber the cores, because tests with processes mostly wait.
+PARALLEL ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
 VULNDB ?= https://vuln.go.dev
 
 # Packages and images are built with make build too. With cgo, a node would manage its memory differently.
 export CGO_ENABLED = 0
-BUILDFLAGS = -trimpath -ldflags='-s -w'
+# With the same flags, builds and tests share their compiled packages, also between clones.
+export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+BUILDFLAGS = -ldflags='-s -w'
 OUT = bin/edgerelay
 
-# Runs tests without go test's part of vet, because make test and make lint run all of vet.
+# Runs tests without go test's part of vet, because make lint runs all of vet.
 TEST = go test -vet=off -count=1 -timeout 30m
 
-# $(call test-tagged,TAG) runs the tests in the files whose only build constraint is TAG, and no others.
-tagged-files = $(shell grep -rlx --include='*_test.go' --exclude-dir=node_modules '//go:build $(1)' .)
-tagged-tests = $(shell grep -ho '^func Test[A-Za-z0-9_]*' $(tagged-files) | cut -c6- | paste -sd'|' -)
-test-tagged = $(TEST) -tags $(1) -run '^($(tagged-tests))$$' $(sort $(dir $(tagged-files)))
+# $(call suite,TAG,Name) runs the tests TestName_..., in the packages to which the build tag adds test files.
+test-files = go list -tags '$(1)' -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}' ./...
+tagged = $(sort $(shell { $(call test-files,); $(call test-files,$(1)); } | sort | uniq -u | cut -d' ' -f1))
+suite = $(TEST) -tags $(1) -run '^Test$(2)_' $(call tagged,$(1))
 
 # -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 # atexit_sleep_ms: by default, each process waits for a second before it ends.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd
-# Packages with goroutines or locks, except those that run whole nodes or only guard a cache.
-concurrent = $(filter-out $(engine) $(background) ./relay/server/servertest/% ./relay/server/arrivaltest/ \
-	$(addprefix ./relay/,internal/state/% canonical/ filter/ catalogue/ docs/), \
-	$(sort $(dir $(shell grep -rlE --include='*.go' '"sync"|go func' ./cluster ./plugins ./relay ./sdk \
-	| grep -vE '/(testdata|deploy|clustertest|node_modules)/'))))
-engine = $(addprefix ./relay/internal/,deliver/ replica/ replica/partition/ replica/metadata/)
-background = $(addprefix ./relay/internal/replica/,outages/ jobs/ peer/ reconcile/ retention/)
-# These tests of the engine run with the race detector in make slow instead of make race.
-slow-races := TestLeaderChangeDuringSlowAttempt/key=a|TestOrderedBacklogFillsBatches|TestBatchThatIsTooLargeIsHalved
-slow-races := $(slow-races)|TestBacklogOfLargeEvents|TestBackupWaitsForPlacedPartitions|TestHangingLeaderDelaysOnly
-slow-races := $(slow-races)|TestPartitionWithoutMajorityIsStillReadable|TestErasureTakesStepsThroughOld
+# The packages of a node and of the readers that use package sync, or whose tests do, and all that work with raft.
+uses-sync = {{range .$(1)}}{{if eq . "sync" "sync/atomic"}}{{$$.ImportPath}} {{end}}{{end}}
+concurrent = $(sort $(shell go list -f '$(foreach list,Imports TestImports XTestImports,$(call uses-sync,$(list)))' \
+	./cluster/... ./plugins/... ./relay/... ./sdk/... ./cmd/edgerelay/internal/source; go list ./relay/internal/replica/...))
 
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -59,11 +57,14 @@ quick: ## Run the short tests of packages without I/O, in under a minute
 		state/... systemevent)
 
 test: ## Run the tests that need only Go
-	go vet ./...
-	go test -vet=off -timeout 30m ./...
+	go test -vet=off -parallel $(PARALLEL) -timeout 30m ./...
 
 race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
-	$(RACE) -short -skip '$(slow-races)' $(engine) $(concurrent)
+	$(RACE) -short $(concurrent)
+
+race-all: ## Run the long tests and those of the CLI with the race detector too (takes hours)
+	$(RACE) -timeout 3h $(sort $(concurrent) $(shell go list ./cmd/edgerelay/internal/...))
+	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
 	go generate ./relay/internal/api/openapi
@@ -89,8 +90,7 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: receivers, SDKs
 	sdk/python/install
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
-	$(call test-tagged,e2e)
-	$(TEST) -tags e2e -run 'Chart(Is|Keeps|Passes|Names|Uploads)|ManifestsAreCurrent|OutboxExample' ./cluster/deploy
+	$(call suite,e2e,E2E)
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
@@ -98,30 +98,51 @@ browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node
 
 older = $(addprefix bin/edgerelay-,$(OLDER_RELEASES))
 
-slow: bin/edgerelay-$(PREVIOUS_RELEASE) $(older) vet-systems ## Run the checks that take long or need an idle machine (needs Linux)
+# The parts run one after the other, because some need an idle machine. A failure doesn't stop the next part.
+slow: ## Run the checks that take long or need an idle machine; each part is also a target (needs Linux)
+	$(MAKE) --keep-going --jobs=1 slow-upgrade slow-load slow-interop slow-kubernetes slow-seeds slow-race \
+		slow-browser full-size vet-systems vulncheck
+
+slow-upgrade: bin/edgerelay-$(PREVIOUS_RELEASE) $(older)
+	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call suite,slow,Upgrade)
+
+slow-load:
 	testdata/databases/install
-	testdata/schemathesis/install
-	testdata/browser/install
+	$(call suite,slow,Load) -p 1
+	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
+
+slow-interop:
+	testdata/databases/install
 	testdata/kafka/install
+	testdata/generated-clients/install
 	testdata/services/install
 	testdata/postfix/install
 	testdata/signatures/install
-	testdata/generated-clients/install
-	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call test-tagged,slow) -p 1
+	$(call suite,slow,Interop) -p 1
+
+slow-kubernetes:
+	$(call suite,slow,Kubernetes)
+
+slow-seeds:
+	testdata/schemathesis/install
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
-	$(RACE) $(concurrent)
-	$(MAKE) full-size
-	npm --prefix testdata/browser run slow
-	$(MAKE) screenshots
-	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
-	$(MAKE) vulncheck
 
-# The tests of which make test, make race and make e2e run a smaller size.
+# The packages that mostly simulate clusters take too long, so only make race-all has all their tests.
+simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/... ./relay/server/arrivaltest)
+
+slow-race:
+	$(RACE) $(filter-out $(simulating),$(concurrent))
+	$(RACE) ./relay/internal/deliver -run 'TestLife|TestSimulation' -life.runs 1
+
+slow-browser: screenshots
+	npm --prefix testdata/browser run slow
+
+# The tests of which make test and make e2e run a smaller size.
 full-size:
 	testdata/databases/install
 	testdata/schemathesis/install
@@ -130,8 +151,6 @@ full-size:
 	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
 	$(TEST) ./cmd/edgerelay -run 'TestClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'OutboxSurvivesFaults|Schemathesis' -outbox.rounds 6 -schemathesis.full
-	$(RACE) -run '$(slow-races)' $(engine)
-	$(RACE) ./relay/internal/deliver -run 'TestLife|TestSimulation' -life.runs 1
 
 vet-systems: ## Run vet for each system that a release has a program for
 	GOOS=linux GOARCH=amd64 go vet ./...
@@ -176,9 +195,7 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -tags e2e -count=1 -timeout 60m -run Kill ./cmd/edgerelay -kill.rounds 50
 	testdata/databases/install
 	go test -tags e2e -count=1 -timeout 60m -run OutboxSurvivesFaults ./cmd/edgerelay -outbox.rounds 160
-	$(RACE) -timeout 3h ./cluster/clustertest $(engine) $(background)
-	CGO_ENABLED=1 go test -race -cpu 1 -timeout 60m ./cmd/edgerelay/internal/...
-	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
+	$(MAKE) race-all
 	go test -tags slow -count=5 -timeout 60m -run RepartitionUnderLoad ./cmd/edgerelay
 	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
 	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
@@ -186,8 +203,8 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	GOGC=800 go test -C relay/internal/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
 	go test -C relay/server/arrivaltest -count=1 -timeout 60m -run ArriveSoon -sim.time 30m
 	go test -tags e2e -count=1 ./cluster/nettest
-	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m
-	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5
+	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture_Cluster$$' ./cmd/edgerelay -torture.for 30m
+	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture_Cluster$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5
 	go test -count=1 -timeout 60m -run RandomLife ./relay/internal/state/partitionstate -life.runs 500
 	go test -count=1 -timeout 60m -run 'TestLife|TestDay' ./relay/internal/deliver -life.runs 500 -life.hours 96
 	go test -count=1 -timeout 60m -run TestLimitsHoldThroughFaults ./relay/internal/deliver/quota -quota.runs 500

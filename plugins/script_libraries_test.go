@@ -11,7 +11,7 @@ import (
 )
 
 // Each script is bundled with esbuild, and runs with the default limits.
-func TestBundledLibrariesGiveTheResultsOfNode(t *testing.T) {
+func TestE2E_BundledLibrariesGiveTheResultsOfNode(t *testing.T) {
 	const dir = "../testdata/plugins/"
 	h := openHost(t)
 	for _, name := range []string{"luxon", "dayjs", "zod", "uuid", "fast-xml-parser"} {

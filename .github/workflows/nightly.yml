@@ -10,17 +10,37 @@ permissions:
 
 jobs:
   slow:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: # the parts of make slow, and race-all
+          - slow-upgrade
+          - slow-load
+          - slow-interop
+          - slow-kubernetes
+          - slow-seeds
+          - slow-race
+          - slow-browser
+          - full-size
+          - vet-systems
+          - vulncheck
+          - race-all
     runs-on: ubuntu-latest
     container:
       image: buildpack-deps:bookworm
       options: --init
-    timeout-minutes: 120
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # earlier releases are built from their commits
       - uses: ./.github/actions/setup
-      - run: make slow
+      - if: matrix.target == 'slow-interop' || matrix.target == 'slow-kubernetes'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: make ${{ matrix.target }}
 
   engine:
     runs-on: ubuntu-latest

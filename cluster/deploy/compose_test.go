@@ -34,11 +34,11 @@ func validateCompose(t *testing.T, text string) {
 	validate(t, text, "schema", schema(t, "github.com/compose-spec/compose-go/v2@v2.16.2", "schema/compose-spec.json"))
 }
 
-func TestOutboxExampleIsValid(t *testing.T) {
+func TestE2E_OutboxExampleIsValid(t *testing.T) {
 	validateCompose(t, read(t, "compose/outbox/compose.yaml"))
 }
 
-func TestOutboxExampleHasTheManualsTrigger(t *testing.T) {
+func TestE2E_OutboxExampleHasTheManualsTrigger(t *testing.T) {
 	_, trigger, _ := strings.Cut(read(t, "../../relay/docs/outbox.md"), "```sql\nCREATE OR REPLACE FUNCTION")
 	trigger, _, found := strings.Cut(trigger, "```")
 	if !found || !strings.HasSuffix(read(t, "compose/outbox/shop.sql"), trigger) {
@@ -47,7 +47,7 @@ func TestOutboxExampleHasTheManualsTrigger(t *testing.T) {
 }
 
 // The nodes of the compose file form a cluster and deliver to its receiver.
-func TestCompose(t *testing.T) {
+func TestRelease_Compose(t *testing.T) {
 	text := read(t, "compose/compose.yaml")
 	validateCompose(t, text)
 	var file composeFile

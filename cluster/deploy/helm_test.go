@@ -56,7 +56,7 @@ const (
 )
 
 // Kubernetes and Helm accept the chart with all its options.
-func TestChartIsValid(t *testing.T) {
+func TestE2E_ChartIsValid(t *testing.T) {
 	monitoring := schema(t, "github.com/prometheus-operator/prometheus-operator@v0.93.0",
 		"example/prometheus-operator-crd/monitoring.coreos.com_")
 	for _, options := range []string{
@@ -81,7 +81,7 @@ func TestChartIsValid(t *testing.T) {
 }
 
 // Readers change none of the nodes' objects. The nodes' services and disruption budget don't select their pods.
-func TestChartKeepsReadersApart(t *testing.T) {
+func TestE2E_ChartKeepsReadersApart(t *testing.T) {
 	const options = "--set=existingSecret=mine,serviceMonitor.enabled=true,"
 	all := render(t, options+reader("shop", "postgres"))
 	for object := range strings.SplitSeq(render(t, options), "---\n") {
@@ -102,7 +102,7 @@ func TestChartKeepsReadersApart(t *testing.T) {
 
 // Nodes and readers get their own variables and volumes, and the same tolerations. Tainted machines don't count when
 // the nodes are spread.
-func TestChartPassesOptionsToPods(t *testing.T) {
+func TestE2E_ChartPassesOptionsToPods(t *testing.T) {
 	all := render(t, "--set=tolerations[0].key=dedicated,serviceMonitor.enabled=true,"+
 		reader("shop", "postgres")+extras("")+extras("readers.shop."))
 	expect := func(kind, path, want string) {
@@ -124,7 +124,7 @@ func TestChartPassesOptionsToPods(t *testing.T) {
 	expect("PodMonitor", "$.spec.podMetricsEndpoints[0].relabelings[*].replacement", "edgerelay-nodes")
 }
 
-func TestChartPassesLabelsToAllPodsAndAffinityToNodes(t *testing.T) {
+func TestE2E_ChartPassesLabelsToAllPodsAndAffinityToNodes(t *testing.T) {
 	all := render(t, "--set=podLabels.team=shop,backup.claim=backups,"+affinity+reader("shop", "postgres"))
 
 	expectField(t, all, "StatefulSet", "$.spec.template.metadata.labels.team", "shop")
@@ -136,7 +136,7 @@ func TestChartPassesLabelsToAllPodsAndAffinityToNodes(t *testing.T) {
 	}
 }
 
-func TestChartPassesThePublicURLToTheIngress(t *testing.T) {
+func TestE2E_ChartPassesThePublicURLToTheIngress(t *testing.T) {
 	all := render(t, "--set="+ingress)
 
 	expectField(t, all, "Ingress", "$.spec.tls[0].hosts[0]", "example.com")
@@ -144,7 +144,7 @@ func TestChartPassesThePublicURLToTheIngress(t *testing.T) {
 	expectField(t, all, "Ingress", "$.spec.rules[0].http.paths[0].path", "/hooks")
 }
 
-func TestChartKeepsTheAPIOffTheInboundService(t *testing.T) {
+func TestE2E_ChartKeepsTheAPIOffTheInboundService(t *testing.T) {
 	all := render(t, "--set=inboundService.type=LoadBalancer,"+inbound)
 
 	var targets []string
@@ -160,7 +160,7 @@ func TestChartKeepsTheAPIOffTheInboundService(t *testing.T) {
 	}
 }
 
-func TestChartOpensThePortOfAnOwnInboundAddress(t *testing.T) {
+func TestE2E_ChartOpensThePortOfAnOwnInboundAddress(t *testing.T) {
 	for _, service := range []string{inbound, ""} {
 		all := render(t, "--set="+service+"config.inbound-addr=0.0.0.0:9000")
 
@@ -169,14 +169,14 @@ func TestChartOpensThePortOfAnOwnInboundAddress(t *testing.T) {
 	}
 }
 
-func TestChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
+func TestE2E_ChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
 	all := render(t, "--set=backup.claim=backups,"+restore+reader("shop", "postgres"))
 
 	expectField(t, all, "Deployment", "$.spec.replicas", "0")
 	expectField(t, all, "CronJob", "$.spec.suspend", "true")
 }
 
-func TestChartNamesMistakesInValues(t *testing.T) {
+func TestE2E_ChartNamesMistakesInValues(t *testing.T) {
 	for options, want := range map[string]string{
 		"config.retension=3d":                  "config.retension is not a setting",
 		"config.oidc-client-id=123":            "oidc-client-id must be text",
@@ -194,7 +194,7 @@ func TestChartNamesMistakesInValues(t *testing.T) {
 	}
 }
 
-func TestChartUploadsAfterTheBackup(t *testing.T) {
+func TestE2E_ChartUploadsAfterTheBackup(t *testing.T) {
 	all := render(t, "--set=backup.claim=mine,backup.keep=3,backup.args={-ojson},backup.upload.image=rclone")
 	for path, want := range map[string]string{
 		"initContainers[0].args":                  "cluster backup --dir=/backups --keep=3 -ojson",
@@ -209,7 +209,7 @@ func TestChartUploadsAfterTheBackup(t *testing.T) {
 }
 
 // All containers use the image's tag and digest. The label of the version is valid for any tag.
-func TestChartNamesTheImage(t *testing.T) {
+func TestE2E_ChartNamesTheImage(t *testing.T) {
 	digest, long := "sha256:"+strings.Repeat("a", 64), strings.Repeat("b", 61)
 	for _, c := range []struct{ option, image, label string }{
 		{"--set=image.digest=" + digest, "@" + digest, ""},
@@ -295,7 +295,7 @@ func follow(value any, steps []string) any {
 	return follow(list[i], steps[1:])
 }
 
-func TestManifestsAreCurrent(t *testing.T) {
+func TestE2E_ManifestsAreCurrent(t *testing.T) {
 	fresh := filepath.Join(t.TempDir(), "kubernetes.yaml")
 	if out, err := exec.Command("./render", fresh).CombinedOutput(); err != nil {
 		t.Fatalf("render: %v\n%s", err, out)

@@ -13,7 +13,7 @@ import (
 
 // A container of the image starts with nothing but an admin key, keeps its data in the volume, and has CA certificates
 // and licences.
-func TestImage(t *testing.T) {
+func TestRelease_Image(t *testing.T) {
 	network := nettest.New(0)
 	t.Cleanup(func() { network.Close() })
 	host := addHost(t, network, 1)

@@ -217,7 +217,7 @@ func (k *kubernetes) run(c containerSpec, pod string, host *nettest.Host, volume
 
 // The chart's pods form a cluster, although their names appear only when they start. They find each other again when
 // their addresses change, one by one as in an upgrade, or all at once. A pod can be added and removed.
-func TestChartRunsACluster(t *testing.T) {
+func TestRelease_ChartRunsACluster(t *testing.T) {
 	k := newKubernetes(t, render(t))
 	pods := []*container{k.start(0), k.start(1), k.start(2)}
 	ready(t, pods...)
@@ -246,7 +246,7 @@ func TestChartRunsACluster(t *testing.T) {
 }
 
 // A chart with one node can grow to three. Pods that are added without the chart do not become clusters of their own.
-func TestChartGrows(t *testing.T) {
+func TestRelease_ChartGrows(t *testing.T) {
 	k := newKubernetes(t, render(t, "--set=replicas=1"))
 	first := k.start(0)
 	ready(t, first)

@@ -48,7 +48,7 @@ func twoHosts(t *testing.T) (n *Network, a, b *Host, echo string) {
 }
 
 // Data arrives until the link is cut in either direction, and again after it is healed. The TCP connection survives.
-func TestConnectionSurvivesLinkFaults(t *testing.T) {
+func TestTorture_ConnectionSurvivesLinkFaults(t *testing.T) {
 	n, a, b, address := twoHosts(t)
 	c, err := a.DialContext(t.Context(), "tcp", address)
 	if err != nil {
@@ -95,7 +95,7 @@ func TestConnectionSurvivesLinkFaults(t *testing.T) {
 }
 
 // A process that was started on a host sees only that host's network.
-func TestProcessSeesOnlyItsHostsNetwork(t *testing.T) {
+func TestTorture_ProcessSeesOnlyItsHostsNetwork(t *testing.T) {
 	_, _, b, _ := twoHosts(t)
 	cmd := exec.Command("cat", "/proc/net/dev", "/proc/net/fib_trie")
 	var out bytes.Buffer

@@ -23,7 +23,7 @@ import (
 
 // Slow or hostile plugins delay only their own webhooks. Floods of uploads and dry runs delay no deliveries either, and
 // the node survives all of it.
-func TestBadPluginsDelayNoOtherDeliveries(t *testing.T) {
+func TestLoad_BadPluginsDelayNoOtherDeliveries(t *testing.T) {
 	n := startNode(t, t.TempDir(), "--log-level", "info")
 	rc := servertest.Receive(t, servertest.OK)
 	bad := servertest.Receive(t, servertest.OK)

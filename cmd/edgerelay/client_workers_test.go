@@ -43,7 +43,7 @@ const config :Workerd.Config = (
 );
 END`
 
-func TestRequestsOfACloudflareWorkerShareAClient(t *testing.T) {
+func TestInterop_RequestsOfACloudflareWorkerShareAClient(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	sdk, _ := filepath.Abs("../../sdk/typescript")
 	addresses, err := child.FreeAddresses(1)

@@ -52,7 +52,7 @@ var clientProjects = map[string]string{
 
 // The clients can be packaged, and installed from the file into a new project. Programs there pass the type checker and
 // can use a node, also through a faulty network.
-func TestClients(t *testing.T) {
+func TestE2E_Clients(t *testing.T) {
 	projects := map[string]string{}
 	var all sync.WaitGroup
 	for language, script := range clientProjects {

@@ -176,7 +176,7 @@ var tricky = []string{
 	`{"__proto__":{"a":1},"constructor":"c","toString":1}`,
 }
 
-func TestSamplesVerifyWhatArrives(t *testing.T) {
+func TestE2E_SamplesVerifyWhatArrives(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	for _, s := range append(samplesOfTheUI(t), samples...) {
 		t.Run(s.name, func(t *testing.T) {
@@ -267,7 +267,7 @@ func checkBatchIsPrinted(t *testing.T, n *child.Process, hook, channel string, o
 }
 
 // The type check is here and not among the linters, because it needs Flask and FastAPI.
-func TestPythonReceiversPassTheTypeCheck(t *testing.T) {
+func TestE2E_PythonReceiversPassTheTypeCheck(t *testing.T) {
 	mypy := exec.Command("../../sdk/python/.venv/bin/mypy", "--strict", "--cache-dir", t.TempDir(),
 		"--python-executable", ".venv/bin/python", "omnisales_flask.py", "omnisales_fastapi.py")
 	mypy.Dir = receivers
@@ -293,7 +293,7 @@ func curl(t *testing.T, n *child.Process, line string) map[string]any {
 }
 
 // The tests of the package api check the fields of the responses.
-func TestCurlCommandsOfTheOmniSalesPageWork(t *testing.T) {
+func TestE2E_CurlCommandsOfTheOmniSalesPageWork(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer receiver.Close()

@@ -12,7 +12,7 @@ import (
 )
 
 // The libraries of other systems accept what their presets send, also while the secret is being changed.
-func TestSamplesOfOtherSystems(t *testing.T) {
+func TestE2E_SamplesOfOtherSystems(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	secret, err := webhook.NewSecret(rand.Reader)
 	if err != nil {

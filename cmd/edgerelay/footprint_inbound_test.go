@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestMemoryWithLargeInboundEvents(t *testing.T) {
+func TestLoad_MemoryWithLargeInboundEvents(t *testing.T) {
 	t.Setenv("GOGC", "") // the node would inherit it, and keep more garbage
 	n := startNode(t, t.TempDir())
 	shop := apiOf(n).AddShop(t)

@@ -19,9 +19,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-var largeEvents = flag.Int("large.events", 1536, "events of 1 MiB that each case of TestMemoryWithLargeEvents sends")
+var largeEvents = flag.Int("large.events", 1536, "events of 1 MiB that each case of TestLoad_MemoryWithLargeEvents sends")
 
-func TestMemoryWithLargeEvents(t *testing.T) {
+func TestLoad_MemoryWithLargeEvents(t *testing.T) {
 	t.Setenv("GOGC", "") // the nodes would inherit it
 
 	t.Run("plain", func(t *testing.T) {

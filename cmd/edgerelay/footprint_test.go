@@ -23,8 +23,8 @@ import (
 // The limits in these tests also hold for a million events, which make torture stores.
 var weightEvents = flag.Int("weight.events", 20_000, "events that the tests of a node's weight store")
 
-// TestHeavyRestart kills a node that stores many events, and starts it again.
-func TestHeavyRestart(t *testing.T) {
+// TestLoad_HeavyRestart kills a node that stores many events, and starts it again.
+func TestLoad_HeavyRestart(t *testing.T) {
 	dir := t.TempDir()
 	n := startNode(t, dir)
 	apiOf(n).Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"max_in_flight":512`)
@@ -46,8 +46,8 @@ func TestHeavyRestart(t *testing.T) {
 	}
 }
 
-// TestIdle measures a node that has nothing left to deliver.
-func TestIdle(t *testing.T) {
+// TestLoad_Idle measures a node that has nothing left to deliver.
+func TestLoad_Idle(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	rc := servertest.Receive(t, servertest.OK)
 	apiOf(n).Subscribe(t, rc.URL, "")
@@ -64,13 +64,13 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-func TestMalformedRequestsLeaveNoMemoryBehind(t *testing.T) {
+func TestLoad_MalformedRequestsLeaveNoMemoryBehind(t *testing.T) {
 	sendMalformed(t, func(added nodeUsage) bool { return added.memory <= (96+2*added.partitions)<<20 })
 }
 
-// TestDeadReceivers checks that pending deliveries to receivers that refuse connections or never respond use only disk
+// TestLoad_DeadReceivers checks that pending deliveries to receivers that refuse connections or never respond use only disk
 // space. They use no memory, and don't delay deliveries to others.
-func TestDeadReceivers(t *testing.T) {
+func TestLoad_DeadReceivers(t *testing.T) {
 	laden, free := newProbed(t), newProbed(t)
 	for _, address := range []string{closedPort(t), silent(t)} {
 		apiOf(laden.node).Subscribe(t, address, `,"max_retries":50`)
@@ -93,9 +93,9 @@ func TestDeadReceivers(t *testing.T) {
 	}
 }
 
-// TestReceiverComesBack checks that a receiver that was down gets all its deliveries as soon as it responds again. Its
+// TestLoad_ReceiverComesBack checks that a receiver that was down gets all its deliveries as soon as it responds again. Its
 // concurrency limit still applies, and other receivers don't wait longer.
-func TestReceiverComesBack(t *testing.T) {
+func TestLoad_ReceiverComesBack(t *testing.T) {
 	p := newProbed(t)
 	address := closedPort(t)
 	w := apiOf(p.node).Subscribe(t, address, `,"max_retries":50,"max_in_flight":32,"retry":{"max_delay_ms":5000}`)

@@ -29,7 +29,7 @@ var providerValues = []struct{ sent, stored string }{
 	{`"` + strings.Repeat(`😀\u20ac`, 10_000) + `"`, `"` + strings.Repeat("😀€", 10_000) + `"`},
 }
 
-func TestInboundEndpointsAgreeWithProvidersLibraries(t *testing.T) {
+func TestE2E_InboundEndpointsAgreeWithProvidersLibraries(t *testing.T) {
 	sign := startProviderLibraries(t)
 	api := apiOf(startNode(t, t.TempDir()))
 	addEndpoint := func(t *testing.T, name, provider string) servertest.Inbound {

@@ -22,12 +22,12 @@ import (
 )
 
 var (
-	inboundTurn   = flag.Int("inbound.turn", 1000, "events in each turn of TestInboundRate")
-	inboundStored = flag.Int("inbound.stored", 50_000, "events that TestInboundRate stores before its second half")
+	inboundTurn   = flag.Int("inbound.turn", 1000, "events in each turn of TestLoad_InboundRate")
+	inboundStored = flag.Int("inbound.stored", 50_000, "events that TestLoad_InboundRate stores before its second half")
 )
 
 // There is no webhook, because the cost of deliveries would hide a difference.
-func TestInboundRate(t *testing.T) {
+func TestLoad_InboundRate(t *testing.T) {
 	n := startNode(t, t.TempDir(), "--log-level", "info")
 	c := rateComparison{node: n, shop: apiOf(n).AddShop(t), random: rand.New(rand.NewPCG(1, 1))}
 	c.measure(t, &rateLoad{request: c.signed, status: 200}) // creates the type, and warms the node up

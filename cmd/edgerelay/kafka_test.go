@@ -26,7 +26,7 @@ import (
 )
 
 // The tests share one broker, because it takes seconds to start.
-func TestKafka(t *testing.T) {
+func TestInterop_Kafka(t *testing.T) {
 	b := kafkatest.Start(t)
 	t.Run("together", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *kafkatest.Broker){

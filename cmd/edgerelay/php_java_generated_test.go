@@ -20,7 +20,7 @@ import (
 )
 
 // Clients from OpenAPI Generator, without options, send only what they are given and work with a later release.
-func TestGeneratedClients(t *testing.T) {
+func TestInterop_GeneratedClients(t *testing.T) {
 	inPHPAndJava(t, func(t *testing.T, p sampleProject) {
 		p.generateClient(t)
 		later := startLaterRelease(t, p.node.URL)

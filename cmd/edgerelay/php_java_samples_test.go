@@ -145,7 +145,7 @@ func (p sampleProject) startReceiver(t *testing.T, secrets string) (url string, 
 
 func secretOfKey(key string) string { return "whsec_" + base64.StdEncoding.EncodeToString([]byte(key)) }
 
-func TestPHPAndJavaSamplesPublishAndReceive(t *testing.T) {
+func TestInterop_PHPAndJavaSamplesPublishAndReceive(t *testing.T) {
 	inPHPAndJava(t, func(t *testing.T, p sampleProject) {
 		secret := secretOfKey(rand.Text())
 		url, waitFor := p.startReceiver(t, secret)
@@ -169,7 +169,7 @@ func TestPHPAndJavaSamplesPublishAndReceive(t *testing.T) {
 	})
 }
 
-func TestPHPAndJavaReceiversCheckSecretAndTime(t *testing.T) {
+func TestInterop_PHPAndJavaReceiversCheckSecretAndTime(t *testing.T) {
 	inPHPAndJava(t, func(t *testing.T, p sampleProject) {
 		url, _ := p.startReceiver(t, secretOfKey("old")+" "+secretOfKey("new"))
 		receiver := servertest.API{URL: url}

@@ -130,7 +130,7 @@ const (
 	recipeOrder = `{"id":"order_1","event":"order.created","created_at":"2025-01-16T10:30:00Z","data":` + recipeData + `}`
 )
 
-func TestS3RecipeWithSeaweedFS(t *testing.T) {
+func TestInterop_S3RecipeWithSeaweedFS(t *testing.T) {
 	r := newRecipeTest(t)
 	const identities = `{"identities": [
 		{"name": "shop", "actions": ["Admin"], "credentials": [{"accessKey": "test-key", "secretKey": "test/secret+1"}]},
@@ -154,7 +154,7 @@ func TestS3RecipeWithSeaweedFS(t *testing.T) {
 	command(t, r.node.URL, "webhooks", "test", "S3").Want(t, 1, "SignatureDoesNotMatch")
 }
 
-func TestSQSRecipeWithElasticMQ(t *testing.T) {
+func TestInterop_SQSRecipeWithElasticMQ(t *testing.T) {
 	r := newRecipeTest(t)
 	queue := r.start(nil, "java", "-cp", r.installed+"/elasticmq/*",
 		"-Drest-sqs.bind-hostname=127.0.0.1", "-Drest-sqs.bind-port="+r.ports[0], "-Drest-stats.enabled=false",
@@ -195,7 +195,7 @@ func (r *recipeTest) startElasticsearch() (url, admin string) {
 	return url, strings.Replace(url, "//", "//admin:test-password@", 1)
 }
 
-func TestElasticsearchRecipeWithElasticsearch(t *testing.T) {
+func TestInterop_ElasticsearchRecipeWithElasticsearch(t *testing.T) {
 	r := newRecipeTest(t)
 	url, admin := r.startElasticsearch()
 	r.wantIn(r.fetch("PUT", admin+"/products", `{"mappings":{"properties":{"price":{"type":"float"}}}}`), "acknowledged")

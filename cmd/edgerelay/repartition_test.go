@@ -132,7 +132,7 @@ func (a *streamFollower) count() int {
 // Three nodes under load change to fewer partitions, then to more, and a fourth node joins. Every acknowledged event is
 // delivered, no id is accepted twice, and the events of an ordering key arrive in order, whatever partition they were
 // in.
-func TestRepartitionUnderLoad(t *testing.T) {
+func TestLoad_RepartitionUnderLoad(t *testing.T) {
 	r := startTrio(t)
 	seen := newArrivals()
 	rc := receiveFast(t, seen)

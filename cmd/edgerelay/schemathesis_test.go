@@ -17,16 +17,16 @@ import (
 // The seed and the number of requests are fixed, so that a test run fails because of a change and not by chance. Other
 // seeds and more time find more.
 var (
-	schemathesisSeed = flag.Uint("schemathesis.seed", 1, "seed of the requests in TestSchemathesis")
-	schemathesisTime = flag.Duration("schemathesis.time", 0, "how long TestSchemathesis continues with random requests")
-	schemathesisFull = flag.Bool("schemathesis.full", false, "whether TestSchemathesis tries every boundary value")
+	schemathesisSeed = flag.Uint("schemathesis.seed", 1, "seed of the requests in TestE2E_Schemathesis")
+	schemathesisTime = flag.Duration("schemathesis.time", 0, "how long TestE2E_Schemathesis continues with random requests")
+	schemathesisFull = flag.Bool("schemathesis.full", false, "whether TestE2E_Schemathesis tries every boundary value")
 )
 
 // Schemathesis reads the API description, and looks for behaviour that the description doesn't allow: statuses,
 // headers, media types, members, methods, invalid requests that are accepted, and access without a key. The stream is
 // excluded because it never ends. There is only one worker, because the parser of CPython 3.11 sometimes fails with
 // more.
-func TestSchemathesis(t *testing.T) {
+func TestE2E_Schemathesis(t *testing.T) {
 	t.Parallel()
 	home, err := filepath.Abs("../../testdata/schemathesis")
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 
 // A database can show a commit that is not yet on disk: MariaDB always does so for a moment. Here the store's commit does
 // not wait for the disk at all. If the database dies when the reader publishes the row, the commit must have survived.
-func TestOutboxPublishesOnlyDurableCommits(t *testing.T) {
+func TestE2E_OutboxPublishesOnlyDurableCommits(t *testing.T) {
 	t.Parallel()
 	const insert = `INSERT INTO edgerelay_outbox (event, data) VALUES ('order.created', '{}')`
 	for name, c := range map[string]struct {

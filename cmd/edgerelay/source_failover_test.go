@@ -28,7 +28,7 @@ func (o *outboxDatabase) waitForNumber(t *testing.T, query string, want int) {
 }
 
 // Like a name that is pointed at another server, the user's new search_path applies only to new connections.
-func TestOutboxReaderFollowsItsAddress(t *testing.T) {
+func TestInterop_OutboxReaderFollowsItsAddress(t *testing.T) {
 	t.Parallel()
 	o := newOutboxDatabase(t, dbtest.Postgres(t))
 	o.startReader(t, acceptSingleEvents(t, new(atomic.Int64)))
@@ -42,7 +42,7 @@ func TestOutboxReaderFollowsItsAddress(t *testing.T) {
 }
 
 // statement_timeout doesn't end the wait of a commit, so the reader has to cancel it.
-func TestOutboxReaderWaitsForASynchronousReplica(t *testing.T) {
+func TestInterop_OutboxReaderWaitsForASynchronousReplica(t *testing.T) {
 	t.Parallel()
 	o := newOutboxDatabase(t, dbtest.Postgres(t))
 	o.exec(t, "INSERT INTO edgerelay_outbox (event, data) VALUES ('order.created', '{}')")

@@ -26,7 +26,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-var outboxRounds = flag.Int("outbox.rounds", 2, "faults for each database in TestOutboxSurvivesFaults")
+var outboxRounds = flag.Int("outbox.rounds", 2, "faults for each database in TestE2E_OutboxSurvivesFaults")
 
 // The steps of a batch at which a fault happens.
 const (
@@ -36,7 +36,7 @@ const (
 	stepDeleting   = "during the deletion" // the DELETE waits for a lock
 )
 
-// The faults of TestOutboxSurvivesFaults.
+// The faults of TestE2E_OutboxSurvivesFaults.
 const (
 	killReader    = "kill the reader"
 	suspendReader = "suspend the reader"
@@ -46,11 +46,11 @@ const (
 
 const outboxOrders = 24 // enough ordering keys for all partitions, few enough for writers to wait for each other
 
-// TestOutboxSurvivesFaults writes to an outbox in transactions that overlap or are rolled back, while readers, the
+// TestE2E_OutboxSurvivesFaults writes to an outbox in transactions that overlap or are rolled back, while readers, the
 // database and leaders fail. Every committed row is accepted once and delivered in the order of its key.
 //
 // The databases share one list of all faults at all steps. With 16 rounds, each gets the whole list.
-func TestOutboxSurvivesFaults(t *testing.T) {
+func TestE2E_OutboxSurvivesFaults(t *testing.T) {
 	t.Parallel()
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 0))

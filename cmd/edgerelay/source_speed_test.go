@@ -25,7 +25,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-var outboxRows = flag.Int("outbox.rows", 200_000, "rows of the outbox in TestOutboxThroughput")
+var outboxRows = flag.Int("outbox.rows", 200_000, "rows of the outbox in TestLoad_OutboxThroughput")
 
 // withEachDatabase runs a test with each kind of database, and a node.
 func withEachDatabase(t *testing.T, test func(*testing.T, *outboxDatabase, *child.Process)) {
@@ -38,9 +38,9 @@ func withEachDatabase(t *testing.T, test func(*testing.T, *outboxDatabase, *chil
 	t.Run("MariaDB", run(dbtest.MariaDB))
 }
 
-// TestOutboxThroughput compares a reader with `edgerelay publish --file`, which also keeps the order of events. That
+// TestLoad_OutboxThroughput compares a reader with `edgerelay publish --file`, which also keeps the order of events. That
 // command publishes half of the events before the reader's turn and half after it, because a node slows down as it fills.
-func TestOutboxThroughput(t *testing.T) {
+func TestLoad_OutboxThroughput(t *testing.T) {
 	data := make([]string, *outboxRows)
 	for i := range data {
 		data[i] = strings.TrimSuffix(strings.TrimPrefix(orderOf1KB(i), `{"event":"order.created","data":`), "}")
@@ -82,7 +82,7 @@ func TestOutboxThroughput(t *testing.T) {
 	}
 }
 
-func TestOutboxOfLargeRowsNeedsLittleMemory(t *testing.T) {
+func TestLoad_OutboxOfLargeRowsNeedsLittleMemory(t *testing.T) {
 	random, data := rand.NewChaCha8([32]byte{}), make([]string, 3000)
 	for i := range data {
 		file := make([]byte, 90_000*3/4)
@@ -95,8 +95,8 @@ func TestOutboxOfLargeRowsNeedsLittleMemory(t *testing.T) {
 	})
 }
 
-// TestOutboxLatency measures from the start of an INSERT, which commits by itself, to the receiver.
-func TestOutboxLatency(t *testing.T) {
+// TestLoad_OutboxLatency measures from the start of an INSERT, which commits by itself, to the receiver.
+func TestLoad_OutboxLatency(t *testing.T) {
 	withEachDatabase(t, func(t *testing.T, o *outboxDatabase, n *child.Process) {
 		const rows, interval = 500, 10 * time.Millisecond
 		arrived := make(chan time.Duration, 2*rows)

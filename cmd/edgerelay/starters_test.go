@@ -13,7 +13,7 @@ import (
 const guests = "../../testdata/plugins"
 
 // The new plugin folder of every language can be built, tested and pushed as its instructions say.
-func TestStarters(t *testing.T) {
+func TestE2E_Starters(t *testing.T) {
 	modules, err := filepath.Abs(guests + "/node_modules")
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestStarters(t *testing.T) {
 }
 
 // The modules in the repository are exactly what their sources compile to.
-func TestModules(t *testing.T) {
+func TestE2E_Modules(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), guests+"/build", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

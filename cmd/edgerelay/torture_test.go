@@ -15,17 +15,17 @@ import (
 )
 
 var (
-	tortureSeed   = flag.Uint64("torture.seed", 0, "seed of TestTorture's faults; 0: a new one")
-	tortureNodes  = flag.Int("torture.nodes", 3, "nodes of TestTorture, which found the cluster")
-	tortureFor    = flag.Duration("torture.for", time.Minute, "how long TestTorture goes on; at least one round")
+	tortureSeed   = flag.Uint64("torture.seed", 0, "seed of TestTorture_Cluster's faults; 0: a new one")
+	tortureNodes  = flag.Int("torture.nodes", 3, "nodes of TestTorture_Cluster, which found the cluster")
+	tortureFor    = flag.Duration("torture.for", time.Minute, "how long TestTorture_Cluster goes on; at least one round")
 	tortureOnly   = flag.String("torture.only", "", "faults whose name has this; \"\": all")
 	tortureStrike = flag.Duration("torture.strike", 6*time.Second, "how long a fault lasts")
 )
 
-// TestTorture runs each node as a process on its own host, and causes one kind of fault after another while events are
+// TestTorture_Cluster runs each node as a process on its own host, and causes one kind of fault after another while events are
 // published. Acknowledged events must be accepted once and delivered, in order where that is promised. The test prints
 // how each kind of fault affected publishers. A seed repeats the faults and their order, but not their exact times.
-func TestTorture(t *testing.T) {
+func TestTorture_Cluster(t *testing.T) {
 	seed := *tortureSeed
 	if seed == 0 {
 		seed = rand.Uint64()

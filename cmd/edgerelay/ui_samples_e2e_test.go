@@ -44,7 +44,7 @@ func samplesOfTheUI(t *testing.T) (all []sample) {
 	return all
 }
 
-func TestSamplesOfTheUIWorkThroughARotation(t *testing.T) {
+func TestE2E_SamplesOfTheUIWorkThroughARotation(t *testing.T) {
 	api := apiOf(startNode(t, t.TempDir()))
 	api.Must(t, 200, "PATCH", "/api/settings", `{"header_prefix":"X-Shop-"}`)
 	for _, s := range samplesOfTheUI(t) {

@@ -10,7 +10,7 @@ import (
 )
 
 // doctor names a script of the previous release exactly if uploading it again makes a version with another engine.
-func TestDoctorNamesScriptsOfThePreviousRelease(t *testing.T) {
+func TestUpgrade_DoctorNamesScriptsOfThePreviousRelease(t *testing.T) {
 	old, err := child.StartClusterOf(t.Context(), previousRelease(t), t.TempDir(), 1)
 	if err != nil {
 		t.Fatal(err)

@@ -95,9 +95,9 @@ func (s *plainSecrets) check(t *testing.T, n *child.Process, dir string) {
 }
 
 // The data directory and a backup of each release open with all secrets, which are then encrypted.
-func TestDataOfEveryReleaseOpens(t *testing.T) {
+func TestUpgrade_DataOfEveryReleaseOpens(t *testing.T) {
 	upgradeData(t, previousRelease(t))
-	for _, program := range strings.Fields(os.Getenv("TEST_OLDER_RELEASES")) {
+	for _, program := range olderReleases(t) {
 		t.Run(filepath.Base(program), func(t *testing.T) {
 			dataDir := upgradeData(t, program)
 			wantRefusal(t, program, dataDir)

@@ -35,7 +35,7 @@ func previousRelease(t *testing.T) string {
 
 // Three nodes of the previous release are replaced under load. One of them goes back before the last one is replaced.
 // No event is lost, counted twice or delivered out of order, and data from the previous release still works.
-func TestRollingUpgrade(t *testing.T) {
+func TestUpgrade_RollingUpgrade(t *testing.T) {
 	previous := previousRelease(t)
 	r := startTrioOf(t, previous)
 	previousFormat := formatOf(t, r.at(0))
@@ -199,4 +199,13 @@ func (l *upgradeLoad) waitForProgress() {
 		enough := l.rounds[i].Load() + 200
 		servertest.Eventually(l.trio, "events accepted by "+child.NodeName(i), func() bool { return l.rounds[i].Load() >= enough })
 	}
+}
+
+// olderReleases returns the executables of the releases before the previous one.
+func olderReleases(t *testing.T) []string {
+	programs := strings.Fields(os.Getenv("TEST_OLDER_RELEASES"))
+	if len(programs) == 0 {
+		t.Fatal("TEST_OLDER_RELEASES must list the absolute paths of executables, as in make slow-upgrade")
+	}
+	return programs
 }

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,10 +11,10 @@ import (
 )
 
 // A rolling upgrade that skips a release stops at the first node. The cluster opens when all nodes are upgraded.
-func TestClusterOfEveryOlderReleaseIsUpgradedTogether(t *testing.T) {
+func TestUpgrade_ClusterOfEveryOlderReleaseIsUpgradedTogether(t *testing.T) {
 	previousRelease(t) // stops checking responses against the API description of this release
 
-	for _, program := range strings.Fields(os.Getenv("TEST_OLDER_RELEASES")) {
+	for _, program := range olderReleases(t) {
 		t.Run(filepath.Base(program), func(t *testing.T) {
 			r := startTrioOf(t, program)
 			secrets := leavePlainSecrets(t, apiOf(r.at(0)))

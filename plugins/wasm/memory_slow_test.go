@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestCheckingAHostileModuleTakesLimitedMemory(t *testing.T) {
+func TestLoad_CheckingAHostileModuleTakesLimitedMemory(t *testing.T) {
 	b := newBench(t)
 	for name, module := range hostile() {
 		var before, after runtime.MemStats

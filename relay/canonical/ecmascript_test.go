@@ -25,8 +25,8 @@ const engine = `
 const rl = require('readline').createInterface({input: process.stdin});
 rl.on('line', l => process.stdout.write(JSON.stringify(JSON.stringify(JSON.parse(JSON.parse(l)))) + '\n'));`
 
-// TestAgainstECMAScript compares with a live engine (node).
-func TestAgainstECMAScript(t *testing.T) {
+// TestE2E_AgainstECMAScript compares with a live engine (node).
+func TestE2E_AgainstECMAScript(t *testing.T) {
 	seed := testseed.New(t)
 	cmd := exec.Command("node", "-e", engine)
 	in, err := cmd.StdinPipe()

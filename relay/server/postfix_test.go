@@ -181,7 +181,7 @@ func testMail(t *testing.T, n *servertest.Node, url string) string {
 
 const withSTARTTLS = "smtp://shop:tea-time@%s"
 
-func TestPostfixLogins(t *testing.T) {
+func TestInterop_PostfixLogins(t *testing.T) {
 	for name, c := range map[string]struct{ mechanisms, setting, url, want string }{
 		"saslauthd":             {"", "smtpd_tls_auth_only = yes", withSTARTTLS, "250"},
 		"saslauthd without TLS": {"", "", withSTARTTLS + "?tls=off", "250"},
@@ -203,7 +203,7 @@ func TestPostfixLogins(t *testing.T) {
 	}
 }
 
-func TestPostfixRecipients(t *testing.T) {
+func TestInterop_PostfixRecipients(t *testing.T) {
 	p := startPostfix(t, "PLAIN",
 		"smtpd_recipient_restrictions = check_recipient_access inline:{gone@shop.example=REJECT, grey@shop.example=DEFER}")
 	n := p.node(t, withSTARTTLS)
@@ -227,7 +227,7 @@ func TestPostfixRecipients(t *testing.T) {
 	}
 }
 
-func TestPostfixTakesABurstOnce(t *testing.T) {
+func TestInterop_PostfixTakesABurstOnce(t *testing.T) {
 	p := startPostfix(t, "PLAIN", "smtpd_client_connection_count_limit = 3")
 	n := p.node(t, withSTARTTLS)
 	var logs []string

@@ -15,7 +15,7 @@ import (
 )
 
 // The UI's preview of a retry schedule shows the same times as the gateway uses. The test needs node.
-func TestSchedulePreviewMatchesTheGateway(t *testing.T) {
+func TestE2E_SchedulePreviewMatchesTheGateway(t *testing.T) {
 	schedules := []retry.Schedule{{MaxRetries: 1, Retry: relay.DefaultRetry}, {MaxRetries: 50, Retry: relay.Retry{InitialDelayMS: 7, MaxDelayMS: 86_400_000, Multiplier: 1.7}}, {MaxRetries: 4}}
 	for _, p := range retry.Presets {
 		schedules = append(schedules, p.Schedule)

@@ -83,7 +83,7 @@ func (c *controlPlane) awaitCluster(nodes int, event string) {
 }
 
 // No pod runs in this test.
-func TestHelmUpgradesThePreviousChartAndRefusesHarmfulChanges(t *testing.T) {
+func TestKubernetes_HelmUpgradesThePreviousChartAndRefusesHarmfulChanges(t *testing.T) {
 	c := startControlPlane(t)
 	c.run(fmt.Sprintf(`mkdir previous
 		(cd %q; git archive $(sed -n 's/^PREVIOUS_RELEASE ?= //p' Makefile):cluster/deploy/helm) | tar -xC previous
@@ -134,7 +134,7 @@ func TestHelmUpgradesThePreviousChartAndRefusesHarmfulChanges(t *testing.T) {
 	c.follow("Without Helm")
 }
 
-func TestKubernetesManualChangesNodesAndDisks(t *testing.T) {
+func TestKubernetes_ManualChangesNodesAndDisks(t *testing.T) {
 	c := startControlPlane(t)
 	c.startKubelet()
 	c.follow("Install")
@@ -172,7 +172,7 @@ func TestKubernetesManualChangesNodesAndDisks(t *testing.T) {
 	c.awaitCluster(1, "kept")
 }
 
-func TestKubernetesManualRestoresABackup(t *testing.T) {
+func TestKubernetes_ManualRestoresABackup(t *testing.T) {
 	c := startControlPlane(t)
 	c.startKubelet()
 	c.follow("Install")

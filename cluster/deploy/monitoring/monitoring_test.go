@@ -92,12 +92,12 @@ func breakages(t *testing.T) []scenario {
 	return slices.DeleteFunc(file.Tests, func(s scenario) bool { return s.Name != "breaks" })
 }
 
-func TestAlertsFireAndStayQuiet(t *testing.T) {
+func TestE2E_AlertsFireAndStayQuiet(t *testing.T) {
 	promtool(t, "check", "rules", "--lint-fatal", "alerts.yaml")
 	promtool(t, "test", "rules", "alerts_test.yaml")
 }
 
-func TestEveryAlertHasATest(t *testing.T) {
+func TestE2E_EveryAlertHasATest(t *testing.T) {
 	var file struct {
 		Groups []struct{ Rules []struct{ Alert string } }
 	}
@@ -113,7 +113,7 @@ func TestEveryAlertHasATest(t *testing.T) {
 }
 
 // Beside a healthy cluster that differs in only one label, a broken one has the same alerts, and they name it.
-func TestAlertsKeepClustersApart(t *testing.T) {
+func TestE2E_AlertsKeepClustersApart(t *testing.T) {
 	var scenarios []scenario
 	for _, label := range clusterLabels {
 		broken, healthy := "{"+label+`="broken",`, "{"+label+`="healthy",`
@@ -168,7 +168,7 @@ func queries(t *testing.T) map[string][]string {
 }
 
 // Every query has results for each of two clusters, and none for other programs.
-func TestDashboardShowsEachClusterAndNothingElse(t *testing.T) {
+func TestE2E_DashboardShowsEachClusterAndNothingElse(t *testing.T) {
 	selector := regexp.MustCompile(`(\w+)\{[^}]*?(,\w+="\w+")?\}`) // a metric, and the value that it needs of a label
 	panels := queries(t)
 	var scenarios []scenario
@@ -199,7 +199,7 @@ func TestDashboardShowsEachClusterAndNothingElse(t *testing.T) {
 }
 
 // Without a 0, Grafana would go on showing the last number.
-func TestDashboardCountsVanishedNodesAsZero(t *testing.T) {
+func TestE2E_DashboardCountsVanishedNodesAsZero(t *testing.T) {
 	s, panels := scenario{Interval: "1m"}, queries(t)
 	for title, metric := range map[string]string{"Nodes up": "up", "Nodes that accept events": "edgerelay_meta_lease_held"} {
 		s.Series = append(s.Series, series{metric + `{job="edgerelay",instance="node"}`, "1 stale"})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -43,6 +44,7 @@ func pausedAndSlow(w *relay.Webhook) {
 }
 
 func TestBacklogOfLargeEventsIsReadOnlyForTheNextBatches(t *testing.T) {
+	longtest.Skip(t)
 	withBatches(t, largestBatch, pausedAndSlow, func(t *testing.T, n *batchNode) {
 		n.publishLarge(150)
 		n.resume()
@@ -54,6 +56,7 @@ func TestBacklogOfLargeEventsIsReadOnlyForTheNextBatches(t *testing.T) {
 }
 
 func TestOrderedBacklogFillsBatchesAndIsReadAFewRowsAtATime(t *testing.T) {
+	longtest.Skip(t)
 	ordered := func(w *relay.Webhook) { pausedAndSlow(w); w.Ordered = true }
 	withBatches(t, relay.Batch{MaxEvents: 20, MaxBytes: 1 << 20}, ordered, func(t *testing.T, n *batchNode) {
 		n.status = func([]string) int { <-time.After(15 * time.Second); return 200 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -200,6 +201,7 @@ func TestEventsOfABatchHaveOneAttemptTime(t *testing.T) {
 }
 
 func TestBatchThatIsTooLargeIsHalvedForAWhile(t *testing.T) {
+	longtest.Skip(t)
 	limits := relay.Batch{MaxEvents: 16, MaxBytes: 1 << 20, MaxWaitMs: 10}
 	withBatches(t, limits, func(w *relay.Webhook) { w.MaxRetries = 1 }, func(_ *testing.T, n *batchNode) {
 		n.published.Store(100) // all ids have the same length

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -28,6 +29,9 @@ func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
 		{true, "a", []string{"evt_1", "evt_1", "evt_2"}},
 	} {
 		t.Run(fmt.Sprintf("dies=%v,key=%s", c.dies, c.key), func(t *testing.T) {
+			if c.key == "a" {
+				longtest.Skip(t)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t, 1)
 				defer s.Close()

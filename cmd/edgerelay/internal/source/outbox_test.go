@@ -20,7 +20,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestOutbox(t *testing.T) {
+func TestE2E_Outbox(t *testing.T) {
 	for _, startServer := range []func(testing.TB) *dbtest.Server{dbtest.Postgres, dbtest.MariaDB} {
 		server := startServer(t)
 		tests := map[string]func(*shop){

@@ -40,7 +40,7 @@ func publicPEM(t *testing.T, key crypto.Signer) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }
 
-func TestSignaturesMatchBotocore(t *testing.T) {
+func TestInterop_SignaturesMatchBotocore(t *testing.T) {
 	requests := []render.Request{
 		{Body: []byte(`{"name":"ü"}`)},
 		{Method: "DELETE"},
@@ -65,7 +65,7 @@ func TestSignaturesMatchBotocore(t *testing.T) {
 	checkWithLibrary(t, "aws", cases...)
 }
 
-func TestSignaturesMatchGoogleAuth(t *testing.T) {
+func TestInterop_SignaturesMatchGoogleAuth(t *testing.T) {
 	a, key := jwtAuth(t, relay.GrantJWTBearer, "RS256")
 	form := tokenRequest(t, a)
 
@@ -75,7 +75,7 @@ func TestSignaturesMatchGoogleAuth(t *testing.T) {
 	})
 }
 
-func TestSignaturesMatchPyJWT(t *testing.T) {
+func TestInterop_SignaturesMatchPyJWT(t *testing.T) {
 	var cases []map[string]any
 	for _, algorithm := range setting.Fields["auth.jwt.algorithm"].Values {
 		a, key := jwtAuth(t, "", algorithm)

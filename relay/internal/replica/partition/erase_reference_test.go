@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/disktest"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -151,6 +152,7 @@ func TestErasureFindsEventsFromBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestErasureTakesStepsThroughOldAndRemotePartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		publishOrders(r, r.Nodes["n1"], "old", shopper, 100)
 		away := r.NodeWithoutReplica()

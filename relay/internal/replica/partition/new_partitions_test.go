@@ -55,6 +55,7 @@ func TestReadWaitsForNewPartitions(t *testing.T) {
 
 // A backup waits until all placed partitions are open on this node.
 func TestBackupWaitsForPlacedPartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica().Service
 		placed := n.Metadata.Members.Placement()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -49,6 +50,7 @@ func TestAnyNodeAcceptsAndReads(t *testing.T) {
 // A leader hangs with its connections open. Publishes to its partitions wait only until another node leads, and those
 // to other partitions are not delayed.
 func TestHangingLeaderDelaysOnlyItsPartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for round := range 6 {
 			r.Ready()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -64,6 +65,7 @@ func TestReadsAreCurrentWhileTheLeaderIsSlow(t *testing.T) {
 // If a partition has lost its majority, all nodes read what is left of it, with or without a replica, and add a
 // warning. Everything else works as usual.
 func TestPartitionWithoutMajorityIsStillReadable(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
 		r.AddNode("n5")
