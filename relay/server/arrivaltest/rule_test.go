@@ -150,7 +150,7 @@ func (v *verdict) checkGoodEvent(n int, ready time.Duration) time.Duration {
 
 // endOfSchedule returns the latest time at which a delivery that may have failed can have ended.
 func (v *verdict) endOfSchedule(e *event, ready time.Duration) time.Duration {
-	if i := slices.IndexFunc(e.requests, (*request).accepted); i >= 0 {
+	if i := slices.IndexFunc(e.requests, (*request).accepted); i >= 0 && !e.bad {
 		return e.requests[i].to
 	}
 	if !v.listed[v.eventID(slices.Index(v.events, e))] {
