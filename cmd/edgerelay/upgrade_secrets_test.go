@@ -54,6 +54,9 @@ func leavePlainSecrets(t testing.TB, api servertest.API) *plainSecrets {
 	s.path = "/api/webhooks/" + w.ID
 	auth := `{"auth":{"type":"oauth2","token_url":"` + provider.URL + "/?" + s.tokenURL + `","client_id":"a","client_secret":"b"}}`
 	_, description := api.Fetch(t, "GET", "/api/openapi.json", "")
+	if !strings.Contains(description, `"paths"`) {
+		t.Fatalf("the API has no description: %.200s", description)
+	}
 	if strings.Contains(description, "token_url") { // 0.1.0 has no OAuth 2.0
 		api.Must(t, 200, "PATCH", s.path, auth)
 	}

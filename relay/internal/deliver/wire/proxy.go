@@ -86,8 +86,6 @@ func (p *Proxy) tunnel(c net.Conn, to string) (status int, _ *relay.AttemptError
 // squidError is the header in which Squid explains a response of its own, for example "ERR_DNS_FAIL 0".
 const squidError = "X-Squid-Error"
 
-// proxyAnswered precedes the status in the detail of an error.
-
 // proxyRefusal returns the error for a response that comes from the proxy itself.
 func proxyRefusal(status int, squid string) *relay.AttemptError {
 	if status == http.StatusProxyAuthRequired { // smokescreen also responds like this to a refused destination

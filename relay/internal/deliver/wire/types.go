@@ -53,7 +53,7 @@ type Request struct {
 func (r *Request) target() string { return relay.JoinPath(r.Target.RequestURI, r.Path) }
 
 // Response is the result of an attempt. Do resets it, so one value can be used for many attempts, one at a time. After
-// an *relay.AttemptError, the fields show how far the attempt got.
+// an error, the fields show how far the attempt got.
 type Response struct {
 	Status int // 200-999; 0 without a response
 	// Body is valid until the next Do with this Response.

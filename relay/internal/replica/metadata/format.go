@@ -75,7 +75,8 @@ func (g *Group) OmitInactive(command any) { state.OmitNewer(command, g.activeFor
 // other nodes would stop at, or of which they would drop a part. This is checked where the command is created, because
 // the leader may run an older program that drops the new part itself, and again at the leader.
 func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byte, state.Needs, error), command []byte) ([]byte, error) {
-	command, needs, err := check(command, g.activeFormat())
+	format := g.activeFormat()
+	checked, needs, err := check(command, format)
 	if err != nil {
 		g.opt.Logger.Error("rejected a command that cannot be decoded", "error", err)
 		return nil, &relay.Error{
@@ -84,7 +85,15 @@ func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byt
 			RetryAfter: 30,
 		}
 	}
-	return command, g.RequireFormat(ctx, needs)
+	if err := g.RequireFormat(ctx, needs); err != nil {
+		return nil, err
+	}
+
+	// A user's new field must not go without the gateway's fields of the same format, which check has left out.
+	if g.activeFormat() > format {
+		return g.CheckCommand(ctx, check, command)
+	}
+	return checked, nil
 }
 
 // lockOutOlderReleases makes the data directory unreadable for programs that lack the format in use. They would drop

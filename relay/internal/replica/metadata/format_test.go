@@ -166,8 +166,26 @@ func TestLostDiskDoesNotLowerTheFormat(t *testing.T) {
 		r.AddNode("n3")
 		n := r.Nodes["n1"].Service
 		r.WaitFor("both servers are members", func() bool { return len(n.Metadata.Raft().Members()) == 4 })
-		if !n.Metadata.FormatActive(state.Format) {
-			t.Error("the format is no longer active")
+		if known := n.Metadata.KnownFormat(); known != state.Format {
+			t.Errorf("the members know format %d", known)
+		}
+	})
+}
+
+func TestCommandIsWholeIfItsFormatBecomesActiveDuringTheCheck(t *testing.T) {
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		g := r.Nodes["n1"].Service.Metadata
+		job := &relay.ReplayJob{Kind: relay.JobResend, Delivered: true, Customer: "blue"}
+		command, _ := (&metastate.PutJob{Job: job}).Encode()
+
+		g.SetActiveFormat(state.Format8)
+		checked, err := g.CheckCommand(r.Context(), func(command []byte, format int) ([]byte, state.Needs, error) {
+			g.SetActiveFormat(state.Format)
+			return metastate.Check(command, format)
+		}, command)
+
+		if err != nil || !strings.Contains(string(checked), job.Customer) {
+			r.Errorf("the command is %q: %v", checked, err)
 		}
 	})
 }

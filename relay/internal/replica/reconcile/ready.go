@@ -28,8 +28,8 @@ func (s *Status) Ready() error {
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
 			return errors.New("the metadata group has no leader yet")
 		}
-		if err := s.checkRunningMembers(); err != nil {
-			return err
+		if old := s.connectedOldMembers(); len(old) > 0 {
+			return s.checkNeighbour(old[0])
 		}
 		return errors.New("this node is still catching up with the metadata group")
 	}

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -15,21 +16,21 @@ const activateEvery = time.Second
 
 // followUpgrade runs until the format of this node is active. Usually the last upgraded node activates the format when
 // it starts. But an upgrade also ends when the last older node is removed.
-func (h *host) followUpgrade() {
+func (n *Node) followUpgrade() {
 	logged := time.Now() // nodes that are upgraded together need a moment to report their versions
-	for !h.Metadata.FormatActive(h.Self.CommandFormat) {
+	for !n.Metadata.FormatActive(n.Self.CommandFormat) {
 		select {
 		case <-cluster.AlignedTick(activateEvery):
-		case <-h.ctx.Done():
+		case <-n.ctx.Done():
 			return
 		}
 
-		ctx, cancel := context.WithTimeout(h.ctx, metadata.LeaseDuration)
-		err := h.activateFormat(ctx)
+		ctx, cancel := context.WithTimeout(n.ctx, metadata.LeaseDuration)
+		err := n.activateFormat(ctx)
 		cancel()
 
-		if err != nil && h.ctx.Err() == nil && time.Since(logged) >= logWaitingEvery {
-			h.Logger.Warn("the upgrade of the cluster can't continue", "error", err)
+		if err != nil && n.ctx.Err() == nil && time.Since(logged) >= logWaitingEvery {
+			n.Logger.Warn("the upgrade of the cluster can't continue", "error", err)
 			logged = time.Now()
 		}
 	}
@@ -37,23 +38,31 @@ func (h *host) followUpgrade() {
 
 // activateFormat activates the format that all members know. Beside a member that is too old, it changes nothing and
 // returns an error.
-func (h *host) activateFormat(ctx context.Context) error {
-	if err := h.checkRunningMembers(); err != nil {
-		return err
-	}
-	return h.Metadata.ActivateFormat(ctx)
-}
-
-// checkRunningMembers returns an error if a connected member is too old. Members that are down don't count, because
-// the cluster must run before it can remove a lost node.
-func (h *host) checkRunningMembers() error {
-	peers := h.Node.Peers()
-	for _, member := range h.Metadata.Members.All() {
-		if err := h.checkNeighbour(member); err != nil && peers[member.ID].Connected {
+func (n *Node) activateFormat(ctx context.Context) error {
+	for _, member := range n.connectedOldMembers() {
+		// The member may have been upgraded, but be unable to register. That must not keep the others from starting.
+		status := n.Status.askStatus(ctx, member.ID)
+		if status != nil {
+			member = &status.Node
+		}
+		if err := n.checkNeighbour(member); err != nil {
 			return err
 		}
 	}
-	return nil
+	return n.Metadata.ActivateFormat(ctx)
+}
+
+// connectedOldMembers returns the members that were too old when they last registered. Those that are down don't
+// count, because the cluster must run before it can remove a lost node.
+func (h *host) connectedOldMembers() (old []*relay.Node) {
+	peers := h.Node.Peers()
+	joined := metadata.NodesOf(h.Metadata.Raft())
+	for _, member := range h.Metadata.Members.All() {
+		if h.checkNeighbour(member) != nil && peers[member.ID].Connected && slices.Contains(joined, member.ID) {
+			old = append(old, member)
+		}
+	}
+	return old
 }
 
 // checkNeighbour returns an error if a node is too old to run beside this one.
