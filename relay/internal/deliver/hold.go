@@ -137,7 +137,7 @@ func (l *lane) setAside() {
 
 // addCandidate leaves a delivery on disk until it is chosen or the hold ends. It stays the active one of its key.
 func (l *lane) addCandidate(dl *delivery) {
-	l.hold.candidates.add(dl, &l.endpoint.failures)
+	l.hold.candidates.add(dl)
 	if l.isOrdered(dl.orderingGroup) {
 		l.ordering.spillBehindHead(l.ordering.queue(dl.orderingGroup))
 	}

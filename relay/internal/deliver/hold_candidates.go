@@ -9,10 +9,10 @@ import (
 // recentFailures tells which events of a webhook its receiver may not want.
 type recentFailures struct {
 	ofType map[string]int64 // the last failure of each event type that has not succeeded since, in unix ms
-	keys   []uint64         // the ordering groups of the last failures
+	keys   []uint64         // the ordering groups of the last failures, the latest last
 }
 
-// keysKept limits recentFailures.keys and typeCandidates.untried.
+// keysKept limits recentFailures.keys and typeCandidates.newest.
 const keysKept = 64
 
 func (f *recentFailures) add(dl *delivery, at int64) {
@@ -21,7 +21,8 @@ func (f *recentFailures) add(dl *delivery, at int64) {
 	}
 	f.ofType[dl.eventType] = at
 
-	if dl.orderingGroup != 0 && !f.hasKey(dl.orderingGroup) {
+	if dl.orderingGroup != 0 {
+		f.keys = slices.DeleteFunc(f.keys, func(group uint64) bool { return group == dl.orderingGroup })
 		f.keys = appendKept(f.keys, dl.orderingGroup)
 	}
 }
@@ -34,8 +35,6 @@ func (f *recentFailures) succeeded(dl *delivery) {
 	delete(f.ofType, dl.eventType)
 	f.keys = nil
 }
-
-func (f *recentFailures) hasKey(group uint64) bool { return slices.Contains(f.keys, group) }
 
 // appendKept appends an item, and drops the first one if there are more than keysKept.
 func appendKept[T any](items []T, item T) []T {
@@ -50,9 +49,9 @@ type candidates struct {
 }
 
 type typeCandidates struct {
-	all     queue.Numbers // the oldest first; see packCandidate
-	untried []candidate   // the newest of them that have not failed, one for each ordering key
-	probes  int
+	all    queue.Numbers // the oldest first; see packCandidate
+	newest []candidate   // the newest of them, one for each ordering key
+	probes int
 }
 
 type candidate struct{ sequence, group uint64 }
@@ -75,7 +74,7 @@ func (c *typeCandidates) oldest() uint64 {
 // oldestEvery is how often the probe of a type is its oldest candidate, so that each has its turn in the end.
 const oldestEvery = 4
 
-func (c *candidates) add(dl *delivery, failures *recentFailures) {
+func (c *candidates) add(dl *delivery) {
 	of := c.byType[dl.eventType]
 	if of == nil {
 		if c.byType == nil {
@@ -87,10 +86,13 @@ func (c *candidates) add(dl *delivery, failures *recentFailures) {
 	of.all.Push(packCandidate(dl))
 	c.n++
 
-	group := dl.orderingGroup
-	if !dl.retried && !failures.hasKey(group) {
-		of.untried = slices.DeleteFunc(of.untried, func(u candidate) bool { return group != 0 && u.group == group })
-		of.untried = appendKept(of.untried, candidate{dl.sequence, group})
+	added := candidate{dl.sequence, dl.orderingGroup}
+	sameKey := func(other candidate) bool { return added.group != 0 && other.group == added.group }
+	switch {
+	case !dl.retried:
+		of.newest = appendKept(slices.DeleteFunc(of.newest, sameKey), added)
+	case added.group != 0 && len(of.newest) < keysKept && !slices.ContainsFunc(of.newest, sameKey):
+		of.newest = slices.Insert(of.newest, 0, added) // a retry displaces no other candidate
 	}
 }
 
@@ -114,14 +116,18 @@ func (c *candidates) best(failures *recentFailures) (eventType string, sequence 
 	eventType, failedAt := c.bestType(failures)
 	of := c.byType[eventType]
 
-	if failedAt != 0 && (of.probes+1)%oldestEvery != 0 {
-		for _, u := range slices.Backward(of.untried) {
-			if !failures.hasKey(u.group) {
-				return eventType, u.sequence, true
-			}
+	if failedAt == 0 || (of.probes+1)%oldestEvery == 0 || len(of.newest) == 0 {
+		return eventType, of.oldest(), true
+	}
+
+	// A key that has not failed is best. The others take turns, because a good key fails too in an outage.
+	chosen := of.newest[0]
+	for _, next := range of.newest[1:] {
+		if slices.Index(failures.keys, next.group) <= slices.Index(failures.keys, chosen.group) {
+			chosen = next
 		}
 	}
-	return eventType, of.oldest(), true
+	return eventType, chosen.sequence, true
 }
 
 // probed removes a candidate that has started. If it fails, its retry becomes a new one.
@@ -140,7 +146,7 @@ func (c *candidates) remove(eventType string, sequence uint64) {
 		return
 	}
 
-	of.untried = slices.DeleteFunc(of.untried, func(u candidate) bool { return u.sequence == sequence })
+	of.newest = slices.DeleteFunc(of.newest, func(u candidate) bool { return u.sequence == sequence })
 	if of.oldest() == sequence {
 		of.all.Pop()
 		c.n--

@@ -2,7 +2,9 @@ package arrivaltest
 
 import (
 	"fmt"
+	"io"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -91,4 +93,35 @@ func TestProbeFindsAGoodEventAmongManyBadOnesAfterARestart(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestKeyThatFailedInAnOutageIsProbedAgain(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		var up, arrived atomic.Bool
+		rc := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			if up.Load() && strings.Contains(string(body), "good") {
+				arrived.Store(true)
+				return
+			}
+			w.WriteHeader(http.StatusInternalServerError)
+		}))
+		n := servertest.Start(t)
+		n.Subscribe(t, rc.URL, `,"max_retries":1`)
+
+		const goodEvent = `{"event":"order.updated","ordering_key":"other","data":{"good":true}}`
+		n.Must(t, 202, "POST", "/api/events", goodEvent)
+		for range 100 {
+			n.Must(t, 202, "POST", "/api/events", badEvent)
+			time.Sleep(time.Second)
+		}
+
+		up.Store(true)
+		n.Must(t, 202, "POST", "/api/events", goodEvent)
+		n.Must(t, 202, "POST", "/api/events", badEvent)
+		time.Sleep(2*probeEvery + slack)
+		if !arrived.Load() {
+			t.Error("the good event waits behind the bad ones")
+		}
+	})
 }

@@ -311,6 +311,11 @@ func (v *verdict) shares() time.Duration {
 
 // probesToFindGoodEvent returns how many probes a hold lasts at most while a good event waits.
 func (v *verdict) probesToFindGoodEvent() time.Duration {
+	if v.Bad != 0 && v.BadByKey && v.Down != 0 { // good keys have failed too
+		const threeBadKeysAndTheOldestEvent = 4
+		return time.Duration(1 + max(threeBadKeysAndTheOldestEvent, 1+v.partitions))
+	}
+
 	goodTypeHasFailed := v.BadByKey || v.Down != 0 || v.Batch > 0
 	if v.Bad != 0 && goodTypeHasFailed {
 		return time.Duration(2 + v.partitions)
