@@ -59,8 +59,9 @@ quick: ## Run the short tests of packages without I/O, in under a minute
 test: ## Run the tests that need only Go
 	go test -vet=off -parallel $(PARALLEL) -timeout 30m ./...
 
+# clustertest has only simulations of package cluster, which make race-all runs.
 race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
-	$(RACE) -short $(concurrent)
+	$(RACE) -short $(filter-out %/clustertest,$(concurrent))
 
 race-all: ## Run the long tests and those of the CLI with the race detector too (takes hours)
 	$(RACE) -timeout 3h $(sort $(concurrent) $(shell go list ./cmd/edgerelay/internal/...))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -16,6 +17,7 @@ import (
 
 // A job that reads many events does not delay other jobs.
 func TestLargeJobDoesNotDelayOthers(t *testing.T) {
+	longtest.Skip(t)
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
 	w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Store: 1, Name: "n", Events: []string{"*"}, Active: true})

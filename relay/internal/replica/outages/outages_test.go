@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -64,6 +65,7 @@ func subscribe(r *replicatest.Cluster) *relay.Webhook {
 // One event tells about all deliveries of a webhook that failed within a few minutes, in any partition, also if the
 // leader dies before it is due. Its own failed delivery causes no other.
 func TestFailuresOfAWindowCauseOneEvent(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.DeadEvery.Store(1)
 	defer replicatest.DeadEvery.Store(0)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
@@ -92,6 +94,7 @@ func TestFailuresOfAWindowCauseOneEvent(t *testing.T) {
 
 // If a leader dies between recording a window and publishing its event, the next leader publishes it.
 func TestNextLeaderPublishesWhatIsRecorded(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.DeadEvery.Store(1)
 	defer replicatest.DeadEvery.Store(0)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 )
 
@@ -149,6 +150,7 @@ func TestVotersAreSpreadOverZones(t *testing.T) {
 // Nodes join and leave at random. The steps must end, with as many replicas as possible, spread over zones and nodes as
 // evenly as possible. A join must move no more replicas than its share.
 func TestStepsEndInABalancedPlacement(t *testing.T) {
+	longtest.Skip(t)
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for range 60 {
@@ -242,6 +244,7 @@ func TestNewPlacementIsStable(t *testing.T) {
 
 // Leaders must be balanced as well as the replicas allow: to within one if there is a single zone.
 func TestLeadersAreBalancedByNumber(t *testing.T) {
+	longtest.Skip(t)
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for range 100 {

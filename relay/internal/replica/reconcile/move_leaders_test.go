@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 )
@@ -43,6 +44,7 @@ func TestEveryNodeLeadsPartitions(t *testing.T) {
 // A node that leads a busy partition gives away its other one. When the load is gone, repeated rebalancing changes
 // nothing.
 func TestBusyNodeLeadsFewerPartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leads := func() (by map[string][]int) {
 			by = map[string][]int{}

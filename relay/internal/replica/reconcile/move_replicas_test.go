@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
@@ -112,6 +113,7 @@ func TestNeededReplicaIsNotReleased(t *testing.T) {
 
 // A node is removed under load. Its leaderships and replicas move first, then the node ends. Nothing is lost.
 func TestNodeIsRemovedUnderLoad(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		r.AddNode("n4")
@@ -248,6 +250,7 @@ func TestDeadNodeIsRemovedBeforeALiveOne(t *testing.T) {
 
 // A node rejoins with an empty disk just when its old row is about to be deleted. The new row is kept.
 func TestNodeRejoinsWhileItsOldRowIsDeleted(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
 		r.Placed()

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -27,6 +28,7 @@ func withFiveNodes(t *testing.T, test func(r *replicatest.Cluster, names []strin
 
 // Two nodes are cut off and keep running, so one of them still leads the old generation when they return.
 func TestLeaderFromBeforeARepairAcceptsNothing(t *testing.T) {
+	longtest.Skip(t)
 	withFiveNodes(t, func(r *replicatest.Cluster, names []string) {
 		cut, rest := names[:2], names[2:]
 		for _, name := range cut {
@@ -47,6 +49,7 @@ func TestLeaderFromBeforeARepairAcceptsNothing(t *testing.T) {
 }
 
 func TestPartitionThatOthersReachIsNotLost(t *testing.T) {
+	longtest.Skip(t)
 	withFiveNodes(t, func(r *replicatest.Cluster, names []string) {
 		if leader := r.MetaLeader(); slices.Contains(names[:3], leader) { // all nodes must keep their metadata leases
 			if err := r.Nodes[leader].Service.Metadata.Raft().TransferLeadership(r.Context(), names[3]); err != nil {

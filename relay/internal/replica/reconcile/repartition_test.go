@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
@@ -25,6 +26,7 @@ import (
 // The number of partitions changes under load, up and down. No publish is rejected, and an id is accepted once over all
 // partition sets.
 func TestRepartitionUnderLoad(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		var mu sync.Mutex
@@ -85,6 +87,7 @@ func TestRepartitionUnderLoad(t *testing.T) {
 // The metadata leader dies between any two steps of a repartitioning. The next leader continues, and no event is lost
 // or accepted twice.
 func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		l := r.Load(replicatest.NodeNames...)
@@ -128,6 +131,7 @@ func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
 // When nodes have joined, there are too few partitions, and more are created. That waits until no other node joins, and
 // respects a number that an operator has set.
 func TestNewNodesGetMorePartitions(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithOptions(t, func(o *replica.Options) { o.AutoRepartitionAfter = 30 * time.Second }, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
 		r.Placed()
@@ -154,6 +158,7 @@ func TestNewNodesGetMorePartitions(t *testing.T) {
 }
 
 func TestFoundersKeepTheirPartitions(t *testing.T) {
+	longtest.Skip(t)
 	options := func(o *replica.Options) { o.Partitions, o.AutoRepartitionAfter = 3, 30*time.Second }
 	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
 		time.Sleep(2 * time.Minute)
@@ -207,6 +212,7 @@ func TestPartitionStartsOnItsInitialVoters(t *testing.T) {
 // Once there are several partition sets, a program that does not know them cannot join, and neither can an upgraded
 // node that went back to the old version.
 func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
 		if err := n.Cluster.Repartition(r.Context(), 2); err != nil {
@@ -227,6 +233,7 @@ func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
 
 // Old partitions exist while they have data, then are deleted from every disk, also of a node that was down.
 func TestDrainedPartitionsAreDeleted(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		for i := range 20 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
@@ -15,6 +16,7 @@ import (
 // A node loses its disk and comes back under its name as another server, although the old server was a voter in all
 // groups. Then a dead node is replaced automatically.
 func TestLostDiskAndDeadNodeAreReplaced(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		l := r.Load(replicatest.NodeNames...)
@@ -77,6 +79,7 @@ func TestLostDiskIsReplacedWhileAnotherNodeIsDown(t *testing.T) {
 
 // A dead node is replaced as soon as another node can take over, however long that takes.
 func TestDeadNodeIsReplacedWhenAnotherJoins(t *testing.T) {
+	longtest.Skip(t)
 	const after = 5 * time.Minute
 	replicatest.WithOptions(t, func(o *replica.Options) { o.ReplaceDeadAfter = after }, func(r *replicatest.Cluster) {
 		dead := replicatest.NodeNames[0]
@@ -112,6 +115,7 @@ func waitForDeadNode(r *replicatest.Cluster) (gives string) {
 
 // A node gets a new replica even if it has to keep another one that should move away.
 func TestReplicaArrivesWhileAnotherCannotLeave(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithOptions(t, func(o *replica.Options) { o.ReplaceDeadAfter = 0 }, func(r *replicatest.Cluster) {
 		gives := waitForDeadNode(r)
 		m := r.Nodes[r.MetaLeader()].Service

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -76,6 +77,7 @@ func (s *slowConn) Read(b []byte) (int, error) {
 // A node with a slow connection gets its replicas while events are published all the time, although it never has the
 // newest entry.
 func TestNodeWithASlowConnectionCatchesUp(t *testing.T) {
+	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		through := r.Nodes["n1"].Service.Publisher
 		ctx, stop := context.WithCancel(r.Context())

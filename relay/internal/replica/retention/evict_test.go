@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -166,6 +167,7 @@ func TestGarbageThatABackupKeepsCostsNoMoreData(t *testing.T) {
 }
 
 func TestOldestFailuresAreDeletedIfTheyExceedTheLimit(t *testing.T) {
+	longtest.Skip(t)
 	withLimit(t, 2, nil, func(t *testing.T, l *limited) {
 		l.publish("order.created", 1200, 4<<10)
 		l.limitTo(35)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -30,6 +31,7 @@ func (l *limited) hasData(sequence uint64) bool {
 }
 
 func TestDeliveredBacklogIsCutOnlyOnceDuringABackup(t *testing.T) {
+	longtest.Skip(t)
 	withLimit(t, 0, nil, func(t *testing.T, l *limited) {
 		l.publish("order.held", 3000, 1<<10)
 		l.limitTo(90)
@@ -70,6 +72,7 @@ func TestBacklogLeavesTheIDsOfTheLastTenMinutes(t *testing.T) {
 }
 
 func TestBacklogDoesNotCauseAFlushForEachCheck(t *testing.T) {
+	longtest.Skip(t)
 	withLimit(t, 0, nil, func(t *testing.T, l *limited) {
 		l.publish("order.held", 500, 16<<10) // 1 % of this is more than a block, the unit of estimates
 		l.age(15 * time.Minute)
@@ -130,6 +133,7 @@ func TestExpiredFailuresArePassedInChunks(t *testing.T) {
 }
 
 func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
+	longtest.Skip(t)
 	noise := rand.NewChaCha8([32]byte{1})
 	var limit atomic.Int64
 	limit.Store(math.MaxInt64)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -43,6 +44,7 @@ func deletedAfterRound(r *replicatest.Cluster, n *replicatest.Node) (deleted uin
 }
 
 func TestLargestRetentionCounts(t *testing.T) {
+	longtest.Skip(t)
 	generous := replicatest.NodeNames[2]
 	var hours atomic.Int64
 	hours.Store(24)
