@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"sync"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
@@ -15,10 +16,17 @@ type workerPool struct {
 	count   int
 	idle    int       // workers that wait and have no work assigned
 	spare   sync.Pool // the *worker of goroutines that have ended
+
+	shrinkDue bool // shrinkPool will run
+	surplus   int  // workers that are to end when they find no work
 }
 
 // idleWorkers is how many workers stay when there is no work.
 const idleWorkers = 64
+
+// shrinkAfter is how long further workers may wait for work. Under load, work comes in waves. If workers ended after
+// each wave, growing the stacks of new ones would take a tenth of the node's CPU time.
+const shrinkAfter = time.Second
 
 // schedule puts a lane into the queue for workers if it can start something. The caller holds mu.
 func (e *Engine) schedule(l *lane) {
@@ -30,9 +38,7 @@ func (e *Engine) schedule(l *lane) {
 	switch {
 	case e.workers.ready.Len() <= e.workers.looking: // waking another worker would be in vain
 	case e.workers.idle > 0:
-		e.workers.idle--
-		e.workers.looking++
-		e.workers.work.Signal()
+		e.workers.wakeOne()
 	case e.workers.count < e.opt.MaxInFlight && !e.closed:
 		e.workers.count++
 		e.workers.looking++
@@ -69,12 +75,37 @@ func (e *Engine) nextDelivery() *delivery {
 			}
 		}
 		e.workers.looking--
-		if e.closed || e.workers.idle >= idleWorkers {
+		if e.closed || e.workers.surplus > 0 {
+			e.workers.surplus = max(e.workers.surplus-1, 0)
 			e.workers.count--
 			return nil
 		}
+
 		e.workers.idle++
-		e.workers.work.Wait() // schedule has already changed idle and looking
+		if e.workers.idle > idleWorkers && !e.workers.shrinkDue {
+			e.workers.shrinkDue = true
+			time.AfterFunc(shrinkAfter, e.shrinkPool)
+		}
+		e.workers.work.Wait() // wakeOne has already changed idle and looking
+	}
+}
+
+// wakeOne lets an idle worker look for work.
+func (p *workerPool) wakeOne() {
+	p.idle--
+	p.looking++
+	p.work.Signal()
+}
+
+// shrinkPool ends the idle workers beyond idleWorkers.
+func (e *Engine) shrinkPool() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	e.workers.shrinkDue = false
+	for e.workers.idle > idleWorkers {
+		e.workers.surplus++
+		e.workers.wakeOne()
 	}
 }
 
