@@ -327,7 +327,9 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 		}
 		o := &relay.Outcome{Webhook: webhook, Attempt: 1, StatusCode: status, State: relay.Succeeded}
 		if status != http.StatusOK {
-			o.State, o.Error, o.UncountedForDelivery = relay.Retrying, fmt.Sprint("status_", status), probe
+			o.State = relay.Retrying
+			o.Error = fmt.Sprint("status_", status)
+			o.UncountedForDelivery = probe
 			q.waiting++ // the retry
 			q.published = append(q.published, s.now)
 		}

@@ -45,7 +45,10 @@ func (c *Counts) Release(r *Reservation) {
 // events. Otherwise it names those that exceed a customer's share, and later ones with their ordering keys, which must
 // not overtake them. The caller must release r in either case.
 func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent) *relay.Error {
-	d, limit, now := &c.deliveries, c.pendingLimit(), c.opt.Now()
+	limit := c.pendingLimit()
+	now := c.opt.Now()
+
+	d := &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	tenant := relay.Owner{Tenant: events[0].Event.Store}

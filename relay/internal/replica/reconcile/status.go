@@ -122,7 +122,8 @@ func (s *Status) status() *relay.NodeStatus {
 		g.PlacementVersion = s.memberVersion(p)
 		g.Backlog, g.Load = p.Load()
 		if g.Leader && g.Backlog > 0 {
-			if g.OldestPending, err = p.Counts.OldestPending(p.Raft().View()); err != nil {
+			g.OldestPending, err = p.Counts.OldestPending(p.Raft().View())
+			if err != nil {
 				s.Logger.Warn("failed to find the oldest pending delivery", "partition", p.ID, "error", err)
 			}
 		}

@@ -97,7 +97,9 @@ func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 		t.Fatalf("replayed %+v", got)
 	}
 	again := withRow(r.outcome(1, 2, relay.Dead, 1))
-	again.StatusCode, again.Error, again.Details = 0, "plugin: redact@3: marker", []byte(`{}`)
+	again.StatusCode = 0
+	again.Error = "plugin: redact@3: marker"
+	again.Details = []byte(`{}`)
 	r.record(1, again)
 	failure := r.failures(2)[0]
 	if failure.Error != again.Error {
