@@ -59,6 +59,8 @@ func (r *run) begin(h *Host, in *relay.ChainInput, out *relay.ChainResult) {
 	*r = run{host: h, in: in, out: out, headers: headers{list: out.Headers[:0]}, body: in.Body, spare: r.spare, raw: r.raw}
 	out.Verdict, out.Reason, out.Steps, out.Reusable = relay.ChainDeliver, "", out.Steps[:0], true
 	out.ContentType, out.Method, out.Path, out.UsesAttemptAt = "", "", "", false
+	out.StoppedBy = ""
+	out.StopReason = ""
 }
 
 func (r *run) finish() {
@@ -75,7 +77,10 @@ func (r *run) finish() {
 }
 
 func (r *run) stop(verdict relay.ChainAction, ref, reason string) {
-	r.out.Verdict, r.out.Reason = verdict, ref+": "+reason
+	r.out.Verdict = verdict
+	r.out.StoppedBy = ref
+	r.out.StopReason = reason
+	r.out.Reason = ref + ": " + reason
 }
 
 // link runs one plugin and reports whether the chain continues.

@@ -150,6 +150,10 @@ type ChainResult struct {
 	Reason  string      // with ChainDrop and ChainFail; starts with the version's Ref
 	Steps   []PluginStep
 
+	// StoppedBy and StopReason are the two parts of Reason: the plugin that ended the chain, and why.
+	StoppedBy  string
+	StopReason string
+
 	ContentType string // of a raw body; "": the body is JSON
 	Method      string // one of Methods; "": the webhook's
 	Path        string // path and query, for JoinPath

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -238,8 +237,7 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 		o.State = relay.Filtered
 		w.engine.stats.filtered.Add(1)
 	case relay.ChainFail:
-		ref, reason, _ := strings.Cut(dl.chain.Reason, ": ")
-		o.Error = pluginError(ref, w.engine.maskerOf(dl, webhook).PluginText(reason))
+		o.Error = pluginError(dl.chain.StoppedBy, w.engine.maskerOf(dl, webhook).PluginText(dl.chain.StopReason))
 	default:
 		err := render.Check(webhook.Webhook, dl.chain.ChainResult)
 		if err == nil {

@@ -30,7 +30,9 @@ func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *rel
 	*out = relay.ChainResult{Body: append(out.Body[:0], in.Body...), Reusable: true}
 	for _, link := range chain {
 		if link.Plugin == nil {
-			out.Verdict, out.Reason = relay.ChainFail, link.Use.Name+": there is no such plugin"
+			out.Verdict = relay.ChainFail
+			out.StoppedBy = link.Use.Name
+			out.StopReason = "there is no such plugin"
 			return
 		}
 		call := s[link.Plugin.Name+string(link.Use.Config)]
@@ -63,7 +65,8 @@ func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *rel
 		}
 		out.Steps = append(out.Steps, step)
 		if out.Verdict = r.Verdict; out.Verdict != relay.ChainDeliver {
-			out.Reason = link.Plugin.Ref() + ": " + r.Reason
+			out.StoppedBy = link.Plugin.Ref()
+			out.StopReason = r.Reason
 			return
 		}
 	}

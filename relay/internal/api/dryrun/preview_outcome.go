@@ -103,11 +103,13 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 	if err := v.runChain(ctx, e, attemptAt, &o.chain); err != nil {
 		return nil, err
 	}
-	o.Reason = o.chain.Reason
+	if o.chain.Verdict != relay.ChainDeliver {
+		o.Reason = pluginReason(o.chain.StoppedBy, o.chain.StopReason)
+	}
 	for _, step := range o.chain.Steps {
 		if step.Decision == relay.DecisionError {
 			o.errors++
-			o.Reason = (&relay.Plugin{Name: step.Name, Version: step.Version}).Ref() + ": " + step.Reason
+			o.Reason = pluginReason((&relay.Plugin{Name: step.Name, Version: step.Version}).Ref(), step.Reason)
 		}
 	}
 	if err := render.Check(v.webhook, &o.chain); err != nil && o.chain.Verdict == relay.ChainDeliver {
@@ -122,6 +124,11 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 		o.Outcome = outcomeFailed
 	}
 	return o, nil
+}
+
+// pluginReason returns a reason with the plugin that gave it. An upload has no version yet.
+func pluginReason(ref, reason string) string {
+	return strings.TrimSuffix(ref, "@0") + ": " + reason
 }
 
 func (v *previewVersion) runChain(ctx context.Context, e *relay.Event, attemptAt int64, out *relay.ChainResult) error {
@@ -150,9 +157,6 @@ func (v *previewVersion) requestFor(out *relay.ChainResult) comparedRequest {
 
 // show prepares an outcome for the response. Secrets are masked, because commands print it to the logs of builds.
 func (v *previewVersion) show(o *previewOutcome, e *relay.Event, attemptAt int64, maskBody bool) {
-	if name, reason, ok := strings.Cut(o.Reason, "@0: "); ok && relay.ValidPluginName(name) {
-		o.Reason = name + ": " + reason // an upload has no version
-	}
 	masker := secrets.NewMasker(v.Node.Keyring, v.webhook)
 	o.Reason = masker.PluginText(o.Reason)
 	if o.Outcome != outcomeDelivered {
