@@ -33,6 +33,7 @@ func ready(t *testing.T, dir string, compiles bool) error {
 }
 
 func TestCacheIsUsedAfterARestart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "tmp-crashed"), 0o700); err != nil {
 		t.Fatal(err)
@@ -56,6 +57,7 @@ func TestCacheIsUsedAfterARestart(t *testing.T) {
 // Concurrent uploads of the same module wait for one compilation. Otherwise one would replace the code that another is
 // loading.
 func TestConcurrentUploadsCompileOnce(t *testing.T) {
+	t.Parallel()
 	dir, count := t.TempDir(), filepath.Join(t.TempDir(), "count")
 	h := openHost(t, func(o *Options) {
 		o.Dir, o.Compile = dir, []string{"/bin/sh", "-c", fmt.Sprintf("echo >>%q && exec %q compile-plugin", count, o.Compile[0])}
@@ -84,6 +86,7 @@ func TestConcurrentUploadsCompileOnce(t *testing.T) {
 }
 
 func TestWaitingForACompilationCanBeCancelled(t *testing.T) {
+	t.Parallel()
 	h := inDir(t, t.TempDir(), true)
 	done, err := h.cache.lock(t.Context(), "module")
 	must(t, err)
@@ -98,6 +101,7 @@ func TestWaitingForACompilationCanBeCancelled(t *testing.T) {
 // Cached code runs in the node's process. Code that is damaged, or was not made by this node, must be compiled again
 // and never loaded.
 func TestForeignOrDamagedCodeIsNotLoaded(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for _, c := range []struct {
 		about string
@@ -193,6 +197,7 @@ func TestCodeOfAnotherCompilerIsNotLoaded(t *testing.T) {
 
 // A failed compilation is not repeated for a minute. A missing module is requested again each time.
 func TestFailedCompilationIsNotRepeatedImmediately(t *testing.T) {
+	t.Parallel()
 	asked, now := 0, time.Unix(0, 0)
 	h := openHost(t, func(o *Options) {
 		o.Dir, o.Now, o.Compile = t.TempDir(), func() time.Time { return now }, []string{"/nonexistent/compiler"}

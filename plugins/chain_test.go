@@ -30,6 +30,7 @@ const (
 )
 
 func TestChainAppliesEachPluginInOrder(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	body := string(event("evt_1", `{"a":1}`).Body)
 	for _, c := range []struct {
@@ -87,6 +88,7 @@ func show(out *relay.ChainResult) string {
 // The result of a chain may be reused for other webhooks, unless a plugin has failed or has read data of its own
 // webhook.
 func TestResultIsReusableWithoutWebhookData(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	var out relay.ChainResult
 	for config, want := range map[string]bool{
@@ -108,6 +110,7 @@ func TestResultIsReusableWithoutWebhookData(t *testing.T) {
 // A failure of the node says nothing about the plugin. So the attempt is retried, and on_error only applies to the last
 // one.
 func TestFailureOfTheNodeIsRetried(t *testing.T) {
+	t.Parallel()
 	now := time.Unix(1, 0)
 	slow := openHost(t, func(o *Options) {
 		o.Now = func() time.Time { now = now.Add(time.Second / 2); return now }
@@ -144,6 +147,7 @@ func TestFailureOfTheNodeIsRetried(t *testing.T) {
 
 // An event may refer to a version that was deleted since.
 func TestDeletedVersionFailsTheAttempt(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	var out relay.ChainResult
 	h.Run([]relay.ResolvedPlugin{{Use: relay.ChainEntry{Name: "redact@3", OnError: relay.OnErrorDrop}}}, event("e", "{}"), &out)
@@ -153,6 +157,7 @@ func TestDeletedVersionFailsTheAttempt(t *testing.T) {
 }
 
 func TestPluginsReplaceEarlierHeaders(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	set := func(name, value string) string {
 		return fmt.Sprintf(`{"do":"header","name":%q,"value":%q}`, name, value)
@@ -204,6 +209,7 @@ func TestHeadersOfAFailedPluginAreRemoved(t *testing.T) {
 }
 
 func TestLogsAreLimited(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, c := range []struct {
 		config string
@@ -220,6 +226,7 @@ func TestLogsAreLimited(t *testing.T) {
 }
 
 func TestOutputOfEachStepIsCaptured(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	in := event("e", "{}")
 	in.CaptureSteps = true
@@ -235,6 +242,7 @@ func TestOutputOfEachStepIsCaptured(t *testing.T) {
 }
 
 func TestStrictNumbersRejectsInexactOutput(t *testing.T) {
+	t.Parallel()
 	config := `{"do":"output","text":"{\"n\":12345678901234567890}"}`
 	for strict, want := range map[bool]string{
 		false: `deliver {"n":12345678901234567890} output`,
@@ -251,6 +259,7 @@ func TestStrictNumbersRejectsInexactOutput(t *testing.T) {
 
 // The memory of a result is reused without mixing old and new content. The input is not changed.
 func TestResultMemoryIsReused(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	in := event("e", `{"long":"`+strings.Repeat("x", 500)+`"}`)
 	before := string(in.Body)
@@ -272,6 +281,7 @@ func TestResultMemoryIsReused(t *testing.T) {
 }
 
 func TestDryRunStartsNoPluginAfterItsContextEnds(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	h := openHost(t, func(o *Options) {
 		read := o.Module

@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,11 +24,16 @@ func init() {
 // withoutExecutableMemory runs the tests selected by args in a process that cannot create executable memory, as with
 // systemd's MemoryDenyWriteExecute. It only returns if Linux does not support this setting.
 func withoutExecutableMemory(args []string) {
-	if err := unix.Prctl(unix.PR_SET_MDWE, unix.PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0); err != nil {
+	err := unix.Prctl(unix.PR_SET_MDWE, unix.PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0)
+	if errors.Is(err, unix.EINVAL) {
 		fmt.Println("SKIP", err)
 		return
 	}
-	fmt.Println(unix.Exec(os.Args[0], append(os.Args[:1:1], args...), os.Environ()))
+
+	if err == nil {
+		err = unix.Exec(os.Args[0], append(os.Args[:1:1], args...), os.Environ())
+	}
+	fmt.Println(err)
 }
 
 func TestPluginsRunWithoutExecutableMemory(t *testing.T) {

@@ -15,6 +15,7 @@ func calling(imported, text string, code int32, args ...int32) []byte {
 }
 
 func TestUploadReportsLaterImports(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for later, module := range map[bool][]byte{true: calling("attempt_at", "", 0), false: calling("input", "", 0, 0, 0)} {
 		found, err := h.Inspect(t.Context(), 1, module, nil)
@@ -28,6 +29,7 @@ func TestUploadReportsLaterImports(t *testing.T) {
 }
 
 func TestResultKeepsNothingOfAnEarlierRun(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	chain := []relay.ResolvedPlugin{
 		h.add("time", calling("attempt_at", "", 0), ""),

@@ -123,6 +123,7 @@ func floodWith(imported string, args ...int32) []byte {
 }
 
 func TestHostileModules(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	// The clock stands still, so only fuel ends the calls, on any machine. The host reads the clock at each chunk of
 	// fuel. Between two of these reads a guest runs without interruption, and the garbage collector has to wait for it.

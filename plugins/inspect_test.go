@@ -12,6 +12,7 @@ import (
 )
 
 func TestUploadReportsATrialCall(t *testing.T) {
+	t.Parallel()
 	h := openHost(t, func(o *Options) { o.Limits.ModuleBytes, o.Limits.Fuel = 64<<10, DefaultFuel/10 })
 	module := guest(t, "set_field")
 	found, err := h.Inspect(t.Context(), 1, module, event("evt_1", kilobyte))
@@ -31,6 +32,7 @@ func TestUploadReportsATrialCall(t *testing.T) {
 }
 
 func TestUploadOfAnInvalidModuleIsRejected(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	h := openHost(t, func(o *Options) { o.Limits.ModuleBytes, o.Limits.Fuel = 64<<10, DefaultFuel/10 })
 	initial := func(body ...[]byte) []byte {
@@ -64,6 +66,7 @@ func TestUploadOfAnInvalidModuleIsRejected(t *testing.T) {
 }
 
 func TestSlowInitializationOnABusyNodeIsRetryable(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	var leaps atomic.Int64
 	h.now = func() time.Duration { return time.Duration(leaps.Add(1)) * time.Hour }
@@ -75,12 +78,14 @@ func TestSlowInitializationOnABusyNodeIsRetryable(t *testing.T) {
 
 // A version that was uploaded under a higher limit can still be loaded.
 func TestLoweredSizeLimitOnlyAppliesToUploads(t *testing.T) {
+	t.Parallel()
 	h := openHost(t, func(o *Options) { o.Limits.ModuleBytes = 100 })
 	must(t, h.Prepare(t.Context(), h.add("set", guest(t, "set_field"), "").Plugin))
 }
 
 // An inspected module stays loaded for its version, and is released if it does not become one.
 func TestInspectedModuleStaysLoaded(t *testing.T) {
+	t.Parallel()
 	h := openHost(t) // cannot fetch any module
 	module := guest(t, "set_field")
 	p := relay.Plugin{Store: 1, Name: "set", Version: 1, SHA256: hashOf(module)}
@@ -109,6 +114,7 @@ func TestInspectedModuleStaysLoaded(t *testing.T) {
 
 // A prefetched module stays loaded for its version, too.
 func TestPrefetchedModuleStaysLoaded(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	p := h.add("set", guest(t, "set_field"), "").Plugin
 	done, err := h.Prefetch(t.Context(), p.Store, p.SHA256)

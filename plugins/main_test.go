@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/plugins/compiletest"
 	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -21,6 +23,8 @@ func TestMain(m *testing.M) {
 		switch os.Args[1] {
 		case "compile-plugin":
 			os.Exit(CompileChild())
+		case "test-compile-once":
+			os.Exit(compiletest.Once(CompileChild))
 		case "test-killed": // for example by its limit of CPU time
 			self, _ := os.FindProcess(os.Getpid())
 			_ = self.Kill()
@@ -31,17 +35,8 @@ func TestMain(m *testing.M) {
 			panic("oh")
 		}
 	}
-	var err error
-	if compiled, err = os.MkdirTemp("", "plugins-"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	os.RemoveAll(compiled)
-	os.Exit(code)
+	os.Exit(m.Run())
 }
-
-// compiled is a cache directory that most tests share, because a guest in Go takes seconds to compile.
-var compiled string
 
 // testHost is a host with the modules that it can fetch.
 type testHost struct {
@@ -56,7 +51,12 @@ type testHost struct {
 func openHost(tb testing.TB, change ...func(*Options)) *testHost {
 	tb.Helper()
 	th := &testHost{tb: tb, modules: map[string][]byte{}}
-	o := Options{Dir: compiled, Compile: []string{os.Args[0], "compile-plugin"}, NoDeliveries: true, Module: func(sha string) ([]byte, error) {
+	command := []string{os.Args[0], "test-compile-once"}
+	if machineCodeError() != nil { // the shared results are machine code
+		command[1] = "compile-plugin"
+	}
+
+	o := Options{Dir: tb.TempDir(), Compile: command, NoDeliveries: true, Module: func(sha string) ([]byte, error) {
 		th.mu.Lock()
 		defer th.mu.Unlock()
 		if m := th.modules[sha]; m != nil {
@@ -83,15 +83,28 @@ func openHost(tb testing.TB, change ...func(*Options)) *testHost {
 
 // add uploads a module for tenant 1 and returns a chain entry for it.
 func (th *testHost) add(name string, module []byte, config string) relay.ResolvedPlugin {
-	sha := hashOf(module)
-	th.mu.Lock()
-	th.modules[sha] = module
-	th.mu.Unlock()
+	sha := th.store(module)
 	l := relay.ResolvedPlugin{Plugin: &relay.Plugin{Store: 1, Name: name, Version: 1, SHA256: sha, Size: len(module)}, Use: relay.ChainEntry{Name: name, OnError: relay.OnErrorRetry}}
 	if config != "" {
 		l.Use.Config = []byte(config)
 	}
 	return l
+}
+
+// store lets the host fetch a module, and returns its hash. Tests add large modules many times, and comparing them is
+// quicker than hashing.
+func (th *testHost) store(module []byte) (sha string) {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	for sha, stored := range th.modules {
+		if bytes.Equal(stored, module) {
+			return sha
+		}
+	}
+
+	sha = hashOf(module)
+	th.modules[sha] = slices.Clone(module)
+	return sha
 }
 
 // guest returns a module from testdata or from package examples.
@@ -126,13 +139,19 @@ func guests() []string {
 }
 
 // built contains the compiled guests in Go, by their directories. They are too large for the repository.
-var built sync.Map
+var built = struct {
+	sync.Mutex
+	modules map[string][]byte
+}{modules: map[string][]byte{}}
 
 func goGuest(tb testing.TB, folder string) []byte {
 	tb.Helper()
-	if module, ok := built.Load(folder); ok {
-		return module.([]byte)
+	built.Lock()
+	defer built.Unlock()
+	if module := built.modules[folder]; module != nil {
+		return module
 	}
+
 	to := filepath.Join(tb.TempDir(), "guest.wasm")
 	build := exec.CommandContext(tb.Context(), "go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w -buildid=", "-o", to, "./"+folder)
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
@@ -143,7 +162,7 @@ func goGuest(tb testing.TB, folder string) []byte {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	built.Store(folder, module)
+	built.modules[folder] = module
 	return module
 }
 

@@ -12,6 +12,7 @@ import (
 const failingFunction = "const fail = async (why = 'lost') => { throw new Error(why) }\n"
 
 func TestUnhandledRejectionsFailTheCall(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, function := range []string{
 		`e => { [1].forEach(async () => { throw new Error('lost') }) }`,
@@ -37,6 +38,7 @@ func TestUnhandledRejectionsFailTheCall(t *testing.T) {
 }
 
 func TestHandledRejectionsDoNotFailTheCall(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, body := range []string{
 		`new Promise((_, reject) => reject(42)).catch(() => {})`,
@@ -60,6 +62,7 @@ func TestHandledRejectionsDoNotFailTheCall(t *testing.T) {
 }
 
 func TestCallbacksFinishWithinTheirCall(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	module := script(t, `export default (event, ctx) => {
   event.data.forEach(async person => {
@@ -83,6 +86,7 @@ func TestCallbacksFinishWithinTheirCall(t *testing.T) {
 }
 
 func TestUnhandledRejectionAtTheStartRefusesTheScript(t *testing.T) {
+	t.Parallel()
 	module := script(t, failingFunction+"Promise.resolve().then(fail); export default e => e")
 
 	_, err := openHost(t).Inspect(t.Context(), 1, module, event("evt_1", data))
@@ -92,6 +96,7 @@ func TestUnhandledRejectionAtTheStartRefusesTheScript(t *testing.T) {
 }
 
 func TestErrorsShowTheirStackAndCause(t *testing.T) {
+	t.Parallel()
 	module := transform(t, `function inner() { throw new RangeError('low') }
 try { [1].map(inner) } catch (cause) {
   throw new Error('high', {cause})
@@ -106,6 +111,7 @@ try { [1].map(inner) } catch (cause) {
 }
 
 func TestStackOfALongErrorIsLogged(t *testing.T) {
+	t.Parallel()
 	const depth = 50
 	body := "function f0() { throw new Error('long '.repeat(2000)) }\n"
 	for i := range depth {
@@ -120,6 +126,7 @@ func TestStackOfALongErrorIsLogged(t *testing.T) {
 }
 
 func TestStackReplacesTheEndOfAFullLog(t *testing.T) {
+	t.Parallel()
 	module := transform(t, `for (let i = 0; i < 20; i++) console.log(i); throw new Error('long '.repeat(2000))`)
 
 	logs := openHost(t).runModule(module, "", event("evt_1", data)).Steps[0].Logs
@@ -129,6 +136,7 @@ func TestStackReplacesTheEndOfAFullLog(t *testing.T) {
 }
 
 func TestConsoleFormatsValues(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for arguments, want := range map[string]string{
 		`new Map([['a', 1n]]), {tags: new Set(['b']), none: {}}`: `[["a",1]] {"tags":["b"],"none":{}}`,

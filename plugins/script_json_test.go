@@ -118,6 +118,7 @@ func (s *jsonScripts) compare(t *testing.T, line int, data string) {
 }
 
 func TestScriptsGetTheResultsOfParseAndStringify(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	s := loadJSONScripts(t)
 	for _, data := range generateData(t, true) {
@@ -129,6 +130,7 @@ func TestScriptsGetTheResultsOfParseAndStringify(t *testing.T) {
 
 // Node.js rounds long numbers, so these events have none.
 func TestScriptsReadAndWriteJSONLikeNode(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	s, events := loadJSONScripts(t), generateData(t, false)
 	var inputs [][]string // each line with each event
@@ -157,6 +159,7 @@ func TestScriptsReadAndWriteJSONLikeNode(t *testing.T) {
 
 // Fuel is the same on every machine, so it shows whether the engine has done needless work.
 func TestScriptsPayOnlyForTheMembersThatTheyUse(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	fuel := func(body, data string) int64 {
 		return h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0].Fuel
@@ -178,6 +181,7 @@ func TestScriptsPayOnlyForTheMembersThatTheyUse(t *testing.T) {
 }
 
 func TestScriptsReadLargeMapsOfSmallObjects(t *testing.T) {
+	t.Parallel()
 	var entries []string
 	for i := range 40_000 {
 		entries = append(entries, fmt.Sprintf(`"s%d":{"stock":{"n":2}}`, i))
@@ -191,6 +195,7 @@ func TestScriptsReadLargeMapsOfSmallObjects(t *testing.T) {
 
 // The engine reads the members after the first 1,024 at once. That limit is reached here at each level of an event.
 func TestScriptsGetTheSameResultsAfterManyMembers(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	s := loadJSONScripts(t)
 	for i, data := range generateData(t, true) {
@@ -206,6 +211,7 @@ func TestScriptsGetTheSameResultsAfterManyMembers(t *testing.T) {
 
 // The output is much longer than the event, so its buffer grows in the middle of a text.
 func TestScriptsWriteLongTextsWithEscapes(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, special := range []string{`\"`, `\u0001`, `é`, `語`, `😀`, `\ud800`} {
 		out := h.runModule(transform(t, `return event.data.repeat(3000) + 'a'.repeat(9000)`), "", event("evt_1", `"`+special+`"`))
@@ -217,6 +223,7 @@ func TestScriptsWriteLongTextsWithEscapes(t *testing.T) {
 
 // A script must not continue without a member that there was no memory for.
 func TestScriptsCrashIfAMemberDoesNotFitIntoMemory(t *testing.T) {
+	t.Parallel()
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
 	data := `{"items":[` + strings.Repeat("{},", 200_000) + `{}]}`
 	step := h.runModule(transform(t, `try { event.data.items } catch {}`), "", event("evt_1", data)).Steps[0]

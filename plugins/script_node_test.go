@@ -78,6 +78,7 @@ func runNode(t *testing.T, module string, result any) {
 // in the Node.js that javascript/engine/intl-data.mjs names. If its line ends with "// throws TEXT", it must instead
 // throw an error whose name or message has TEXT.
 func TestExpressionsGiveTheResultsOfNode(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	needNode(t, "cldr", "48")
 

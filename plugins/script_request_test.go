@@ -8,6 +8,7 @@ import (
 )
 
 func TestScriptsReturnRawBodies(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for body, want := range map[string]string{
 		"`<id>${event.data.id} é\\ud800</id>`": "<id>12345678901234567890 é\ufffd</id>",
@@ -26,6 +27,7 @@ func TestScriptsReturnRawBodies(t *testing.T) {
 }
 
 func TestTextMustFitTheCharsetOfItsType(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for arguments, want := range map[string]string{
 		`'text/xml; charset="UTF-8"', 'ü'`:                    "ü",
@@ -42,6 +44,7 @@ func TestTextMustFitTheCharsetOfItsType(t *testing.T) {
 }
 
 func TestScriptsSendTheRawBodyThatTheyReturn(t *testing.T) {
+	t.Parallel()
 	module := script(t, `export default (event, ctx) => [ctx.raw('text/plain', 'a'), ctx.raw('text/csv', 'b')][0]`)
 	if out := openHost(t).runModule(module, "", event("evt_1", data)); string(out.Body) != "a" || out.ContentType != "text/plain" {
 		t.Errorf("got %q %s %s", out.Body, out.ContentType, out.Reason)
@@ -49,6 +52,7 @@ func TestScriptsSendTheRawBodyThatTheyReturn(t *testing.T) {
 }
 
 func TestScriptsSetMethodAndPath(t *testing.T) {
+	t.Parallel()
 	module := transform(t, "ctx.setMethod('put'); ctx.setPath(`/orders/${event.data.id}?v=2`)")
 	out := openHost(t).runModule(module, "", event("evt_1", data))
 	if out.Method != "PUT" || out.Path != "/orders/12345678901234567890?v=2" || out.ContentType != "" {
@@ -57,6 +61,7 @@ func TestScriptsSetMethodAndPath(t *testing.T) {
 }
 
 func TestScriptsDependOnTheAttemptOnlyIfTheyReadItsTime(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	in := event("evt_1", data)
 	in.AttemptAt = 1_763_980_260_250
@@ -70,6 +75,7 @@ func TestScriptsDependOnTheAttemptOnlyIfTheyReadItsTime(t *testing.T) {
 }
 
 func TestMistakesWithTheRequestNameTheRemedy(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`ctx.raw('text/plain', 'a')`:                "must be returned as it is: return ctx.raw(type, body)",
@@ -98,6 +104,7 @@ func TestMistakesWithTheRequestNameTheRemedy(t *testing.T) {
 }
 
 func TestRandomIDsOfScriptsRepeatOnlyForTheSameDelivery(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	module := transform(t, `return crypto.randomUUID()`)
 	id := func(eventID string) string { return string(h.runModule(module, "", event(eventID, data)).Body) }

@@ -44,6 +44,7 @@ func (th *testHost) runModule(module []byte, config string, in *relay.ChainInput
 const data = `{"total":1234.5,"id":12345678901234567890,"ratio":0.12345678901234567890,"email":"ada@example.com"}`
 
 func TestScriptsChangeTheBody(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`event.data = {a: 1}`: `{"id":"evt_1","event":"order.created","created_at":"2025-11-24T10:30:00Z","data":{"a":1}}`,
@@ -68,6 +69,7 @@ func TestScriptsChangeTheBody(t *testing.T) {
 
 // Some publishers write more digits than a double has. Scripts can calculate with such numbers all the same.
 func TestScriptsCalculateWithLongFractions(t *testing.T) {
+	t.Parallel()
 	const data = `{"price":99.989999999999995,"ratio":0.12345678901234567890}`
 	script := transform(t, "const {price, ratio} = event.data; return [price, typeof price, price * 100, ratio, ratio + 1, `${ratio}`]")
 	out := openHost(t).runModule(script, "", event("evt_1", data))
@@ -78,6 +80,7 @@ func TestScriptsCalculateWithLongFractions(t *testing.T) {
 
 // A number has the same type and digits in the event, in the configuration and in the script's own JSON.
 func TestScriptsKeepLongNumbers(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	module := transform(t, `const text = ctx.config.text
 return [event.data, ctx.config.n, JSON.parse(text), JSON.parse(text, (key, value) => value), structuredClone(event.data),
@@ -99,6 +102,7 @@ return [event.data, ctx.config.n, JSON.parse(text), JSON.parse(text, (key, value
 }
 
 func TestScriptsDecide(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`if (event.data.total > 1000) ctx.drop('too large')`: "drop too large",
@@ -126,6 +130,7 @@ func TestScriptsDecide(t *testing.T) {
 }
 
 func TestScriptsLogAndSetHeaders(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	out := h.runModule(transform(t, `console.log('order', event.data.id, {a: [1]}, undefined); console.warn(new Error('odd')); ctx.setHeader('X-Total', event.data.total)`), "", event("evt_1", data))
 	logs, err := json.Marshal(out.Steps[0].Logs)
@@ -137,6 +142,7 @@ func TestScriptsLogAndSetHeaders(t *testing.T) {
 }
 
 func TestBrokenScriptsAreRefused(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for source, want := range map[string]string{
 		"export default function (event) {\n  return event.\n}": "SyntaxError: expecting field name at transform.js:3",
@@ -158,6 +164,7 @@ func TestBrokenScriptsAreRefused(t *testing.T) {
 
 // Any event can pass through a script unchanged.
 func TestScriptsKeepTheData(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, data := range []string{
 		`{}`, `[]`, `""`, `0`, `null`, `[true,false,null,[],{}]`,
@@ -177,6 +184,7 @@ func TestScriptsKeepTheData(t *testing.T) {
 
 // A script starts each call as it was loaded, whatever an earlier call has changed.
 func TestScriptsKeepNothingBetweenCalls(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	module := script(t, `let calls = 0
 export default () => {
@@ -205,6 +213,7 @@ export default () => {
 }
 
 func TestHostileScriptsEnd(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for body, want := range map[string]string{
 		`for (;;) {}`:              endsFuel,
@@ -231,6 +240,7 @@ func TestHostileScriptsEnd(t *testing.T) {
 
 // A script that is still starting does not delay the others. The host reads the clock all the time while it runs.
 func TestScriptsStartSideBySide(t *testing.T) {
+	t.Parallel()
 	var readings atomic.Int64
 	var armed atomic.Bool
 	starting, others := make(chan struct{}), make(chan struct{})
@@ -261,6 +271,7 @@ func TestScriptsStartSideBySide(t *testing.T) {
 }
 
 func TestHundredsOfCallsNest(t *testing.T) {
+	t.Parallel()
 	out := openHost(t).runModule(transform(t, `const depth = n => { try { return depth(n + 1) } catch { return n } }; return depth(0)`), "", event("evt_1", data))
 	var depth int
 	if err := json.Unmarshal(out.Body, &depth); err != nil || depth < 300 {
@@ -270,6 +281,7 @@ func TestHundredsOfCallsNest(t *testing.T) {
 
 // A version runs with the engine that it was made for, also after an upgrade.
 func TestScriptsNameTheirEngine(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	module := transform(t, `return 1`)
 	// The engine of another release: the same with another digest.
@@ -291,6 +303,7 @@ func TestScriptsNameTheirEngine(t *testing.T) {
 
 // A script that runs out of memory or stack crashes like any other plugin, so it can be quarantined.
 func TestScriptsThatExceedLimitsCrash(t *testing.T) {
+	t.Parallel()
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
 	for source, want := range map[string]string{
 		`export default () => { const a = []; for (;;) a.push(new Array(1e5).fill(1)) }`: "InternalError: out of memory",

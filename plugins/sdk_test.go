@@ -16,6 +16,7 @@ import (
 // Each guest takes method, path and content type from the webhook's headers. Its raw body is the event's digest, its
 // HMAC, and the attempt's time.
 func TestSDKsShapeTheRequest(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	modules := map[string][]byte{"C": guest(t, "request"), "AssemblyScript": guest(t, "request_as"), "Rust": guest(t, "request_rs")}
 	if !raced {
@@ -54,6 +55,7 @@ func TestSDKsShapeTheRequest(t *testing.T) {
 
 // A module that imports a function can't run on nodes that lack it.
 func TestSDKsImportOnlyWhatPluginsCall(t *testing.T) {
+	t.Parallel()
 	h := openHost(t)
 	for _, name := range slices.Concat(guests(), []string{"redact", "probe", "request"}) {
 		p, err := h.program(guest(t, name))

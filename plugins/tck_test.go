@@ -34,24 +34,28 @@ func (h tckHost) RunChain(module []byte, uses []relay.ChainEntry, in *relay.Chai
 }
 
 func TestHostConforms(t *testing.T) {
+	t.Parallel()
 	for _, fault := range tck.CheckHost(tckHost{openHost(t)}, guest(t, "probe")) {
 		t.Error(fault)
 	}
 }
 
 func TestHostConformsForRequests(t *testing.T) {
+	t.Parallel()
 	for _, fault := range tck.CheckRequests(tckHost{openHost(t)}, guest(t, "request_probe")) {
 		t.Error(fault)
 	}
 }
 
 func TestGuestThatReadsTheAttemptTimeConforms(t *testing.T) {
+	t.Parallel()
 	for _, fault := range tck.CheckGuest(tckHost{openHost(t)}, guest(t, "request_probe"), `{"do":"attempt"}`) {
 		t.Error(fault)
 	}
 }
 
 func TestGuestsConform(t *testing.T) {
+	t.Parallel()
 	files := []string{*guestFlag}
 	if *guestFlag == "" {
 		files, _ = filepath.Glob("../testdata/plugins/*.wasm")

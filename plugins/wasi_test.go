@@ -17,6 +17,7 @@ import (
 // A guest in Go with its complete runtime has no access to anything outside: no files and no network, a clock that
 // stands still, and random numbers that repeat.
 func TestNoWorldOutside(t *testing.T) {
+	t.Parallel()
 	if raced {
 		return
 	}
@@ -60,6 +61,7 @@ func TestNoWorldOutside(t *testing.T) {
 }
 
 func TestErrorsOfGoGuestsAreReported(t *testing.T) {
+	t.Parallel()
 	if raced {
 		return
 	}
@@ -81,6 +83,7 @@ func TestErrorsOfGoGuestsAreReported(t *testing.T) {
 
 // A guest with a recursive decoder can decode every accepted body.
 func TestDeeplyNestedBodiesAreDecoded(t *testing.T) {
+	t.Parallel()
 	if raced {
 		return
 	}
@@ -96,6 +99,7 @@ func TestDeeplyNestedBodiesAreDecoded(t *testing.T) {
 
 // Whatever arguments an import gets, it returns or the guest traps. The host never fails.
 func TestImportsHandleAnyArguments(t *testing.T) {
+	t.Parallel()
 	seed := testseed.New(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	h := openHost(t)
@@ -144,6 +148,7 @@ func callImport(in *instance, f *hostFunc, l *relay.ResolvedPlugin, stack []uint
 
 // AssemblyScript's strings are in UTF-16, preceded by their length.
 func TestAbortOfAssemblyScriptIsReported(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	h := openHost(t)
 	data := func(s string) (b []byte) {

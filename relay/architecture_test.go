@@ -33,7 +33,7 @@ var wrappers = map[string][]string{
 	"github.com/hashicorp/raft": {"cluster"},
 	"github.com/cockroachdb/pebble": {
 		"cluster", "cluster/internal/diskfs", "cluster/internal/tables",
-		"cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest,
+		"cluster/clustertest", "cluster/disktest", replica + "/replicatest", servertest, "plugins/compiletest",
 	},
 	"github.com/valyala/fasthttp": {
 		api, api + "/web", api + "/webtest", api + "/probes", api + "/publishing", api + "/sessions",

@@ -26,6 +26,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/omnisales/edgerelay/plugins"
+	"github.com/omnisales/edgerelay/plugins/compiletest"
 	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
 )
 
@@ -39,12 +41,7 @@ var Contract = &contract.Transport{}
 // memory.
 func Main(m *testing.M) int {
 	if len(os.Args) > 1 && os.Args[1] == "compile-plugin" { // the test binary is the compiler of its nodes too
-		code, err := compileOnce()
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			return 1
-		}
-		return code
+		return compiletest.Once(plugins.CompileChild)
 	}
 	useMemoryNetwork()
 	_ = new(fasthttp.ResponseHeader).Header() // starts fasthttp's clock, which never ends, outside of virtual time
