@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/omnisales/edgerelay/sdk"
 )
@@ -47,8 +48,12 @@ type UI struct {
 	files  map[string][]byte // by path
 }
 
-// New reads the embedded files.
-func New() (*UI, error) {
+// New returns the embedded files. They never change, so all nodes of a process share them.
+func New() (*UI, error) { return readOnce() }
+
+var readOnce = sync.OnceValues(readFiles)
+
+func readFiles() (*UI, error) {
 	sum, texts := sha256.New(), map[string][]byte{}
 	err := fs.WalkDir(assets, "assets", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

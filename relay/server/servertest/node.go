@@ -96,7 +96,7 @@ func (n *Node) start() error {
 		EagerCompiler: true,
 	}
 	if n.disk != nil {
-		machine.Disk = roomyDisk{n.disk}
+		machine.Disk = memoryDisk{n.disk}
 	}
 	ctx, cancel := context.WithTimeout(n.t.Context(), Timeout)
 	defer cancel()
@@ -166,11 +166,4 @@ func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
-}
-
-// roomyDisk is a disk in memory that reports plenty of free space.
-type roomyDisk struct{ *vfs.MemFS }
-
-func (roomyDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: 100 << 30, UsedBytes: 10 << 30}, nil
 }

@@ -1,0 +1,32 @@
+package servertest
+
+import "github.com/cockroachdb/pebble/v2/vfs"
+
+// memoryDisk is the disk of a node. It reports plenty of free space.
+type memoryDisk struct{ *vfs.MemFS }
+
+func (memoryDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: 100 << 30, UsedBytes: 10 << 30}, nil
+}
+
+func (d memoryDisk) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	return withoutSyncs(d.MemFS.Create(name, c))
+}
+
+func (d memoryDisk) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	return withoutSyncs(d.MemFS.ReuseForWrite(from, to, c))
+}
+
+// unsyncedFile ignores syncs, for each of which MemFS would copy the whole file. Node.Kill keeps unsynced data anyway.
+// Packages cluster and replica test power cuts.
+type unsyncedFile struct{ vfs.File }
+
+func withoutSyncs(f vfs.File, err error) (vfs.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	return unsyncedFile{f}, nil
+}
+
+func (unsyncedFile) Sync() error     { return nil }
+func (unsyncedFile) SyncData() error { return nil }
