@@ -42,6 +42,7 @@ func replaceTable(fs FS, path string, change func([]byte) []byte) error {
 }
 
 func TestCheckTablesFindsDamageThatTheCacheHides(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func([]byte) []byte{
 		"a bit of the rows":     func(b []byte) []byte { b[3] ^= 1; return b },
 		"a bit of the metadata": func(b []byte) []byte { b[len(b)/2] ^= 1; return b },
@@ -86,6 +87,7 @@ func TestCheckTablesFindsDamageThatTheCacheHides(t *testing.T) {
 }
 
 func TestReportEndsWhenATableIsReadableAgain(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		opt := testOptions(t, vfs.NewMem())
 		n, _ := mustStart(t, opt, 0)

@@ -66,6 +66,7 @@ func checksumOf(t *testing.T, points *Checkpoints, group GroupID) uint64 {
 }
 
 func TestChecksumDependsOnlyOnTheRowsAtTheCheckpoint(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n, points := openForCheckpoints(t)
 		count := func(b *Batch) error { return b.Merge([]byte("s"), binary.BigEndian.AppendUint64(nil, 1)) }
@@ -93,6 +94,7 @@ func TestChecksumDependsOnlyOnTheRowsAtTheCheckpoint(t *testing.T) {
 }
 
 func TestUnreadCheckpointDoesNotKeepErasedData(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n, points := openForCheckpoints(t)
 		writeBatch(t, n, 1, setRow("a", "private"))

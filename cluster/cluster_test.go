@@ -110,6 +110,7 @@ func TestTruncatedLogIsRemovedFromDisk(t *testing.T) {
 
 // Entries are deleted before their memtable is flushed, and all groups share a flush of the state.
 func TestEntriesDoNotReachTables(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		opt := testOptions(t, vfs.NewMem())

@@ -105,6 +105,7 @@ func TestRepeatedEntriesBelowTheSnapshotAreAccepted(t *testing.T) {
 
 // Raft never answers proposals that it had not taken from its queue before its shutdown.
 func TestClosingANodeAnswersAllProposals(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for range 8 {
 		synctest.Test(t, func(t *testing.T) {

@@ -33,6 +33,7 @@ func (db *backloggedDB) Schedule(grant pebble.CompactionGrantHandle) bool {
 
 // Pebble does not promise this behaviour, so an upgrade of Pebble may break it.
 func TestSchedulerStartsCompactionsWithoutPolling(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db := &backloggedDB{started: make(chan pebble.CompactionGrantHandle, 10)}
 		s := newScheduler()

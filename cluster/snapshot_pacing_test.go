@@ -30,6 +30,7 @@ func TestLogIsKeptUntilTheReceiverHasCaughtUp(t *testing.T) {
 // The rate is limited while the log has space for new entries. After that it is not, because the transfer would be
 // useless.
 func TestSnapshotRateIsLimitedWhileTheLogHasSpace(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began, unlimited := time.Now(), false
 		p := &rateLimitedReader{Reader: bytes.NewReader(make([]byte, 3<<20)), ctx: t.Context(), perSecond: 100 << 10, unlimited: func() bool { return unlimited }}

@@ -141,6 +141,7 @@ func writeBodies(t *testing.T, node *Node, from, to, perFlush int) (tables []peb
 }
 
 func TestBodiesThatComeOneByOneShareATable(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		node, _ := mustStart(t, layoutOptions(t, vfs.NewMem()), 0)
 
@@ -156,6 +157,7 @@ func TestBodiesThatComeOneByOneShareATable(t *testing.T) {
 }
 
 func TestOldBodiesAreNotRewritten(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		node, _ := mustStart(t, layoutOptions(t, vfs.NewMem()), 0)
@@ -236,6 +238,7 @@ func TestLogIsCompressedOnceOlderProgramsAreLockedOut(t *testing.T) {
 }
 
 func TestMemTablesGrowOnlyWithTheData(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		opt := layoutOptions(t, vfs.NewMem())
@@ -268,6 +271,7 @@ func TestMemTablesGrowOnlyWithTheData(t *testing.T) {
 }
 
 func TestCacheKeepsBlocksDuringASlowFlush(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		var slow atomic.Bool

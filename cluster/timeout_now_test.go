@@ -61,6 +61,7 @@ func deliver[answer any](g *Group, command any) func() (answer, error) {
 // A replica is asked to start an election while it is requesting pre-votes, and then hears from the leader. When that
 // leader is gone, the replica must still vote for another candidate.
 func TestReplicaVotesAfterAnInterruptedElection(t *testing.T) {
+	t.Parallel()
 	withFollower(t, func(g *Group, _ *atomic.Pointer[chan struct{}]) {
 		for g.raft.State() != raft.Candidate {
 			time.Sleep(time.Millisecond)
@@ -81,6 +82,7 @@ func TestReplicaVotesAfterAnInterruptedElection(t *testing.T) {
 // While a replica stores its vote for another candidate, it must not answer the old leader, whose lease would be
 // extended by that.
 func TestVotingReplicaDoesNotExtendTheOldLease(t *testing.T) {
+	t.Parallel()
 	withFollower(t, func(g *Group, stall *atomic.Pointer[chan struct{}]) {
 		time.Sleep(g.lease.length + time.Millisecond)
 		c := make(chan struct{})
@@ -105,6 +107,7 @@ func TestVotingReplicaDoesNotExtendTheOldLease(t *testing.T) {
 
 // While a replica waits for its disk to delete entries that conflict with a new leader's, its log can still be read.
 func TestLogIsReadableDuringATruncation(t *testing.T) {
+	t.Parallel()
 	withFollower(t, func(g *Group, stall *atomic.Pointer[chan struct{}]) {
 		follow := func(leader string, term uint64, entries ...*raft.Log) func() (raft.AppendEntriesResponse, error) {
 			return deliver[raft.AppendEntriesResponse](g, &raft.AppendEntriesRequest{RPCHeader: header(leader), Term: term, PrevLogEntry: 1, PrevLogTerm: 1, Entries: entries})
@@ -137,6 +140,7 @@ func TestLogIsReadableDuringATruncation(t *testing.T) {
 
 // A secure deletion has to wait for a snapshot that hangs on the disk. It must respect its own timeout.
 func TestSecureDeleteTimesOutOnAStalledDisk(t *testing.T) {
+	t.Parallel()
 	withFollower(t, func(g *Group, stall *atomic.Pointer[chan struct{}]) {
 		deliver[raft.AppendEntriesResponse](g, &raft.AppendEntriesRequest{RPCHeader: header("a/0"), Term: g.Term() + 1, PrevLogEntry: 1, PrevLogTerm: 1, LeaderCommitIndex: 2,
 			Entries: []*raft.Log{{Index: 2, Term: g.Term() + 1, Data: number(1)}}})

@@ -30,6 +30,7 @@ func withThreeNodes(t *testing.T, groups int, fn func(c *Cluster)) {
 
 // When a node dies, other nodes take over its groups within 4 s. The node can come back.
 func TestOtherNodesTakeOverWithinSeconds(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 5, func(c *Cluster) {
 		for n := range uint64(200) {
 			c.Propose(cluster.GroupID(n%5), n)
@@ -53,6 +54,7 @@ func TestOtherNodesTakeOverWithinSeconds(t *testing.T) {
 }
 
 func TestCallErrorsTellWhetherTheRequestWasSent(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		a, b := c.Process("n1"), c.Process("n2")
 		b.Handle(7, func(_ context.Context, from string, request []byte) ([]byte, error) {

@@ -18,6 +18,7 @@ func timeout(d time.Duration) (context.Context, context.CancelFunc) {
 // A node that was disconnected requests pre-votes before it starts an election. So it comes back without a higher term,
 // and the leader stays.
 func TestReconnectedNodeKeepsTheLeader(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		lead, g := c.Leader(0)
@@ -42,6 +43,7 @@ func TestReconnectedNodeKeepsTheLeader(t *testing.T) {
 // Slow answers, as from overloaded nodes, must not cause a change of leaders, because deliveries in flight at a change
 // are made twice.
 func TestSlowAnswersKeepTheLeader(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		lead, g := c.Leader(0)
 		term := g.Term()
@@ -58,6 +60,7 @@ func TestSlowAnswersKeepTheLeader(t *testing.T) {
 // A follower that was disconnected for long gets entries as soon as it is back, not only after the leader's growing
 // pause between attempts.
 func TestReconnectedFollowerCatchesUpSoon(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		lead, g := c.Leader(0)
 		follower := map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}[lead]
@@ -79,6 +82,7 @@ func TestReconnectedFollowerCatchesUpSoon(t *testing.T) {
 // The leader does not repeat an unchanged commit index all the time. A restarted follower must still learn it soon,
 // even if nothing is written.
 func TestRestartedFollowerLearnsTheCommitIndex(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for n := range uint64(10) {
 			c.Propose(0, n)
@@ -99,6 +103,7 @@ func TestRestartedFollowerLearnsTheCommitIndex(t *testing.T) {
 
 // A disconnected leader loses its lease before another leader is elected, whichever direction of its links is cut.
 func TestDisconnectedLeaderLosesItsLeaseFirst(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		old, g := c.Leader(0)
@@ -138,6 +143,7 @@ func TestDisconnectedLeaderLosesItsLeaseFirst(t *testing.T) {
 
 // Lost and reordered frames only slow the groups down.
 func TestLostAndReorderedFramesBreakNothing(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 3, func(c *Cluster) {
 		c.Net.SetFaults(Faults{Delay: 5 * time.Millisecond, Loss: 0.02, Reorder: 0.05})
 		for n := range uint64(300) {
@@ -154,6 +160,7 @@ func TestLostAndReorderedFramesBreakNothing(t *testing.T) {
 // A replica moves to a fourth node while there is traffic: it is added as a non-voter, catches up by a snapshot and
 // becomes a voter, and then the old one is removed. The leader's own replica can move too.
 func TestReplicaMovesUnderLoad(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 2, func(c *Cluster) {
 		for n := range uint64(3000) {
 			c.Propose(cluster.GroupID(n%2), n)
@@ -214,6 +221,7 @@ func (c *Cluster) move(id cluster.GroupID, from, to string) {
 // A replica that was removed and is added to the same node again has kept nothing but its term, its vote and the end of
 // its log.
 func TestReplicaReturnsWithItsOldTerm(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for n := range uint64(1500) {
 			c.Propose(0, n)
@@ -234,6 +242,7 @@ func TestReplicaReturnsWithItsOldTerm(t *testing.T) {
 
 // A node with an erased disk comes back as another server. The old server is removed, and no data is lost.
 func TestNodeRejoinsWithAnErasedDisk(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 2, func(c *Cluster) {
 		for n := range uint64(2000) {
 			c.Propose(cluster.GroupID(n%2), n)
@@ -264,6 +273,7 @@ func TestNodeRejoinsWithAnErasedDisk(t *testing.T) {
 // If a leader's disk hangs, other nodes take over its groups within 4 s. Its process ends after 5 s and can be
 // restarted.
 func TestStalledDisk(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 4, func(c *Cluster) {
 		for n := range uint64(40) {
 			c.Propose(cluster.GroupID(n%4), n)
@@ -299,6 +309,7 @@ func TestStalledDisk(t *testing.T) {
 
 // A replica that has applied the leader's read index sees every acknowledged entry.
 func TestReadsAfterTheReadIndexAreCurrent(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		ctx, cancel := timeout(time.Minute)
 		defer cancel()
@@ -328,6 +339,7 @@ func TestReadsAfterTheReadIndexAreCurrent(t *testing.T) {
 // If either end crashes while a snapshot is sent, received or installed, no data is lost and no partial snapshot stays
 // behind.
 func TestCrashesDuringSnapshotsLoseNothing(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for n := range uint64(2000) {
 			c.Propose(0, n)
@@ -359,6 +371,7 @@ func TestCrashesDuringSnapshotsLoseNothing(t *testing.T) {
 // The leader connects to a node that is cut off, to send a snapshot, and its handshake is never answered. It must not
 // still wait for that when the link is back.
 func TestSnapshotIsSentAfterTheLinkIsBack(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		lead, _ := c.Leader(0)
 		follower := map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}[lead]
@@ -384,6 +397,7 @@ func TestSnapshotIsSentAfterTheLinkIsBack(t *testing.T) {
 // A leader was cut off with many entries that no other node has. If the others still have the entries that replace
 // them, they repair its log.
 func TestOldLeadersLogIsRepairedByEntries(t *testing.T) {
+	t.Parallel()
 	withIsolatedLeader(t, false, 5700, func(c *Cluster, old string) {
 		time.Sleep(5 * time.Second)
 	})
@@ -392,6 +406,7 @@ func TestOldLeadersLogIsRepairedByEntries(t *testing.T) {
 // If the others have truncated their logs, they send a snapshot that does not reach beyond the old leader's log. Raft
 // would remember the end of that log and refuse every entry. So the node ends its process, and works after a restart.
 func TestOldLeadersLogIsReplacedByASnapshot(t *testing.T) {
+	t.Parallel()
 	for _, longerBy := range []uint64{5700, 0} {
 		withIsolatedLeader(t, true, longerBy, func(c *Cluster, old string) {
 			select {
@@ -452,6 +467,7 @@ func withIsolatedLeader(t *testing.T, truncated bool, longerBy uint64, healed fu
 // A node that becomes leader again, before its watchers have handled the end of its previous term, must still be
 // notified, even if a leadership transfer is in progress at that moment and fails.
 func TestLeaderIsNotifiedAfterAFailedTransfer(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		ctx := context.Background()
 		lead, g := c.Leader(0)

@@ -14,6 +14,7 @@ import (
 // A remote export contains the group's state at the time of the request, no matter when it is read. An incomplete one
 // returns an error.
 func TestRemoteExportIsConsistentAndComplete(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for n := range uint64(3000) {
 			c.Propose(0, n)
@@ -73,6 +74,7 @@ func TestRemoteExportIsConsistentAndComplete(t *testing.T) {
 
 // If a replica is removed while it is being opened for an export, the export fails instead of being empty.
 func TestExportOfARemovedReplicaFails(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		c.WaitConverged()

@@ -39,6 +39,7 @@ func wantNoLeader(c *Cluster) {
 }
 
 func TestForgetfulNodeWaitsForTheHealthyDisk(t *testing.T) {
+	t.Parallel()
 	for name, harm := range map[string]Harm{"older copy": nil, "cut log": Cut, "lost log": Lose, "flipped bit": FlipBit} {
 		t.Run(name, func(t *testing.T) {
 			withThreeNodes(t, 1, func(c *Cluster) {
@@ -74,6 +75,7 @@ func TestForgetfulNodeWaitsForTheHealthyDisk(t *testing.T) {
 }
 
 func TestOlderCopyIsNoticedAfterAnotherOneWasTried(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		oldest := c.CopyDisk("n3")
 		for number := range uint64(20) {
@@ -93,6 +95,7 @@ func TestOlderCopyIsNoticedAfterAnotherOneWasTried(t *testing.T) {
 }
 
 func TestOlderCopyIsNoticedAfterManyRestarts(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 50)
 		older := c.CopyDisk("n3")
@@ -111,6 +114,7 @@ func TestOlderCopyIsNoticedAfterManyRestarts(t *testing.T) {
 }
 
 func TestLateWitnessDoesNotAccuseANodeThatHasCaughtUp(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		older := c.CopyDisk("n3")
 		for number := range uint64(50) {
@@ -145,6 +149,7 @@ func TestLateWitnessDoesNotAccuseANodeThatHasCaughtUp(t *testing.T) {
 
 // A virtual machine that goes back with its memory still knows its leader, and nothing of its later runs.
 func TestLeaderInRestoredMemoryDoesNotOutweighAWitness(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for name, leader := c.Leader(0); name != "n1"; name, leader = c.Leader(0) {
 			_ = leader.TransferLeadership(c.T.Context(), "n1")
@@ -183,6 +188,7 @@ func replaceSeenRun(c *Cluster, witness, run, by string) {
 }
 
 func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		time.Sleep(2 * time.Second)
@@ -200,6 +206,7 @@ func TestTwoOfThreeNodesContinueAfterAPowerCut(t *testing.T) {
 
 // Disks that only pretend to sync all lose their last writes in a power cut.
 func TestNodesThatHaveAllLostWritesContinueWithTheLongestLog(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		for number := range uint64(20) {
 			c.Propose(0, number)
@@ -223,6 +230,7 @@ func TestNodesThatHaveAllLostWritesContinueWithTheLongestLog(t *testing.T) {
 }
 
 func TestOlderCopyFollowsALeaderThatItDoesNotKnow(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		older := c.CopyDisk("n3")
 		c.Propose(0, 1)
@@ -238,6 +246,7 @@ func TestOlderCopyFollowsALeaderThatItDoesNotKnow(t *testing.T) {
 }
 
 func TestHealthyNodeKeepsEntriesThatTheOthersHaveLost(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name        string
 		firstLeader string // if it is n2, both sides elect a leader for the same term
@@ -319,6 +328,7 @@ func wantKept(c *Cluster) {
 }
 
 func TestCloneIsRefused(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		time.Sleep(3 * time.Second)

@@ -10,6 +10,7 @@ import (
 // A replica of the old generation may have applied entries that the new one doesn't have. It must be deleted before it
 // joins, because raft would only correct its log, and not its state.
 func TestOldReplicaDoesNotFollowANewGeneration(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		c.WaitConverged()

@@ -15,6 +15,7 @@ import (
 
 // A new voter counts from its first moment, even if it answered before the leader had counted it as a voter.
 func TestAnswerOfANewVoterCounts(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		lead, g := c.Leader(0)
 		next := map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}
@@ -39,6 +40,7 @@ func TestAnswerOfANewVoterCounts(t *testing.T) {
 // leader. In one case, the only server with a log long enough to win is not a voter in the others' configuration. In
 // the other, only the server that was to be removed has received the change.
 func TestLeaderIsElectedAfterAnInterruptedMemberChange(t *testing.T) {
+	t.Parallel()
 	for _, heardBy := range []string{"the added server", "the removed server"} {
 		t.Run(heardBy, func(t *testing.T) {
 			withThreeNodes(t, 1, func(c *Cluster) {
@@ -148,6 +150,7 @@ func (c *Cluster) change(step func(ctx context.Context, g *cluster.Group) error)
 
 // A non-voter or a removed server that restarts does not take the leadership from the only voter.
 func TestOnlyVoterKeepsTheLeadership(t *testing.T) {
+	t.Parallel()
 	for _, removed := range []bool{false, true} {
 		withNonvoter(t, func(c *Cluster) {
 			_, g := c.Leader(0)
@@ -168,6 +171,7 @@ func TestOnlyVoterKeepsTheLeadership(t *testing.T) {
 // A new voter without a log gets one after its leader has restarted, although the leader's log contains an earlier
 // configuration without that voter, which may not be known to be committed yet.
 func TestNewVoterGetsItsLogAfterALeaderRestart(t *testing.T) {
+	t.Parallel()
 	withNonvoter(t, func(c *Cluster) {
 		c.change(func(ctx context.Context, g *cluster.Group) error { return g.Remove(ctx, c.Process("n2").ServerID()) })
 		if err := c.RemoveGroup("n2", 0); err != nil {
@@ -203,6 +207,7 @@ func TestNewVoterGetsItsLogAfterALeaderRestart(t *testing.T) {
 // A replica that was removed and emptied does not vote for a candidate that lacks entries which it had acknowledged.
 // Here such a candidate comes back: in its old configuration, the two of them are a majority.
 func TestEmptiedReplicaDoesNotElectAnOutdatedMember(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		replace := func(old, by string) {
 			c.join(by)
@@ -247,6 +252,7 @@ func TestEmptiedReplicaDoesNotElectAnOutdatedMember(t *testing.T) {
 // it receives the log from the beginning. By the old configuration in that part of the log it is the only voter, but it
 // must not become leader.
 func TestReturningFounderDoesNotLeadByItsOldConfiguration(t *testing.T) {
+	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			c := New(t, 1, nil)
@@ -311,6 +317,7 @@ func TestReturningFounderDoesNotLeadByItsOldConfiguration(t *testing.T) {
 }
 
 func TestNodeStopsDuringAMemberChangeWithoutMajority(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, nil)
 		defer c.Close()

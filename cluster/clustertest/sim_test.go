@@ -17,10 +17,12 @@ import (
 
 // TestSimulation injects faults of every kind into a cluster under load and checks its guarantees: see Checker.
 func TestSimulation(t *testing.T) {
+	t.Parallel()
 	Simulate(t, 30, func(t *testing.T, seed uint64, faults int) SimStats { return simulate(t, seed, faults, false) })
 }
 
 func TestSimulationWithAForgetfulNode(t *testing.T) {
+	t.Parallel()
 	Simulate(t, 15, func(t *testing.T, seed uint64, faults int) SimStats { return simulate(t, seed, faults, true) })
 }
 

@@ -15,6 +15,7 @@ import (
 // A rate-limited snapshot can take longer than the log normally keeps its entries. The log is not truncated meanwhile,
 // so the receiver catches up without needing another snapshot, and another.
 func TestReceiverCatchesUpAfterASlowSnapshot(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, func(o *cluster.Options) { o.SnapshotRate, o.FlushInterval = 8<<10, time.Second })
 		defer c.Close()
@@ -84,6 +85,7 @@ func needsSnapshot(t *testing.T) (c *Cluster, leader string, others []string) {
 
 // Reading a large state takes hours, and erasures wait for it.
 func TestStateIsNotReadForTheServerOfAReplacedDisk(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, others := needsSnapshot(t)
 		defer c.Close()
@@ -102,6 +104,7 @@ func TestStateIsNotReadForTheServerOfAReplacedDisk(t *testing.T) {
 
 // A node receives two snapshots at a time and refuses others. A refusal is normal, because raft tries again.
 func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const groups = 4
 		c := New(t, 1, func(o *cluster.Options) { o.SnapshotRate = 1 << 10 })
@@ -140,6 +143,7 @@ func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
 
 // The rate is not limited if nothing can be committed without the receiving replica.
 func TestSnapshotForANeededVoterHasNoRateLimit(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, others := needsSnapshot(t)
 		defer c.Close()
@@ -159,6 +163,7 @@ func TestSnapshotForANeededVoterHasNoRateLimit(t *testing.T) {
 // The leadership is not transferred to a replica that is receiving a snapshot. Raft would accept no proposals until the
 // snapshot has arrived.
 func TestLeadershipIsNotTransferredDuringASnapshot(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, others := needsSnapshot(t)
 		defer c.Close()

@@ -12,6 +12,7 @@ import (
 // A replica is asked to start an election, but its disk hangs. By the time it requests votes, the leader relies on its
 // lease again, so there must not be a second leader.
 func TestDelayedElectionAfterATransferFails(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		c.WaitConverged()
@@ -75,6 +76,7 @@ func (c *Cluster) startBlockable(names ...string) map[string]*blockableMachine {
 // Raft waits for its state machine, and only starts a leadership transfer long after it was requested. From then on the
 // leader must not have a lease.
 func TestDelayedTransferRevokesTheLease(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		machines := c.startBlockable(Names(3)...)
 		lead, g := c.Leader(1)
@@ -109,6 +111,7 @@ func TestDelayedTransferRevokesTheLease(t *testing.T) {
 // The only voter gets other voters, but its state machine is blocked and does not apply the change. From then on its
 // lease must depend on the others.
 func TestLeaseDependsOnNewVotersImmediately(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		machine := c.startBlockable("n1")["n1"]
 		_, g := c.Leader(1)
@@ -142,6 +145,7 @@ func TestLeaseDependsOnNewVotersImmediately(t *testing.T) {
 // A request to start an election arrives late: another replica has become leader meanwhile and does not know of it. The
 // request must be ignored.
 func TestElectionRequestOfAnOldLeaderIsIgnored(t *testing.T) {
+	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		c.WaitConverged()

@@ -51,6 +51,7 @@ func (c *Cluster) snapshotsToConverge() (sent int64) {
 }
 
 func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
+	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, _ []string) {
 		c.writeMegabytes(17)
 		for _, p := range c.Processes() {
@@ -62,6 +63,7 @@ func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
 }
 
 func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
+	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(11)
@@ -73,6 +75,7 @@ func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 }
 
 func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
+	t.Parallel()
 	withTruncations(t, func(c *Cluster, leader string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(11)
@@ -87,6 +90,7 @@ func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 }
 
 func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
+	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(17)
@@ -100,6 +104,7 @@ func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
 // A follower's answers are lost, so the leader believes it to be behind and sends its snapshot. Meanwhile the follower
 // has applied more entries and has taken a newer snapshot of its own.
 func TestFollowerWithANewerSnapshotCatchesUp(t *testing.T) {
+	t.Parallel()
 	withTruncations(t, func(c *Cluster, leader string, followers []string) {
 		follower, g := followers[0], c.Process(leader).Group(0)
 		c.Net.Cut(follower, leader)

@@ -61,6 +61,7 @@ func (t *testCluster) awaitAccepted(o *replayReceiver, n int) {
 // Receivers are down for ten minutes under load, and a node dies when they work again. With AutoReplay they get every
 // event, in order if the webhook is ordered, and few requests at first.
 func TestNothingIsLostInAnOutage(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		plain, ordered := r.subscribeAutoReplay("plain", false), r.subscribeAutoReplay("ordered", true)
@@ -92,6 +93,7 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 
 // A single event fails in an outage, and nothing else is sent that would show that the receiver works again.
 func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("quiet", false)
@@ -109,6 +111,7 @@ func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
 
 // An event that the receiver refuses while it accepts others becomes a dead letter. The next events of its key follow.
 func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("picky", true)
@@ -129,6 +132,7 @@ func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
 // A receiver that has just started accepts some events and still fails others. Ordered events and replayed
 // deliveries still arrive.
 func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for _, ordered := range []bool{true, false} {
 		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {
@@ -182,6 +186,7 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 
 // The first deliveries of an outage fail before a streak of failures shows that it is one.
 func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for _, status := range []int{http.StatusInternalServerError, http.StatusTooManyRequests} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
@@ -208,6 +213,7 @@ func TestShortOutageWithOtherErrorsLosesNothing(t *testing.T) {
 
 // A webhook that was failing has recovered when it accepts a delivery again.
 func TestRecoveryOfAFailingWebhookIsReported(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		o := r.subscribeAutoReplay("orders", false)

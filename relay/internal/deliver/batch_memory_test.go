@@ -44,6 +44,7 @@ func pausedAndSlow(w *relay.Webhook) {
 }
 
 func TestBacklogOfLargeEventsIsReadOnlyForTheNextBatches(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	withBatches(t, largestBatch, pausedAndSlow, func(t *testing.T, n *batchNode) {
 		n.publishLarge(150)
@@ -56,6 +57,7 @@ func TestBacklogOfLargeEventsIsReadOnlyForTheNextBatches(t *testing.T) {
 }
 
 func TestOrderedBacklogFillsBatchesAndIsReadAFewRowsAtATime(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	ordered := func(w *relay.Webhook) { pausedAndSlow(w); w.Ordered = true }
 	withBatches(t, relay.Batch{MaxEvents: 20, MaxBytes: 1 << 20}, ordered, func(t *testing.T, n *batchNode) {
@@ -80,6 +82,7 @@ func TestOrderedBacklogFillsBatchesAndIsReadAFewRowsAtATime(t *testing.T) {
 }
 
 func TestEventsThatPluginsShrinkCountForTheMemoryOfBatches(t *testing.T) {
+	t.Parallel()
 	withBatches(t, largestBatch, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["shrink"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
 			return relay.ChainResult{Body: fmt.Appendf(nil, `{"id":%q}`, in.EventID)}
@@ -102,6 +105,7 @@ func TestEventsThatPluginsShrinkCountForTheMemoryOfBatches(t *testing.T) {
 }
 
 func TestBatchesThatHangShrinkOnlyThoseOfTheirWebhook(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		other := n.subscribe("http://127.0.0.1:2000", func(w *relay.Webhook) { w.Batch = &tenAtOnce })
 		n.publish(1, n.webhook)
@@ -118,6 +122,7 @@ func TestBatchesThatHangShrinkOnlyThoseOfTheirWebhook(t *testing.T) {
 }
 
 func TestOrderedBacklogOfLargeEventsKeepsItsOrderInLittleMemory(t *testing.T) {
+	t.Parallel()
 	const keys, events = 80, 160
 
 	ordered := func(w *relay.Webhook) {

@@ -17,6 +17,7 @@ func everyMinute(w *relay.Webhook) {
 }
 
 func TestOneBadEventIsFoundByHalving(t *testing.T) {
+	t.Parallel()
 	halves := []int{8, 4, 4, 2, 2, 1, 1}
 	for name, c := range map[string]struct {
 		status, attemptsOfOthers, attemptsOfBad int
@@ -45,6 +46,7 @@ func TestOneBadEventIsFoundByHalving(t *testing.T) {
 }
 
 func TestHalvesDoNotWaitForMoreEvents(t *testing.T) {
+	t.Parallel()
 	limits := relay.Batch{MaxEvents: 100, MaxBytes: 1 << 20, MaxWaitMs: 30_000}
 	withBatches(t, limits, everyMinute, func(t *testing.T, n *batchNode) {
 		n.status = refuses("evt_101", 400)
@@ -58,6 +60,7 @@ func TestHalvesDoNotWaitForMoreEvents(t *testing.T) {
 }
 
 func TestRefusalOfTheWholeRequestSplitsNothing(t *testing.T) {
+	t.Parallel()
 	for _, status := range []int{301, 401, 405, 415} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
@@ -72,6 +75,7 @@ func TestRefusalOfTheWholeRequestSplitsNothing(t *testing.T) {
 }
 
 func TestGoodEventsDontFailWithTheirBatch(t *testing.T) {
+	t.Parallel()
 	for _, status := range []int{403, 404, 500} {
 		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
 			n.status = refuses("evt_2", status)
@@ -87,6 +91,7 @@ func TestGoodEventsDontFailWithTheirBatch(t *testing.T) {
 }
 
 func TestBatchIsHalvedIfItFailsAgainWhileOthersSucceed(t *testing.T) {
+	t.Parallel()
 	for _, status := range []int{403, 500} {
 		withBatches(t, eightAtOnce, everyMinute, func(_ *testing.T, n *batchNode) {
 			n.status = refuses("evt_2", status)
@@ -101,6 +106,7 @@ func TestBatchIsHalvedIfItFailsAgainWhileOthersSucceed(t *testing.T) {
 }
 
 func TestGoodEventsOfTheOnlyBatchArriveByTheFourthAttempt(t *testing.T) {
+	t.Parallel()
 	limits := relay.Batch{MaxEvents: 64, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 	withBatches(t, limits, everyMinute, func(_ *testing.T, n *batchNode) {
 		n.status = refuses("evt_2", 500)
@@ -114,6 +120,7 @@ func TestGoodEventsOfTheOnlyBatchArriveByTheFourthAttempt(t *testing.T) {
 }
 
 func TestHalvingEndsIfAllEventsAreBad(t *testing.T) {
+	t.Parallel()
 	limits := relay.Batch{MaxEvents: 64, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 	withBatches(t, limits, everyMinute, func(t *testing.T, n *batchNode) {
 		n.status = func([]string) int { return 400 }

@@ -116,6 +116,7 @@ func refuses(id string, status int) func([]string) int {
 }
 
 func TestFullBatchIsSentAtOnceAndTheRestAfterTheWait(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(_ *testing.T, n *batchNode) {
 		ids := n.publish(23, n.webhook)
 		n.wantSizes(4*time.Second, 10, 10)
@@ -125,6 +126,7 @@ func TestFullBatchIsSentAtOnceAndTheRestAfterTheWait(t *testing.T) {
 }
 
 func TestBatchIsSignedAndLoggedWithItsID(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		ids := n.publish(10, n.webhook)
 		r := n.after(time.Second)[0]
@@ -146,6 +148,7 @@ func TestBatchIsSignedAndLoggedWithItsID(t *testing.T) {
 }
 
 func TestBatchHasAtMostMaxBytesAfterPlugins(t *testing.T) {
+	t.Parallel()
 	withBatches(t, relay.Batch{MaxEvents: 10, MaxBytes: 1024, MaxWaitMs: 100}, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["pad"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
 			size := 340 // three elements with commas and brackets have 1,024 bytes
@@ -162,6 +165,7 @@ func TestBatchHasAtMostMaxBytesAfterPlugins(t *testing.T) {
 }
 
 func TestEventsOfABatchAgreeInPathAndRawBodiesAreSentAlone(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["route"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
 			return map[string]relay.ChainResult{
@@ -188,6 +192,7 @@ func TestEventsOfABatchAgreeInPathAndRawBodiesAreSentAlone(t *testing.T) {
 }
 
 func TestEventsOfABatchHaveOneAttemptTime(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(_ *testing.T, n *batchNode) {
 		n.plugins["stamp"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
 			n.clockOffset.Add(int64(time.Millisecond))
@@ -201,6 +206,7 @@ func TestEventsOfABatchHaveOneAttemptTime(t *testing.T) {
 }
 
 func TestBatchThatIsTooLargeIsHalvedForAWhile(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	limits := relay.Batch{MaxEvents: 16, MaxBytes: 1 << 20, MaxWaitMs: 10}
 	withBatches(t, limits, func(w *relay.Webhook) { w.MaxRetries = 1 }, func(_ *testing.T, n *batchNode) {
@@ -217,6 +223,7 @@ func TestBatchThatIsTooLargeIsHalvedForAWhile(t *testing.T) {
 }
 
 func TestRejectedEventsJoinBatchesAgainAfterAChangeOfTheWebhook(t *testing.T) {
+	t.Parallel()
 	limited := func(w *relay.Webhook) { w.RateLimit = &relay.RateLimit{PerSecond: 0.1, Burst: 1} }
 	withBatches(t, tenAtOnce, limited, func(_ *testing.T, n *batchNode) {
 		n.status = refuses("evt_2", 400)
@@ -230,6 +237,7 @@ func TestRejectedEventsJoinBatchesAgainAfterAChangeOfTheWebhook(t *testing.T) {
 }
 
 func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) {
+	t.Parallel()
 	jitter := func(w *relay.Webhook) {
 		w.Retry = relay.Retry{InitialDelayMS: 60_000, MaxDelayMS: 60_000, Multiplier: 1, Jitter: 1}
 	}
@@ -249,6 +257,7 @@ func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) 
 }
 
 func TestBacklogFillsBatchesThatTakeOnePermitEach(t *testing.T) {
+	t.Parallel()
 	withBatches(t, relay.Batch{MaxEvents: 600, MaxBytes: 1 << 20, MaxWaitMs: 1000}, pausedAndSlow, func(_ *testing.T, n *batchNode) {
 		n.publish(2400, n.webhook)
 		n.wantSizes(time.Second)
@@ -270,6 +279,7 @@ func (n *batchNode) publishOrdered(keys, eventsPerKey int) {
 }
 
 func TestOrderingKeyWaitsOnceAndHasOneEventInABatch(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, func(w *relay.Webhook) { w.Ordered = true }, func(t *testing.T, n *batchNode) {
 		n.publishOrdered(3, 4)
 		n.wantSizes(6*time.Second, 3, 3, 3, 3)
@@ -281,6 +291,7 @@ func TestOrderingKeyWaitsOnceAndHasOneEventInABatch(t *testing.T) {
 }
 
 func TestOrderingKeysOfABatchStayTogether(t *testing.T) {
+	t.Parallel()
 	const keys, eventsPerKey = 200, 20
 	limits := relay.Batch{MaxEvents: 500, MaxBytes: 1 << 20, MaxWaitMs: 1000}
 
@@ -296,6 +307,7 @@ func TestOrderingKeysOfABatchStayTogether(t *testing.T) {
 }
 
 func TestEventThatIsErasedWhileItsBatchFillsIsNotSent(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["erase"] = func(in *relay.ChainInput, _ []byte) relay.ChainResult {
 			if in.EventID == "evt_3" {
@@ -318,6 +330,7 @@ func TestEventThatIsErasedWhileItsBatchFillsIsNotSent(t *testing.T) {
 }
 
 func TestBatchThatWaitedForAPluginUsesTheCurrentWebhookAndTime(t *testing.T) {
+	t.Parallel()
 	for _, changed := range []bool{false, true} {
 		withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 			release := make(chan struct{})
@@ -347,6 +360,7 @@ func TestBatchThatWaitedForAPluginUsesTheCurrentWebhookAndTime(t *testing.T) {
 
 // Erasing an event finds only the responses in its own log.
 func TestResponseIsKeptOnlyForASingleEvent(t *testing.T) {
+	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["same"] = unchanged
 		n.attach(n.webhook, "same")
@@ -366,6 +380,7 @@ func TestResponseIsKeptOnlyForASingleEvent(t *testing.T) {
 }
 
 func TestBatchThatWaitsDelaysNoOtherWebhook(t *testing.T) {
+	t.Parallel()
 	for _, waitsFor := range []string{"more events", "its plugin"} {
 		t.Run(waitsFor, func(t *testing.T) {
 			limits := relay.Batch{MaxEvents: 1000, MaxBytes: 1 << 20, MaxWaitMs: 30_000}

@@ -9,6 +9,7 @@ import (
 )
 
 func TestBurstRestsOnlyBesideAQuietLane(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const bulk, quiet = 0, 1
 		e, _ := newEngineWithoutWorkers(100, relay.Webhook{MaxInFlight: 1}, relay.Webhook{MaxInFlight: 1})

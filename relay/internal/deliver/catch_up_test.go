@@ -51,6 +51,7 @@ func (t *testNode) wantState(id string, want relay.State) {
 }
 
 func TestUnreadDeliveryCanBeGivenUp(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
 		if err := s.Service.Events.EndWait(t.Context(), w.Ordinal, 0, eventsBehind, true); err != nil {
 			t.Fatal(err)
@@ -61,6 +62,7 @@ func TestUnreadDeliveryCanBeGivenUp(t *testing.T) {
 }
 
 func TestUnreadDeliveryOfAnErasedEventIsCancelled(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, _ *relay.Webhook, last string) {
 		if err := s.Service.Events.Erase(t.Context(), 0, eventsBehind); err != nil {
 			t.Fatal(err)
@@ -71,6 +73,7 @@ func TestUnreadDeliveryOfAnErasedEventIsCancelled(t *testing.T) {
 }
 
 func TestLaneReleasesTheCursorForTheRetention(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, _ *relay.Webhook, last string) {
 		p := s.Service.Partitions.Started()[0]
 		p.WantCursor(eventsBehind)
@@ -85,6 +88,7 @@ func TestLaneReleasesTheCursorForTheRetention(t *testing.T) {
 }
 
 func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
 		positions, err := partitionstate.LoadPositions(s.Service.Partitions.ReadLocal()[0], 0)
 		if err != nil || positions.Others != eventsBehind || len(positions.Behind) != 1 {
@@ -101,6 +105,7 @@ func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 }
 
 func TestSomeRowsDoNotTurnTheWholeBurstIntoRows(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(_ *testing.T, s *testNode, _ *relay.Webhook, last string) {
 		s.Service.Partitions.Started()[0].WantCursor(100)
 		time.Sleep(30 * time.Second)

@@ -99,6 +99,7 @@ func (t *testCluster) waitForOrders(h *watchedWebhook) {
 }
 
 func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
+	t.Parallel()
 	var repaired atomic.Bool
 	fault := func(*wire.Request) *relay.AttemptError {
 		if repaired.Load() {
@@ -122,6 +123,7 @@ func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
 }
 
 func TestNodeWithAHangingProxyHandsOverBeforeItsAttemptsEnd(t *testing.T) {
+	t.Parallel()
 	hang := func(req *wire.Request) *relay.AttemptError {
 		time.Sleep(req.Timeout)
 		return wire.NewError(relay.AttemptTimeout, "the time ran out")
@@ -137,6 +139,7 @@ func TestNodeWithAHangingProxyHandsOverBeforeItsAttemptsEnd(t *testing.T) {
 }
 
 func TestOnlyOneOfTwoCutOffNodesIsSetAside(t *testing.T) {
+	t.Parallel()
 	withDetours(t, failOn(refuse, "n2", "n3"), func(r *testCluster) {
 		r.waitForOrders(r.publishOrders())
 		time.Sleep(15 * time.Second)
@@ -145,6 +148,7 @@ func TestOnlyOneOfTwoCutOffNodesIsSetAside(t *testing.T) {
 }
 
 func TestDrainDoesNotWaitForAnUnfitNode(t *testing.T) {
+	t.Parallel()
 	withDetours(t, failOn(refuse, "n3"), func(r *testCluster) {
 		r.waitForOrders(r.publishOrders())
 		r.waitForLeaders("n1", "n2")
@@ -157,6 +161,7 @@ func TestDrainDoesNotWaitForAnUnfitNode(t *testing.T) {
 }
 
 func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
+	t.Parallel()
 	fault := func(req *wire.Request) *relay.AttemptError {
 		if req.Target.Host == "idle.example" {
 			return nil
@@ -178,6 +183,7 @@ func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
 }
 
 func TestReceiverThatNoNodeReachesUsesUpAttempts(t *testing.T) {
+	t.Parallel()
 	withDetours(t, failOn(refuse, "n1", "n2", "n3"), func(r *testCluster) {
 		r.publishOrders()
 		time.Sleep(10 * time.Second)
@@ -197,6 +203,7 @@ func TestReceiverThatNoNodeReachesUsesUpAttempts(t *testing.T) {
 }
 
 func TestDetourHasTheWholeTimeout(t *testing.T) {
+	t.Parallel()
 	slow := func(req *wire.Request) *relay.AttemptError {
 		if !req.ConnectOnly {
 			time.Sleep(40 * time.Second)
@@ -222,6 +229,7 @@ func TestDetourHasTheWholeTimeout(t *testing.T) {
 }
 
 func TestPlannedStopWaitsForTheDetoursOfOtherNodes(t *testing.T) {
+	t.Parallel()
 	var inFlight atomic.Int32
 	slow := func(req *wire.Request) *relay.AttemptError {
 		if !req.ConnectOnly {
@@ -255,6 +263,7 @@ type wrongKey struct{}
 func (wrongKey) Open(relay.Sealed, []byte) ([]byte, error) { return nil, errors.New("unknown key") }
 
 func TestDeliveriesOutlastALeaderWithoutTheKey(t *testing.T) {
+	t.Parallel()
 	loseKey := func(_ *testCluster, o *Options) {
 		if o.NodeID == "n3" {
 			o.Keys = wrongKey{}

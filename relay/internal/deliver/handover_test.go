@@ -19,6 +19,7 @@ import (
 // A leader change does not wait for a slow receiver, and the receiver gets no event twice. The next event of the
 // ordering key waits at the new leader for the old leader's outcome. If the old leader dies, the attempt is repeated.
 func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		dies bool
 		key  string // "a" is in the partition whose leader owns the webhook's quota, "b" is in another one
@@ -168,6 +169,7 @@ func TestDrainWaitsForSlowReceivers(t *testing.T) {
 // A node that stops returns quota also to owners that took over from it just before. They would otherwise reserve a
 // webhook's only slot.
 func TestDrainReturnsQuotaToNewOwners(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.Close()

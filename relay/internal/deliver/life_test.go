@@ -32,6 +32,7 @@ var (
 // against itself. In the end every delivery must be final. A seed repeats the operations and the answers, but not the
 // order in which goroutines run.
 func TestLife(t *testing.T) {
+	t.Parallel()
 	runs := *lifeRuns
 	if testing.Short() {
 		runs = 1
@@ -435,6 +436,7 @@ func (l *life) end() {
 // An event that is kept past its retention because of a dead letter is deleted once the dead letter was replayed and
 // that attempt is past the retention too.
 func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) {

@@ -180,6 +180,7 @@ func TestAbandonedChainFreesSlot(t *testing.T) {
 
 // The deliveries of a deleted webhook are cancelled on every node, also if another node owned the webhook's quota.
 func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("gone", func(h *watchedWebhook) {
@@ -211,6 +212,7 @@ func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
 // Ordering keys whose first event waits for a retry delay no other key, however many they are and however many events
 // wait behind them.
 func TestRetryingKeyDelaysNoOtherKey(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) {
@@ -250,6 +252,7 @@ func TestRetryingKeyDelaysNoOtherKey(t *testing.T) {
 
 // An event without an ordering key does not wait for a key that has many rows and whose first event waits for a retry.
 func TestRetryingKeyDelaysNoUnkeyedEvent(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) {
 			w.Ordered, w.Retry = true, relay.Retry{InitialDelayMS: 1_800_000, MaxDelayMS: 1_800_000, Multiplier: 1}
@@ -273,6 +276,7 @@ func TestRetryingKeyDelaysNoUnkeyedEvent(t *testing.T) {
 
 // A pause that the old receiver asked for does not apply to a new URL.
 func TestNewURLEndsPause(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = false })
 		defer l.Close(t)
@@ -394,6 +398,7 @@ func TestReplayIsSentAfterClockWasAhead(t *testing.T) {
 // If the clock was ahead for a while, the time for deliveries must return to it later. The next leader starts from the
 // system clock, so retries would otherwise wait as long as the clock was ahead.
 func TestMonotonicClockReturnsToWallClock(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ahead := time.Hour
 		clock := monotonicClock{wall: func() time.Time { return time.Now().Add(ahead) }, lastAt: time.Now()}
@@ -442,6 +447,7 @@ func TestReplayJobContinuesAfterClockWasAhead(t *testing.T) {
 
 // Rows of an ordering key are delivered when the receiver's pause ends, although nothing else happens then.
 func TestOrderedRowsContinueAfterPause(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = true, true })
 		defer l.Close(t)

@@ -38,6 +38,7 @@ func (l *life) receiver(w *relay.Webhook, does string) {
 // When a webhook becomes ordered, new events don't wait for an attempt in flight. If that attempt fails, events that
 // are accepted later wait for its retry.
 func TestAttemptInFlightWhenWebhookBecomesOrdered(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 8 })
 		defer l.Close(t)
@@ -61,6 +62,7 @@ func TestAttemptInFlightWhenWebhookBecomesOrdered(t *testing.T) {
 // The next event of an ordering key starts as soon as the last outcome is committed. It does not wait for a larger
 // batch of outcomes.
 func TestOrderedDeliveriesFollowWithoutDelay(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = true })
 		defer l.Close(t)
@@ -76,6 +78,7 @@ func TestOrderedDeliveriesFollowWithoutDelay(t *testing.T) {
 
 // A retry in flight has a row when its webhook becomes ordered. It must not be made again because of that row.
 func TestRetryInFlightWhenWebhookBecomesOrdered(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 8 })
 		defer l.Close(t)
@@ -104,6 +107,7 @@ func (s delayedPartition) RecordOutcome(o *relay.Outcome) {
 // When a webhook becomes ordered, the model too accepts that new events don't wait for an attempt in flight or for its
 // outcome.
 func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = false, 1 })
 		defer l.Close(t)
@@ -227,6 +231,7 @@ func (lostSource) RecordOutcome(*relay.Outcome) {}
 
 // The model learns that an event was resent just before a power cut, and expects it in an ordering group of its own.
 func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.MaxInFlight = true, 8 })
 		defer l.Close(t)
@@ -263,6 +268,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 }
 
 func TestWebhookBecomesUnorderedWhileBacklogIsRead(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = true, true })
 		defer l.Close(t)

@@ -12,6 +12,7 @@ func dropsAll(*relay.ChainInput, []byte) relay.ChainResult {
 }
 
 func TestMinRevisionAppliesToUnreadDeliveries(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(_ *testing.T, s *testNode, w *relay.Webhook, last string) {
 		revision := s.attach(w, "drop")
 		moved := *s.Registry.Webhook(w.Ordinal)
@@ -25,6 +26,7 @@ func TestMinRevisionAppliesToUnreadDeliveries(t *testing.T) {
 }
 
 func TestSelectedChainAppliesToAnUnreadDelivery(t *testing.T) {
+	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
 		s.attach(w, "drop")
 		if _, err := s.Service.Events.SelectChain(t.Context(), w.Ordinal, 0, eventsBehind); err != nil {

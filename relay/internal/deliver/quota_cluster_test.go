@@ -141,6 +141,7 @@ func (t *testCluster) moveLeader(i int) {
 
 // Concurrency and rate limits hold for all nodes together while leaders change.
 func TestLimitsHoldAcrossLeaders(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		one := r.subscribe("one", func(h *watchedWebhook) { h.MaxInFlight = 1 })
@@ -183,6 +184,7 @@ func TestLimitsHoldAcrossLeaders(t *testing.T) {
 
 // A batch takes one slot and one permit on every node, and no permit is lost while events wait for their batch.
 func TestLimitsCountBatchesAcrossLeaders(t *testing.T) {
+	t.Parallel()
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("batches", func(h *watchedWebhook) {
 			h.MaxInFlight, h.RateLimit = 1, &relay.RateLimit{PerSecond: 2, Burst: 1}
@@ -215,6 +217,7 @@ func TestLimitsCountBatchesAcrossLeaders(t *testing.T) {
 // After a planned stop of a node, a webhook with one slot never waits for attempts of that node, although its quota
 // moves between the other nodes.
 func TestStoppedNodeReservesNoSlots(t *testing.T) {
+	t.Parallel()
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("one", func(h *watchedWebhook) { h.MaxInFlight, h.TimeoutSeconds = 1, 100 })
 		published := 0
@@ -257,6 +260,7 @@ func TestStoppedNodeReservesNoSlots(t *testing.T) {
 // The breaker opens on every node within a second. It allows one probe at a time in the whole cluster and stays open
 // while leaders change. Every node reports it.
 func TestBreakerHoldsAcrossNodes(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		dead := true
@@ -306,6 +310,7 @@ func TestBreakerHoldsAcrossNodes(t *testing.T) {
 }
 
 func TestRetryAfterHoldsOnEveryNode(t *testing.T) {
+	t.Parallel()
 	startTestCluster(t, func(r *testCluster) {
 		var asked time.Time
 		h := r.subscribe("busy", func(h *watchedWebhook) {
@@ -337,6 +342,7 @@ func TestRetryAfterHoldsOnEveryNode(t *testing.T) {
 // Events of one ordering key are delivered one after the other, as fast as the rate limit allows, whichever node owns
 // the webhook's quota.
 func TestOrderedDeliveriesReachRateLimit(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("line", func(h *watchedWebhook) {

@@ -43,6 +43,7 @@ func (r faultyReader) Get(key []byte) ([]byte, bool, error) {
 
 // A retry is made although a read failed when it was due.
 func TestRetryIsMadeAfterReadError(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	for name, table := range map[string]byte{"timers": 't', "its row": 'p', "its event": 'e'} {
 		t.Run(name, func(t *testing.T) {
@@ -70,6 +71,7 @@ func TestRetryIsMadeAfterReadError(t *testing.T) {
 
 // A new leader finds the backlogs although a read fails at first.
 func TestBacklogIsFoundAfterReadError(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = false, true })
 		defer l.Close(t)

@@ -45,6 +45,7 @@ func (t *testCluster) keyed(h *watchedWebhook, key string, n int) {
 // Events of an ordering key are delivered in order while their partition changes. Those pending in the old partition
 // come first and delay no other key.
 func TestOrderHoldsAfterRepartitioning(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	startTestCluster(t, func(r *testCluster) {
 		flaky := r.subscribe("flaky", func(h *watchedWebhook) { h.Ordered = true })
@@ -135,6 +136,7 @@ func (t *testCluster) checkOrder(ids []string) {
 
 // A replay job sends an ordering key's dead letters in order, whichever partition sets they belong to.
 func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
+	t.Parallel()
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("letters", func(h *watchedWebhook) { h.Ordered, h.MaxRetries = true, 2 })
 		h.respond = func() (int, string, time.Duration) { return http.StatusInternalServerError, "", time.Millisecond }
@@ -191,6 +193,7 @@ func (s silentPredecessors) Predecessors() ([]state.Reader, error) {
 
 // A dispatcher stops while it waits for an answer from older partitions.
 func TestStopDoesNotWaitForPredecessors(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = true })
 		defer l.Close(t)

@@ -13,6 +13,7 @@ import (
 )
 
 func TestRetriesOfAllLanesShareOneLimitOfMemory(t *testing.T) {
+	t.Parallel()
 	const lanes, events, size, limit = 8, 18, 50_000, 400_000
 
 	for _, ordered := range []bool{false, true} {
@@ -71,6 +72,7 @@ func (n *batchNode) countParked() (parked int) {
 }
 
 func TestReplayDuringAPauseStillOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
 	oneAttempt := func(w *relay.Webhook) {
 		w.Batch = nil
 		w.AutoReplay = true
@@ -96,6 +98,7 @@ func TestReplayDuringAPauseStillOutlastsAnOutage(t *testing.T) {
 }
 
 func TestNewEventAndItsRetryPassALargeReplayAlsoAfterAHold(t *testing.T) {
+	t.Parallel()
 	twoAttempts := func(w *relay.Webhook) {
 		w.Batch = nil
 		w.MaxRetries = 2

@@ -33,7 +33,10 @@ import (
 //   - the replicas are equal,
 //   - no event fails because it was in a batch with one that the receiver rejects,
 //   - every acknowledged event is delivered, dropped by its plugin, or a dead letter in the end.
-func TestSimulation(t *testing.T) { clustertest.Simulate(t, 20, simulate) }
+func TestSimulation(t *testing.T) {
+	t.Parallel()
+	clustertest.Simulate(t, 20, simulate)
+}
 
 const (
 	simPartitions = 2

@@ -16,7 +16,10 @@ import (
 
 // TestSimulationOfBursts keeps two webhooks behind by much more than the window holds, while leaders change and nodes
 // crash. The orders of two quiet webhooks must arrive at once. The final checks are those of TestSimulation.
-func TestSimulationOfBursts(t *testing.T) { clustertest.Simulate(t, 4, simulateBursts) }
+func TestSimulationOfBursts(t *testing.T) {
+	t.Parallel()
+	clustertest.Simulate(t, 4, simulateBursts)
+}
 
 const (
 	burstEvents   = 300

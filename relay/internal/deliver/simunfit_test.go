@@ -48,6 +48,7 @@ func (s *sim) stutter(name string) {
 }
 
 func TestNodeWithABadDiskHandsOverAndReturns(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	faults := map[string]func(s *sim, node string){
 		"slow":       func(s *sim, node string) { s.Process(node).Disk.Slow(300 * time.Millisecond) },

@@ -58,6 +58,7 @@ func TestDeletingWebhookCancelsDeliveries(t *testing.T) {
 }
 
 func TestDeletingAnOrderedWebhookCancelsWhatWaitsForARetry(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) {
 			w.Retry = relay.Retry{InitialDelayMS: 1_800_000, MaxDelayMS: 1_800_000, Multiplier: 1}

@@ -11,6 +11,7 @@ import (
 
 // A node with few or no replicas can make a backup, also while partitions move.
 func TestNodeWithoutReplicasMakesABackup(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		l := r.Load(replicatest.NodeNames...)

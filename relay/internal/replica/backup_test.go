@@ -80,6 +80,7 @@ func restoredDisk(t testing.TB, b []byte, deliver time.Time) (fs *vfs.MemFS, f *
 // A backup contains everything that was acknowledged before it, and every webhook that its events go to, even while the
 // number of partitions changes.
 func TestBackupContainsEverythingAcknowledged(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		var mu sync.Mutex
@@ -171,6 +172,7 @@ func checkRestored(r *replicatest.Cluster, s *replicatest.Instance, want []strin
 // Metadata that is deleted after the partitions were opened could still be used by their events. Then all groups are
 // opened again.
 func TestInconsistentBackupIsOpenedAgain(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		name := replicatest.NodeNames[0]
 		if r.MetaLeader() == name {
@@ -207,6 +209,7 @@ func TestInconsistentBackupIsOpenedAgain(t *testing.T) {
 // A backup waits for a metadata change that is being applied and waits for a plugin. In virtual time, this must not
 // block on a sync.Mutex.
 func TestBackupWaitsForALoadingPlugin(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		r.Nodes["n2"].PushPlugin(r, "a", replicatest.Module("a", 10))
@@ -227,6 +230,7 @@ func TestBackupWaitsForALoadingPlugin(t *testing.T) {
 
 // A node makes one backup at a time, and ends it when it closes.
 func TestNodeMakesOneBackupAtATime(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes[replicatest.NodeNames[0]]
 		r.Publish(n, "evt_1")

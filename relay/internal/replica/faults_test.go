@@ -17,6 +17,7 @@ import (
 // Leaders die and links fail. Every acknowledged event exists once in the end, and matches every webhook that was
 // created before it.
 func TestReadYourWritesThroughFaults(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		var mu sync.Mutex

@@ -10,6 +10,7 @@ import (
 
 // Every node adds the counters of all nodes that answer, for this version only.
 func TestPluginStatsIncludeAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for i, name := range replicatest.NodeNames {
 			own := relay.PluginStats{Store: 1, Name: "a", Version: 2, Calls: []uint64{1, 10, 100}[i], Errors: 1, Memory: int64(i)}

@@ -39,6 +39,7 @@ func delivering(r *replicatest.Cluster) bool {
 }
 
 func TestPausedDeliveriesWait(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		w := r.Put(n, "w")
@@ -71,6 +72,7 @@ func TestPausedDeliveriesWait(t *testing.T) {
 
 // Pending deliveries do not age during a pause, however long it is.
 func TestPauseStopsTheRetention(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
@@ -106,6 +108,7 @@ func TestPauseStopsTheRetention(t *testing.T) {
 
 // A restored cluster is paused, because the original may still deliver.
 func TestRestoredBackupIsPaused(t *testing.T) {
+	t.Parallel()
 	var b []byte
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")

@@ -15,6 +15,7 @@ import (
 // Partitions that were created just before all nodes died exist only in the log. A recovery includes them. Otherwise
 // they would have no leader, and nothing could be published.
 func TestRecoveryIncludesNewPartitions(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for i := range 20 { // so that the old partitions are kept
 			r.Publish(r.Nodes["n1"], fmt.Sprint("evt_before_", i))

@@ -78,6 +78,7 @@ func listen(r *replicatest.Cluster, n *replicatest.Node) (e *streamListener, sto
 // Every node's stream has each event and each attempt once, whichever node leads the partition or made the attempt, and
 // also without a local replica.
 func TestEveryNodeStreamsAllEvents(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		r.AddNode("n4")
@@ -125,6 +126,7 @@ func TestEveryNodeStreamsAllEvents(t *testing.T) {
 
 // An isolated node comes back and reports that it is ready. A stream that starts there then has only new events.
 func TestStreamAfterIsolationHasOnlyNewEvents(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n1, n3 := r.Nodes["n1"], r.Nodes["n3"]

@@ -83,6 +83,7 @@ func wantAllEqual(r *replicatest.Cluster) {
 }
 
 func TestChangedMissingAndExtraRowsAreFound(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		fill(r)
 		wantAllEqual(r)
@@ -102,6 +103,7 @@ func TestChangedMissingAndExtraRowsAreFound(t *testing.T) {
 }
 
 func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		const mismatch = "partition 2 (n1 and n2 against n3)"
@@ -132,6 +134,7 @@ func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
 }
 
 func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		time.Sleep(70 * time.Second)
@@ -147,6 +150,7 @@ func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
 // Nodes die and are cut off while events arrive and comparisons follow each other. No replica is accused, until one
 // gets a wrong row.
 func TestOnlyWrongReplicasAreReportedThroughFaults(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		fill(r)
@@ -200,6 +204,7 @@ func verifyAllTheTime(r *replicatest.Cluster) (stop func()) {
 }
 
 func TestReplicasAreEqualAfterTheyHaveMoved(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		fill(r)
@@ -211,6 +216,7 @@ func TestReplicasAreEqualAfterTheyHaveMoved(t *testing.T) {
 }
 
 func TestIdleNodeRestsBetweenComparisons(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		node := replicatest.OpenService(t, vfs.NewMem())
@@ -250,6 +256,7 @@ func withFailingTables(t *testing.T, failure error, fn func(*testing.T, *replica
 func isTableCheck() bool { return strings.Contains(string(debug.Stack()), "CheckTables") }
 
 func TestDamagedTableIsPartOfTheResult(t *testing.T) {
+	t.Parallel()
 	withFailingTables(t, syscall.EIO, func(t *testing.T, node *replicatest.Instance, _ *atomic.Bool) {
 		time.Sleep(2 * time.Minute)
 		if result := node.Service.Metadata.Comparison(); result.Running() || !result.HasDamage() {
@@ -259,6 +266,7 @@ func TestDamagedTableIsPartOfTheResult(t *testing.T) {
 }
 
 func TestNodeReportsThatComparisonsKeepLeavingItOut(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	withFailingTables(t, syscall.EMFILE, func(t *testing.T, node *replicatest.Instance, failing *atomic.Bool) {
 		comparer := node.Service.Comparer

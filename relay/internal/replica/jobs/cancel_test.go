@@ -37,6 +37,7 @@ func startPausedJob(t *testing.T, s *replicatest.Instance) *relay.ReplayJob {
 }
 
 func TestCancelledJobCountsTheStepInProgress(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
@@ -71,6 +72,7 @@ func TestCancelledJobCountsTheStepInProgress(t *testing.T) {
 }
 
 func TestJobCanBeCancelledWhileNoWorkerRuns(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
@@ -89,6 +91,7 @@ func TestJobCanBeCancelledWhileNoWorkerRuns(t *testing.T) {
 }
 
 func TestJobIsNotFoundIfItsWebhookIsDeletedDuringTheCancellation(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)

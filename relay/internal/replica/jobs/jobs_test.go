@@ -75,6 +75,7 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 
 // The last partition gets the whole rate limit when the others have finished their parts.
 func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenServiceWith(t, vfs.NewMem(), func(o *replica.Options, _ *replica.Consumers) { o.Partitions = 3 })
 		defer s.Close(t)
@@ -109,6 +110,7 @@ func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
 // A partition may have started later jobs than the metadata group knows, if that was restored from an older state. The
 // part of such a job cannot start, and is reported as finished instead of being retried forever.
 func TestJobPartThatCannotStartIsFinished(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenServiceWith(t, vfs.NewMem(), func(*replica.Options, *replica.Consumers) {})
 		defer s.Close(t)

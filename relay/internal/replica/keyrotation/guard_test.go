@@ -52,6 +52,7 @@ func waitRecorded(r *replicatest.Cluster) {
 }
 
 func TestNodeThatCannotGetTheKeysStaysOut(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		format  int
 		webhook bool
@@ -114,6 +115,7 @@ func wantNotServing(r *replicatest.Cluster, names ...string) {
 }
 
 func TestNodesWithTheSameWrongKeyStayOut(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		seal(r, r.Nodes["n1"], "w")
@@ -123,6 +125,7 @@ func TestNodesWithTheSameWrongKeyStayOut(t *testing.T) {
 }
 
 func TestKeyIsGivenUpOnlyWhenAllMembersAnswer(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	var lost string
 	giveUp := func(opt *replica.Options) { opt.KeyFile.LostKey = lost }
@@ -138,6 +141,7 @@ func TestKeyIsGivenUpOnlyWhenAllMembersAnswer(t *testing.T) {
 }
 
 func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	format := state.Format8
 	var right []byte
@@ -177,6 +181,7 @@ func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
 }
 
 func TestWebhookOfAnUnknownKeyIsRefused(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		waitRecorded(r)
@@ -187,6 +192,7 @@ func TestWebhookOfAnUnknownKeyIsRefused(t *testing.T) {
 }
 
 func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		if err := putForeign(r); err != nil {
@@ -230,6 +236,7 @@ func wantRecorded(r *replicatest.Cluster, key [access.KeySize]byte) {
 
 // Each node has another additional key that a webhook needs, so it doesn't matter which node writes the record.
 func TestFirstRecordHasOnlyKeysOfAllNodes(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
@@ -247,6 +254,7 @@ func TestFirstRecordHasOnlyKeysOfAllNodes(t *testing.T) {
 }
 
 func TestMostMembersOverruleTheOldestWebhook(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]

@@ -60,6 +60,7 @@ func checkReadable(r *replicatest.Cluster, when string, ids []string) {
 // A rotation is interrupted at each of its writes. After each interruption every node reads the secrets that any node
 // has written, also after a restart, and the next rotation completes.
 func TestInterruptedRotationLeavesSecretsReadable(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		var ids []string
 		add := func(what string) {
@@ -124,6 +125,7 @@ const afterRotation = 5 * time.Minute
 
 // Rotations that begin at the same time through different nodes don't mix their keys.
 func TestConcurrentRotations(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		ids := []string{"a", "b", "c"}
@@ -158,6 +160,7 @@ func TestConcurrentRotations(t *testing.T) {
 
 // A rotation that was delayed for longer than its reservation goes on only if no other one has reserved the node since.
 func TestDelayedRotationDoesNotReplaceNewerKeys(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for i, c := range []struct {
@@ -185,6 +188,7 @@ func TestDelayedRotationDoesNotReplaceNewerKeys(t *testing.T) {
 
 // A node that stops waits for its rotation, which would otherwise use a closed database.
 func TestRotationEndsBeforeItsNodeStops(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		writing, ended := make(chan struct{}), make(chan struct{})
@@ -215,6 +219,7 @@ func TestRotationEndsBeforeItsNodeStops(t *testing.T) {
 
 // A rotation needs all nodes. The error names the one that is down, and nothing has changed.
 func TestRotationNeedsAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		before := r.Nodes["n1"].SecretFile.Keyring.Keys()
 		r.Kill("n3")
@@ -233,6 +238,7 @@ func TestRotationNeedsAllNodes(t *testing.T) {
 
 // A rotation is not a change of the webhook for its users: its times, its revision and the audit log stay as they are.
 func TestRotationIsNoChangeByAUser(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n2"]
 		seal(r, n, "w")
@@ -252,6 +258,7 @@ func TestRotationIsNoChangeByAUser(t *testing.T) {
 
 // The old key is removed once no stored response and no request in progress needs it.
 func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]

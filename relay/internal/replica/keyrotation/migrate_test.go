@@ -97,6 +97,7 @@ func (m *masked) restart(names ...string) {
 }
 
 func TestPlainTextIsEncryptedAfterTheLastNodeIsUpgraded(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		m.restart("n1", "n2")
@@ -113,6 +114,7 @@ func TestPlainTextIsEncryptedAfterTheLastNodeIsUpgraded(t *testing.T) {
 }
 
 func TestPlainTextOfADeletedWebhookIsPurged(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		if err := r.Nodes["n1"].Service.Changes.DeleteWebhook(r.Context(), 1, "w"); err != nil {
@@ -137,6 +139,7 @@ func (m *masked) stopBeforePurge() bool {
 }
 
 func TestNodeThatStopsBeforeItsPurgeDoesItLater(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		m.restart("n1", "n2")
@@ -153,6 +156,7 @@ func TestNodeThatStopsBeforeItsPurgeDoesItLater(t *testing.T) {
 
 // After a start, raft makes no snapshot before it has a leader. So the log can't be truncated yet.
 func TestPurgeFailsWhileTheLogCannotBeTruncated(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		putMasked(r)
 		for _, n := range r.Nodes {
@@ -182,6 +186,7 @@ func restartAllWith(r *replicatest.Cluster, key [access.KeySize]byte) {
 // What a wrong key encrypts would be lost when the operator brings back the right one. Nodes start with
 // a wrong key only if the others already serve with it, as those of an older release do.
 func TestWrongKeyEncryptsNothing(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
@@ -203,6 +208,7 @@ func TestWrongKeyEncryptsNothing(t *testing.T) {
 }
 
 func TestUnchangedChainKeepsItsRevision(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		m.change("n2", func(w *relay.Webhook) { w.Plugins = config(m.tokens[3]) })
@@ -211,6 +217,7 @@ func TestUnchangedChainKeepsItsRevision(t *testing.T) {
 }
 
 func TestRotationCoversURLsAndOldChains(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		m, n := putMasked(r), r.Nodes["n2"]

@@ -14,6 +14,7 @@ import (
 )
 
 func TestWebhooksComeBackAfterARestart(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		s := replicatest.OpenService(t, fs)
@@ -47,6 +48,7 @@ func TestWebhooksComeBackAfterARestart(t *testing.T) {
 
 // An audit record is visible through every other node immediately.
 func TestAuditLogIsCurrentOnEveryNode(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.MetaLeader()
 		for i := range 20 {

@@ -12,6 +12,7 @@ import (
 
 // If the answer to a claimed Idempotency-Key is lost, the claim is repeated and the request runs.
 func TestClaimIsRepeatedAfterALostAnswer(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leads := r.MetaLeader()
 		through := replicatest.NodeNames[(slices.Index(replicatest.NodeNames, leads)+1)%3]

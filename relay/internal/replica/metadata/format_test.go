@@ -18,6 +18,7 @@ import (
 // Commands that some node could not apply are rejected, whichever node sends them. Commands that need a newer program
 // are accepted once all nodes run it.
 func TestCommandsWaitForOlderNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.FormatDeleteReplayed, func(r *replicatest.Cluster) {
 		n, leader := r.Nodes[replicatest.NodeNames[0]], r.MetaLeader()
 		for _, other := range replicatest.NodeNames {
@@ -64,6 +65,7 @@ func TestCommandsWaitForOlderNodes(t *testing.T) {
 
 // The leader may be the old node, which would drop the new field. So the node that creates the command rejects it.
 func TestNewFieldWaitsForAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.FormatDeleteReplayed, func(r *replicatest.Cluster) {
 		w := r.Put(r.Nodes[replicatest.NodeNames[0]], "w")
 		for _, name := range replicatest.NodeNames {
@@ -87,6 +89,7 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 
 // An older node would stop at the role customer, or forget to which customer a key is limited.
 func TestCustomerKeysWaitForAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format6, func(r *replicatest.Cluster) {
 		link := relay.Key{ID: relay.NewLinkID(1<<40-1, [8]byte{}), Role: relay.RoleCustomer, Store: 1, Customer: "green"}
 		first := r.Nodes[replicatest.NodeNames[0]].Service
@@ -110,6 +113,7 @@ func TestCustomerKeysWaitForAllNodes(t *testing.T) {
 }
 
 func TestTypeNamesThatAreNotPlainWaitForAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		for _, name := range []string{"orders/create", "repo:push", "Paid", "re-sent"} {
 			err := r.Nodes["n1"].Service.Changes.PutEventType(r.Context(), &relay.EventType{Store: 1, Name: name})
@@ -121,6 +125,7 @@ func TestTypeNamesThatAreNotPlainWaitForAllNodes(t *testing.T) {
 }
 
 func TestScriptsWaitForAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format5, func(r *replicatest.Cluster) {
 		for _, name := range replicatest.NodeNames {
 			if err := r.Nodes[name].Service.Changes.StoreEngine(r.Context(), []byte("engine")); peer.CodeOf(err) != relay.CodeUnavailable {
@@ -131,6 +136,7 @@ func TestScriptsWaitForAllNodes(t *testing.T) {
 }
 
 func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		n, module := r.Nodes["n1"].Service, replicatest.Module("raw", 9)
 		_, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Store: 1, Name: "raw", LaterImports: true}, module)
@@ -148,6 +154,7 @@ func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
 
 // An older node would stop at the log.
 func TestActiveFormatKeepsOlderNodesOut(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		older := relay.Node{ID: "n4", Address: "n4", CommandFormat: state.Format - 1}
 		err := r.Nodes["n1"].Service.Cluster.AddNode(r.Context(), bootstrap.Member{Node: older, RaftServerID: "n4"})
@@ -160,6 +167,7 @@ func TestActiveFormatKeepsOlderNodesOut(t *testing.T) {
 // A node that comes back with an empty disk is a member twice until its old server is removed. That must not lower the
 // format of the cluster.
 func TestLostDiskDoesNotLowerTheFormat(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Kill("n3")
 		time.Sleep(4 * time.Second) // other nodes lead
@@ -173,6 +181,7 @@ func TestLostDiskDoesNotLowerTheFormat(t *testing.T) {
 }
 
 func TestCommandIsWholeIfItsFormatBecomesActiveDuringTheCheck(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		g := r.Nodes["n1"].Service.Metadata
 		job := &relay.ReplayJob{Kind: relay.JobResend, Delivered: true, Customer: "blue"}

@@ -8,6 +8,7 @@ import (
 
 // A new leader waits for every member as long as a lease from its predecessor may last, and no longer.
 func TestNewLeaderWaitsForOldLeases(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := leaseHolders{byNode: map[string]holder{}}
 		h.begin([]string{"a", "b", "c"})

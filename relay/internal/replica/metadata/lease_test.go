@@ -29,6 +29,7 @@ func eventIn(partition, n int) partitionstate.NewEvent {
 // A node without contact to the metadata group works until its lease expires, then stops. A change is not acknowledged
 // before that. Without leases, the node would accept events with outdated webhooks.
 func TestIsolatedNodeStopsWhenItsLeaseExpires(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.MetaLeader()
 		r.Put(r.Nodes[leader], "before")
@@ -99,6 +100,7 @@ func TestIsolatedNodeStopsWhenItsLeaseExpires(t *testing.T) {
 // The link between two of three nodes is cut, and one of them leads the metadata group. The other transfers its
 // partitions. Otherwise events would go to a deleted webhook, or be rejected, until the link works again.
 func TestNodeWithoutTheMetaLeaderTransfersItsPartitions(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.MetaLeader()
 		w := r.Put(r.Nodes[leader], "w")
@@ -134,6 +136,7 @@ func TestNodeWithoutTheMetaLeaderTransfersItsPartitions(t *testing.T) {
 
 // A change of metadata waits for a hanging node only until that node's lease has expired.
 func TestMetadataChangeWaitsOnlyForValidLeases(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.Nodes[r.MetaLeader()]
 		var still *replicatest.Node
@@ -161,6 +164,7 @@ func TestMetadataChangeWaitsOnlyForValidLeases(t *testing.T) {
 
 // The partitions of a hanging node get other leaders.
 func TestHangingNodeLosesItsLeaderships(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.Nodes[r.MetaLeader()]
 		var still *replicatest.Node

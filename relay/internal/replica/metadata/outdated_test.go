@@ -10,6 +10,7 @@ import (
 
 // Events in new partitions can be read through a node that does not know these yet.
 func TestReadWaitsForTheNewPlacement(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
 		r.Publish(r.Nodes["n1"], "evt_1")

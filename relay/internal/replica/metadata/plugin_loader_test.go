@@ -14,6 +14,7 @@ import (
 )
 
 func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var s *replicatest.Instance
 		q := &replicatest.Plugins{Blocked: replicatest.Closed(), Check: func(p *relay.Plugin) {
@@ -46,6 +47,7 @@ func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
 }
 
 func TestNodeAcceptsEventsWhileTheirPluginLoads(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		s := replicatest.OpenService(t, fs)

@@ -21,6 +21,7 @@ func push(r *replicatest.Cluster, n *replicatest.Node, name string) (took time.D
 
 // Every node loads a module before its version exists, and keeps it until then. A dead node is not waited for.
 func TestEveryNodePrefetchesAModule(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		push(r, r.Nodes["n1"], "a")
 		for name, want := range map[string]string{"n1": "prepare a@1", "n2": "expect, prepare a@1", "n3": "expect, prepare a@1"} {
@@ -43,6 +44,7 @@ func TestEveryNodePrefetchesAModule(t *testing.T) {
 }
 
 func TestNodeThatLoadsSlowlyAcceptsEventsWithThePlugin(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		slow := r.Nodes["n2"]
 		r.Plugins["n2"].Blocked = make(chan struct{})

@@ -16,6 +16,7 @@ import (
 )
 
 func TestPluginsComeBackAfterARestart(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		s := replicatest.OpenService(t, fs)
@@ -65,6 +66,7 @@ func TestPluginsComeBackAfterARestart(t *testing.T) {
 
 // The engine of scripts is stored before the first one that refers to it.
 func TestScriptsNeedAStoredEngine(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
@@ -90,6 +92,7 @@ func TestScriptsNeedAStoredEngine(t *testing.T) {
 
 // A change and its audit record are one log entry. The many entries of a module have one record, too.
 func TestUploadHasOneAuditRecord(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
@@ -105,6 +108,7 @@ func TestUploadHasOneAuditRecord(t *testing.T) {
 }
 
 func TestQuarantineStopsDeliveries(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)

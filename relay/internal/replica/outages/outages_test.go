@@ -119,6 +119,7 @@ func TestNextLeaderPublishesWhatIsRecorded(t *testing.T) {
 
 // A webhook that was down has recovered when it accepts a delivery. That is reported once, with the time that it took.
 func TestRecoveryIsReportedOnce(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		w := subscribe(r)
 		r.Publish(r.Nodes["n1"], "evt_before")

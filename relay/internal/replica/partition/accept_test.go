@@ -116,6 +116,7 @@ func TestClosedServiceAcceptsNothing(t *testing.T) {
 // A node with a full disk transfers its leaderships, and no publish is rejected because of it. It leads again when
 // there is space.
 func TestNodeWithAFullDiskTransfersItsLeaderships(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		full := r.MetaLeader()
@@ -214,6 +215,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 // The flood of one tenant is rejected before the queue is full, and before any of its events are accepted. Events of
 // another tenant are accepted, and so is everything that was queued.
 func TestFloodRejectsOnlyItsTenant(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		applied := atomic.Pointer[chan struct{}]{}
 		open := replicatest.Closed()
@@ -266,6 +268,7 @@ func TestFloodRejectsOnlyItsTenant(t *testing.T) {
 
 // Events that are published while an entry is being committed go into the next entry together.
 func TestWaitingPublishesShareAnEntry(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		applied := atomic.Pointer[chan struct{}]{}
 		open := replicatest.Closed()

@@ -12,6 +12,7 @@ import (
 
 // Under load, attempts share rows only if every node can read such rows.
 func TestAttemptsShareRowsFromFormat7(t *testing.T) {
+	t.Parallel()
 	const attempts = 400
 	for format, wantShared := range map[int]bool{state.Format6: false, state.Format7: true} {
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {

@@ -65,6 +65,7 @@ func (l *testLoop) publishInTurns(publishers int) (took time.Duration) {
 }
 
 func TestSinglePublisherNeverWaits(t *testing.T) {
+	t.Parallel()
 	const commit = 200 * time.Microsecond
 	withLoop(t, commit, func(l *testLoop) {
 		for _, events := range []int{1, 1, 10, 5, 1} {
@@ -76,6 +77,7 @@ func TestSinglePublisherNeverWaits(t *testing.T) {
 }
 
 func TestPublishersThatWaitForAnswersAreNotSlowedDown(t *testing.T) {
+	t.Parallel()
 	withLoop(t, 200*time.Microsecond, func(l *testLoop) {
 		if took := l.publishInTurns(4); took > 100*entrySpacing/4 {
 			l.t.Errorf("100 events of each publisher took %v", took)
@@ -85,6 +87,7 @@ func TestPublishersThatWaitForAnswersAreNotSlowedDown(t *testing.T) {
 
 // A publisher that does not come back delays the others once.
 func TestOccasionalPublisherCausesOneWait(t *testing.T) {
+	t.Parallel()
 	const commit = 200 * time.Microsecond
 	withLoop(t, commit, func(l *testLoop) {
 		time.AfterFunc(commit/2, func() { l.publish(100) })
@@ -95,6 +98,7 @@ func TestOccasionalPublisherCausesOneWait(t *testing.T) {
 }
 
 func TestSteadyStreamSharesEntries(t *testing.T) {
+	t.Parallel()
 	const commit = 300 * time.Microsecond
 	withLoop(t, commit, func(l *testLoop) {
 		var wg sync.WaitGroup
@@ -114,6 +118,7 @@ func TestSteadyStreamSharesEntries(t *testing.T) {
 }
 
 func TestCongestedPublishersShareOneEntry(t *testing.T) {
+	t.Parallel()
 	withLoop(t, 2*time.Millisecond, func(l *testLoop) {
 		l.publish(1)
 		l.commit.Store(int64(10 * time.Millisecond))

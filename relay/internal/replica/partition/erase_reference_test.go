@@ -75,6 +75,7 @@ func lookUp(r *replicatest.Cluster, n *replicatest.Node, value string) (events i
 }
 
 func TestRepeatedErasureCleansTheDiskOfANodeThatWasDown(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		publishOrders(r, r.Nodes[r.MetaLeader()], "a", "other@example.com", 20)
@@ -125,6 +126,7 @@ func TestRepeatedErasureCleansTheDiskOfANodeThatWasDown(t *testing.T) {
 }
 
 func TestErasureFindsEventsFromBeforeTheUpgrade(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		r.Format = state.Format
 		for _, name := range replicatest.NodeNames {
@@ -152,6 +154,7 @@ func TestErasureFindsEventsFromBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestErasureTakesStepsThroughOldAndRemotePartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		publishOrders(r, r.Nodes["n1"], "old", shopper, 100)
@@ -172,6 +175,7 @@ func TestErasureTakesStepsThroughOldAndRemotePartitions(t *testing.T) {
 }
 
 func TestInterruptedErasureIsPurgedWithoutARequest(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		const events = 300 // with an entry each, they need two batches

@@ -9,6 +9,7 @@ import (
 )
 
 func TestEraseFailsUntilEveryReplicaIsReachable(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		sequence, partition := r.Publish(r.Nodes["n1"], "evt").Sequence, relay.Partition(1, "", "evt", 4)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestQueuedEventKeepsFieldsOfTheUsedFormatWithoutTheMetadataLease(t *testing.T) {
+	t.Parallel()
 	for _, format := range []int{state.Format - 1, state.Format} { // during an upgrade, and after it
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
 			for _, name := range replicatest.NodeNames {

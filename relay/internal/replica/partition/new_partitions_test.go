@@ -13,6 +13,7 @@ import (
 
 // A node that has not opened the new partitions yet lets publishers wait instead of rejecting them.
 func TestPublishWaitsForNewPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
@@ -25,6 +26,7 @@ func TestPublishWaitsForNewPartitions(t *testing.T) {
 
 // Older partitions are asked for the ids that the publisher chose, and that must not change the order of a batch.
 func TestBatchWithGivenAndGeneratedIDsKeepsItsOrderInNewPartitions(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"]
 		r.Publish(n, "evt_1") // otherwise the old partitions are dropped at once
@@ -42,6 +44,7 @@ func TestBatchWithGivenAndGeneratedIDsKeepsItsOrderInNewPartitions(t *testing.T)
 
 // Events in new partitions can be read through a node that has not opened these yet.
 func TestReadWaitsForNewPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica()
@@ -55,6 +58,7 @@ func TestReadWaitsForNewPartitions(t *testing.T) {
 
 // A backup waits until all placed partitions are open on this node.
 func TestBackupWaitsForPlacedPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.NodeWithoutReplica().Service
@@ -76,6 +80,7 @@ func TestBackupWaitsForPlacedPartitions(t *testing.T) {
 // A delivery that was sent again in an old partition is visible to a dispatcher of a newer one immediately, even if the
 // local replica lags. If it cannot be read, there is an error.
 func TestPredecessorsAreCurrent(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		w := r.Put(r.Nodes["n1"], "w")
 		key := replicatest.Event("evt_1")

@@ -18,6 +18,7 @@ import (
 
 // Any node accepts events, whichever one leads, and an acknowledged event can be read through every other node.
 func TestAnyNodeAcceptsAndReads(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n2"], "w")
 		for i := range 60 {
@@ -50,6 +51,7 @@ func TestAnyNodeAcceptsAndReads(t *testing.T) {
 // A leader hangs with its connections open. Publishes to its partitions wait only until another node leads, and those
 // to other partitions are not delayed.
 func TestHangingLeaderDelaysOnlyItsPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for round := range 6 {
@@ -110,6 +112,7 @@ func TestHangingLeaderDelaysOnlyItsPartitions(t *testing.T) {
 // The leader is lost during a publish, and the publisher still gets a definite answer. Only for an id of the
 // publisher's own the outcome may be unknown, because the existing event may come from another request.
 func TestPublishIsRepeatedWhenTheLeaderIsLost(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for round := range 6 {
 			r.Ready()
@@ -145,6 +148,7 @@ func TestPublishIsRepeatedWhenTheLeaderIsLost(t *testing.T) {
 // The same id is published 64 times at once through three nodes. It is accepted once, also if its leader dies, and
 // still known after all nodes were killed.
 func TestConcurrentPublishesAcceptAnIDOnce(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for round := range 4 {
 			id := fmt.Sprintf("evt_%d", round)

@@ -19,6 +19,7 @@ import (
 // A planned stop records all outcomes of attempts in flight, even when the group is overloaded. Otherwise the
 // deliveries would be repeated.
 func TestStopRecordsOutcomesUnderOverload(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())

@@ -110,6 +110,7 @@ func TestRetryAfterIsAccurate(t *testing.T) {
 }
 
 func TestGatherEndsWithEnoughEventsOrPatience(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name         string
 		events, size int // one request arrives each millisecond

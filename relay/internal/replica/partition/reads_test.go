@@ -23,6 +23,7 @@ import (
 // What one node has shown, all others find, even if the leader applies an entry last. Otherwise a stream that continues
 // at another node would repeat events.
 func TestReadsAreCurrentWhileTheLeaderIsSlow(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica()
 		var leader, other *replicatest.Node
@@ -65,6 +66,7 @@ func TestReadsAreCurrentWhileTheLeaderIsSlow(t *testing.T) {
 // If a partition has lost its majority, all nodes read what is left of it, with or without a replica, and add a
 // warning. Everything else works as usual.
 func TestPartitionWithoutMajorityIsStillReadable(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
@@ -144,6 +146,7 @@ func search(r *replicatest.Cluster, n *partition.Events, id string) (partition i
 
 // A read without a response changes nothing, so it is repeated.
 func TestFailedReadIsRepeated(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica()
 		for _, n := range r.Nodes {

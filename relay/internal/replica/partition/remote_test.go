@@ -13,6 +13,7 @@ import (
 
 // A partition on other nodes is read like a local one: forwards, backwards and in parts.
 func TestRemoteReaderReadsLikeALocalOne(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.AddNode("n4")
 		r.WaitFor("n4 is ready", func() bool { return n.Service.Cluster.Ready() == nil })
@@ -63,6 +64,7 @@ func scan(r *replicatest.Cluster, from state.Reader, reverse bool) (rows []strin
 
 // A placed replica that is not open yet may count as the leader of its partition. Requests go to the real leader.
 func TestUnopenedReplicaForwardsToTheLeader(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
 		for guess := range 3 {

@@ -14,6 +14,7 @@ import (
 )
 
 func TestTryNowContinuesAfterItsCallerStopsWaiting(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)

@@ -52,6 +52,7 @@ func TestBatchAdvancesInOrderDuringAFloodOfSinglePublishes(t *testing.T) {
 }
 
 func TestSinglePublishEndsTheWaitForBatches(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		q := newPublishQueue(time.Now)
 		queueOrders(t, q, 1, 100)
@@ -67,6 +68,7 @@ func TestSinglePublishEndsTheWaitForBatches(t *testing.T) {
 }
 
 func TestLeaderTellsSharedCallsFromBatches(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var batches []bool
 		calls := newSharedCalls(func(_ context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
@@ -90,6 +92,7 @@ func TestLeaderTellsSharedCallsFromBatches(t *testing.T) {
 }
 
 func TestOnlyFiltersOfBatchesWaitForACore(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		cores := cputurn.New(1)
 		busy := cores.Take(1)

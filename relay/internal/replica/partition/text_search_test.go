@@ -20,6 +20,7 @@ import (
 
 // A node searches partitions of other nodes there, unless these run the previous release.
 func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica()
 		for i := range 20 {

@@ -19,6 +19,7 @@ import (
 // A planned leader change loses no outcome and rejects no publish. Outcomes of attempts in flight are recorded first,
 // and the next dispatcher continues after them.
 func TestLeadershipTransferLosesNoOutcome(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		stop := make(chan struct{})
@@ -77,6 +78,7 @@ func TestLeadershipTransferLosesNoOutcome(t *testing.T) {
 // A group accepts no proposals during a leadership transfer. If the transfer fails, outcomes from that time are still
 // recorded. Otherwise the leader would wait for them forever.
 func TestOutcomesAreRecordedAfterAFailedTransfer(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		time.Sleep(10 * time.Second) // leaders are spread
 		from := r.LeaderOf(0)

@@ -12,6 +12,7 @@ import (
 
 // Two concurrent readers wait for the same calls. In virtual time, this must not block on a sync.Mutex.
 func TestConcurrentReadersShareCalls(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Net.Cut("n2", "n1")
 		cache := peer.NewCache[[]relay.PluginStats](r.Nodes["n1"].Service.Metadata.Peers, peer.MethodPluginStats)

@@ -42,6 +42,7 @@ func stamps(r *replicatest.Cluster, n *replicatest.Node) (latest time.Time) {
 // One node's clock is a month ahead, for two minutes or from its start. Nothing younger than the retention is deleted,
 // no event gets a time in the future, and other nodes lead.
 func TestOneWrongClockDeletesNothing(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -85,6 +86,7 @@ func TestOneWrongClockDeletesNothing(t *testing.T) {
 
 // If all clocks were wrong and moved partitions ahead, these get the right time soon after the clocks are corrected.
 func TestTimeOfPartitionsIsCorrected(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -124,6 +126,7 @@ func TestTimeOfPartitionsIsCorrected(t *testing.T) {
 
 // A single node whose clock jumps ahead deletes nothing by age until the time is confirmed.
 func TestSingleNodeKeepsDataAfterAClockJump(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		var ahead atomic.Int64
@@ -157,6 +160,7 @@ func TestSingleNodeKeepsDataAfterAClockJump(t *testing.T) {
 // All clocks are in the past for a minute, as after a start without NTP. No event gets a time of that minute, which
 // would make it expire early.
 func TestClocksInThePastDoNotDateEvents(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -177,6 +181,7 @@ func TestClocksInThePastDoNotDateEvents(t *testing.T) {
 
 // A node can start while the metadata group has a leader, which takes a majority of the voters.
 func TestNodeStartsWithAMajorityOfTheVoters(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
@@ -211,6 +216,7 @@ func TestNodeStartsWithAMajorityOfTheVoters(t *testing.T) {
 // Every node reports a wrong clock, and a warning is logged once, also if it is the clock of the node that compares
 // them.
 func TestWrongClockIsReportedOnce(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Net.SetFaults(clustertest.Faults{Delay: 50 * time.Millisecond})

@@ -14,6 +14,7 @@ import (
 
 // The placement spreads the preferred leaders, so every node leads partitions.
 func TestEveryNodeLeadsPartitions(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.WaitFor("each partition is led by its preferred leader", func() bool {
 			for _, name := range replicatest.NodeNames {
@@ -44,6 +45,7 @@ func TestEveryNodeLeadsPartitions(t *testing.T) {
 // A node that leads a busy partition gives away its other one. When the load is gone, repeated rebalancing changes
 // nothing.
 func TestBusyNodeLeadsFewerPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leads := func() (by map[string][]int) {

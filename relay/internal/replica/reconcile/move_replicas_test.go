@@ -20,6 +20,7 @@ import (
 // A fourth node joins under load. It answers requests before it has any partition, then gets its replicas, and nothing
 // is lost.
 func TestFourthNodeJoinsUnderLoad(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		l := r.Load(replicatest.NodeNames...)
@@ -63,6 +64,7 @@ func TestFourthNodeJoinsUnderLoad(t *testing.T) {
 
 // An additional node is ready immediately. Its partitions stay where they are until their copies are complete.
 func TestNewNodeIsReadyBeforeItsReplicasArrive(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.AddNode("n4")
 		r.WaitFor("a partition is moving", func() bool {
@@ -79,6 +81,7 @@ func TestNewNodeIsReadyBeforeItsReplicasArrive(t *testing.T) {
 // A node should give up a replica that is needed until another has caught up. In the meantime it still knows the
 // leader.
 func TestNeededReplicaIsNotReleased(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leads := r.LeaderOf(0)
 		rest := slices.DeleteFunc(slices.Clone(replicatest.NodeNames), func(n string) bool { return n == leads })
@@ -113,6 +116,7 @@ func TestNeededReplicaIsNotReleased(t *testing.T) {
 
 // A node is removed under load. Its leaderships and replicas move first, then the node ends. Nothing is lost.
 func TestNodeIsRemovedUnderLoad(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -180,6 +184,7 @@ func startRemoved(r *replicatest.Cluster, name string) {
 
 // All nodes come back with new addresses at once. They find each other through --join, and record the new addresses.
 func TestNodesFindEachOtherAtNewAddresses(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
 		r.Publish(r.Nodes["n1"], "evt_before")
@@ -209,6 +214,7 @@ func TestNodesFindEachOtherAtNewAddresses(t *testing.T) {
 
 // A lagging member does not know a node that has just joined. It must not tell that node that it was removed.
 func TestLaggingMemberDoesNotReportANewNodeAsRemoved(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		lags := replicatest.NodeNames[(slices.Index(replicatest.NodeNames, r.MetaLeader())+1)%3]
 		r.Net.Isolate(lags, replicatest.NodeNames...)
@@ -234,6 +240,7 @@ func TestLaggingMemberDoesNotReportANewNodeAsRemoved(t *testing.T) {
 // Two of three nodes are removed, and one of them is dead. The dead one goes first, because there would be no majority
 // without the other.
 func TestDeadNodeIsRemovedBeforeALiveOne(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Publish(r.Nodes["n1"], "evt_1")
 		r.Kill("n3")
@@ -250,6 +257,7 @@ func TestDeadNodeIsRemovedBeforeALiveOne(t *testing.T) {
 
 // A node rejoins with an empty disk just when its old row is about to be deleted. The new row is kept.
 func TestNodeRejoinsWhileItsOldRowIsDeleted(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
@@ -287,6 +295,7 @@ func TestNodeRejoinsWhileItsOldRowIsDeleted(t *testing.T) {
 
 // A node can leave even if the disks of all others are full: they take over its leaderships and replicas.
 func TestNodeLeavesWhileOtherDisksAreFull(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
 		r.Placed()

@@ -28,6 +28,7 @@ func withFiveNodes(t *testing.T, test func(r *replicatest.Cluster, names []strin
 
 // Two nodes are cut off and keep running, so one of them still leads the old generation when they return.
 func TestLeaderFromBeforeARepairAcceptsNothing(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	withFiveNodes(t, func(r *replicatest.Cluster, names []string) {
 		cut, rest := names[:2], names[2:]
@@ -49,6 +50,7 @@ func TestLeaderFromBeforeARepairAcceptsNothing(t *testing.T) {
 }
 
 func TestPartitionThatOthersReachIsNotLost(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	withFiveNodes(t, func(r *replicatest.Cluster, names []string) {
 		if leader := r.MetaLeader(); slices.Contains(names[:3], leader) { // all nodes must keep their metadata leases
@@ -71,6 +73,7 @@ func TestPartitionThatOthersReachIsNotLost(t *testing.T) {
 }
 
 func TestNodesStayReadyDuringAFailover(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Placed()
 		r.Kill(slices.DeleteFunc(r.Up(), func(name string) bool { return name == r.MetaLeader() })[0])
@@ -86,6 +89,7 @@ func TestNodesStayReadyDuringAFailover(t *testing.T) {
 }
 
 func TestReplacementOfASilentNodeIsToldToWait(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.MetaLeader()
 		name := slices.DeleteFunc(r.Up(), func(name string) bool { return name == leader })[0]
@@ -104,6 +108,7 @@ func TestReplacementOfASilentNodeIsToldToWait(t *testing.T) {
 
 // Releases before format 8 refuse any mark, so there is none while a node may go back to one of them.
 func TestDirectoryRequiresTheFormatInUseOnceAllNodesAreUpgraded(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		opensWithoutFormats := func() bool {
 			disk := r.Nodes["n1"].FS.CrashClone(vfs.CrashCloneCfg{})

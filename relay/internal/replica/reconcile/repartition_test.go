@@ -26,6 +26,7 @@ import (
 // The number of partitions changes under load, up and down. No publish is rejected, and an id is accepted once over all
 // partition sets.
 func TestRepartitionUnderLoad(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -87,6 +88,7 @@ func TestRepartitionUnderLoad(t *testing.T) {
 // The metadata leader dies between any two steps of a repartitioning. The next leader continues, and no event is lost
 // or accepted twice.
 func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -131,6 +133,7 @@ func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
 // When nodes have joined, there are too few partitions, and more are created. That waits until no other node joins, and
 // respects a number that an operator has set.
 func TestNewNodesGetMorePartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithOptions(t, func(o *replica.Options) { o.AutoRepartitionAfter = 30 * time.Second }, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
@@ -158,6 +161,7 @@ func TestNewNodesGetMorePartitions(t *testing.T) {
 }
 
 func TestFoundersKeepTheirPartitions(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	options := func(o *replica.Options) { o.Partitions, o.AutoRepartitionAfter = 3, 30*time.Second }
 	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
@@ -171,6 +175,7 @@ func TestFoundersKeepTheirPartitions(t *testing.T) {
 }
 
 func TestRepartitionNeedsAValidCount(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
 		for partitions, want := range map[int]string{0: relay.CodeInvalid, 65: relay.CodeInvalid, 4: ""} {
@@ -184,6 +189,7 @@ func TestRepartitionNeedsAValidCount(t *testing.T) {
 // With three nodes, new partitions are not created on two of them, because the next failure would make them
 // unavailable.
 func TestRepartitionWaitsForNodes(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Kill("n3")
 		time.Sleep(10 * time.Second)
@@ -199,6 +205,7 @@ func TestRepartitionWaitsForNodes(t *testing.T) {
 // One initial voter of a new partition is dead, and another should give up its replica before it has opened it. The
 // partition still starts.
 func TestPartitionStartsOnItsInitialVoters(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Kill("n3")
 		updatePlacement(r, func(p *relay.Placement) {
@@ -212,6 +219,7 @@ func TestPartitionStartsOnItsInitialVoters(t *testing.T) {
 // Once there are several partition sets, a program that does not know them cannot join, and neither can an upgraded
 // node that went back to the old version.
 func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
@@ -233,6 +241,7 @@ func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
 
 // Old partitions exist while they have data, then are deleted from every disk, also of a node that was down.
 func TestDrainedPartitionsAreDeleted(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")

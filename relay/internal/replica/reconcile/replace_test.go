@@ -16,6 +16,7 @@ import (
 // A node loses its disk and comes back under its name as another server, although the old server was a voter in all
 // groups. Then a dead node is replaced automatically.
 func TestLostDiskAndDeadNodeAreReplaced(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Put(r.Nodes["n1"], "w")
@@ -59,6 +60,7 @@ func leadersOf(r *replicatest.Cluster) []*cluster.Group {
 // A partition waits for a dead node. Another node that loses its disk in the meantime becomes ready again when its
 // replicas are complete.
 func TestLostDiskIsReplacedWhileAnotherNodeIsDown(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		m := r.Nodes["n1"].Service
 		if err := m.Cluster.AddNode(r.Context(), bootstrap.Member{Node: relay.Node{ID: "n4", Address: "n4", CommandFormat: r.Format}, RaftServerID: "n4/0"}); err != nil {
@@ -79,6 +81,7 @@ func TestLostDiskIsReplacedWhileAnotherNodeIsDown(t *testing.T) {
 
 // A dead node is replaced as soon as another node can take over, however long that takes.
 func TestDeadNodeIsReplacedWhenAnotherJoins(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	const after = 5 * time.Minute
 	replicatest.WithOptions(t, func(o *replica.Options) { o.ReplaceDeadAfter = after }, func(r *replicatest.Cluster) {
@@ -115,6 +118,7 @@ func waitForDeadNode(r *replicatest.Cluster) (gives string) {
 
 // A node gets a new replica even if it has to keep another one that should move away.
 func TestReplicaArrivesWhileAnotherCannotLeave(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithOptions(t, func(o *replica.Options) { o.ReplaceDeadAfter = 0 }, func(r *replicatest.Cluster) {
 		gives := waitForDeadNode(r)

@@ -77,6 +77,7 @@ func (s *slowConn) Read(b []byte) (int, error) {
 // A node with a slow connection gets its replicas while events are published all the time, although it never has the
 // newest entry.
 func TestNodeWithASlowConnectionCatchesUp(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		through := r.Nodes["n1"].Service.Publisher

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -38,6 +39,7 @@ func withOldCluster(t *testing.T, test func(r *replicatest.Cluster, restart func
 }
 
 func TestNodeWaitsBesideMembersThatAreTooOld(t *testing.T) {
+	t.Parallel()
 	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
 		restart(state.Format, "n1")
 		n := r.Nodes["n1"]
@@ -53,6 +55,7 @@ func TestNodeWaitsBesideMembersThatAreTooOld(t *testing.T) {
 }
 
 func TestOldNodesCanBeUpgradedTogether(t *testing.T) {
+	t.Parallel()
 	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
 		restart(state.Format, replicatest.NodeNames...)
 		r.Ready()
@@ -65,7 +68,23 @@ func TestOldNodesCanBeUpgradedTogether(t *testing.T) {
 	})
 }
 
+func TestUpgradedNodeThatCannotRegisterBlocksNoOther(t *testing.T) {
+	t.Parallel()
+	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
+		r.Nodes["n3"].SecretFile = replicatest.SecretFileWith([access.KeySize]byte{2}) // of another cluster
+		restart(state.Format, replicatest.NodeNames...)
+
+		r.WaitFor("the others are ready", func() bool {
+			return r.Nodes["n1"].Service.Cluster.Ready() == nil && r.Nodes["n2"].Service.Cluster.Ready() == nil
+		})
+		if r.Nodes["n1"].Service.Metadata.Members.Node("n3").CommandFormat == state.Format {
+			r.Error("n3 has registered with a wrong key")
+		}
+	})
+}
+
 func TestUpgradeEndsWhenALostOldNodeIsRemoved(t *testing.T) {
+	t.Parallel()
 	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
 		r.Kill("n3")
 		restart(state.Format, "n1", "n2")
@@ -84,6 +103,7 @@ func TestUpgradeEndsWhenALostOldNodeIsRemoved(t *testing.T) {
 }
 
 func TestNodeThatIsTooOldCannotJoin(t *testing.T) {
+	t.Parallel()
 	options := func(opt *replica.Options) { opt.NeighbourFormat = state.NeighbourFormat }
 	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
 		old := r.Member("n3")

@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// DeadEvery makes every n-th event a dead letter. 0 means none.
+// DeadEvery makes every n-th event a dead letter. 0 means none. A test that sets it must not run in parallel.
 var DeadEvery atomic.Uint64
 
 // Dispatcher is a dispatcher whose attempts succeed immediately. It checks that it gets each event once and in

@@ -32,6 +32,7 @@ func (f *slowFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) 
 // Compactions may take minutes. The disk is still checked in the meantime, so that a node accepts events as soon as
 // there is space.
 func TestDiskIsCheckedDuringACompaction(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
 		fs := &slowFS{FS: vfs.NewMem()}
@@ -74,6 +75,7 @@ func TestDiskIsCheckedDuringACompaction(t *testing.T) {
 
 // A node that stops does not wait for a compaction.
 func TestCloseDoesNotWaitForACompaction(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fs := &slowFS{FS: vfs.NewMem()}
 		s := replicatest.OpenServiceWith(t, fs, func(o *replica.Options, _ *replica.Consumers) {

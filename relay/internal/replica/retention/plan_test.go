@@ -133,6 +133,7 @@ func TestExpiredFailuresArePassedInChunks(t *testing.T) {
 }
 
 func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	noise := rand.NewChaCha8([32]byte{1})
 	var limit atomic.Int64

@@ -11,6 +11,7 @@ import (
 
 // A plugin is deleted only if all partitions could be asked for events that use it.
 func TestGarbageCollectionNeedsAllPartitions(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.Nodes[r.MetaLeader()]
 		past := []registry.GCCandidate{{Plugin: &relay.Plugin{Store: 1, Name: "a", Version: 1}}}

@@ -39,6 +39,7 @@ func open(t *testing.T, change func(*replica.Options)) (s *replicatest.Instance,
 
 // Deliveries that expire raise a system event for subscribers, and it can be found by its id.
 func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, round := open(t, func(opt *replica.Options) { opt.Partitions = 4 })
 		defer s.Close(t)
@@ -81,6 +82,7 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 }
 
 func TestVersionOfMovedDeliveriesOutlastsTheRetention(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, round := open(t, func(opt *replica.Options) { opt.Retention = func() time.Duration { return 4 * time.Hour } })
 		defer s.Close(t)
@@ -113,6 +115,7 @@ func TestVersionOfMovedDeliveriesOutlastsTheRetention(t *testing.T) {
 // Old versions and chains are deleted when no stored event refers to them. Here one event was held past its retention
 // and is a dead letter.
 func TestUnusedPluginsAreDeleted(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, round := open(t, func(opt *replica.Options) { opt.Retention = func() time.Duration { return 4 * time.Hour } })
 		defer s.Close(t)

@@ -44,6 +44,7 @@ func deletedAfterRound(r *replicatest.Cluster, n *replicatest.Node) (deleted uin
 }
 
 func TestLargestRetentionCounts(t *testing.T) {
+	t.Parallel()
 	longtest.Skip(t)
 	generous := replicatest.NodeNames[2]
 	var hours atomic.Int64
@@ -75,6 +76,7 @@ func TestLargestRetentionCounts(t *testing.T) {
 }
 
 func TestEventsExpireWhileANodeIsOlder(t *testing.T) {
+	t.Parallel()
 	oneOlderNode := func(opt *replica.Options) {
 		if opt.Self.ID == replicatest.NodeNames[2] {
 			opt.Self.CommandFormat = state.Format8
@@ -91,6 +93,7 @@ func TestEventsExpireWhileANodeIsOlder(t *testing.T) {
 }
 
 func TestNodeOverTheLimitAlsoDeletesWhereItFollows(t *testing.T) {
+	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		n := r.Nodes[replicatest.NodeNames[0]]
 		if r.LeaderOf(0) == replicatest.NodeNames[0] {
@@ -114,6 +117,7 @@ func TestNodeOverTheLimitAlsoDeletesWhereItFollows(t *testing.T) {
 }
 
 func TestCapacityExcludesOtherDataOnTheDisk(t *testing.T) {
+	t.Parallel()
 	const gb = 1_000_000_000
 	sharedDisk := func(opt *replica.Options) {
 		opt.FreeDisk = func() (free, total uint64, err error) { return 30 * gb, 100 * gb, nil }
