@@ -8,14 +8,16 @@ FUZZTIME ?= 30s
 PREVIOUS_RELEASE ?= 4e20d78
 # The commits of 0.1.0, 0.2.0 and 0.3.0, whose data directories and backups make slow opens too.
 OLDER_RELEASES ?= abf8cbc ef99a25 a520784
-# Tests of one package that run at once. They outnumber the cores, because tests with processes mostly wait.
-PARALLEL ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
+# Tests of one package that run at once, while each core has a package. Each test may hold a cluster in memory.
+PARALLEL ?= 4
 VULNDB ?= https://vuln.go.dev
 
 # Packages and images are built with make build too. With cgo, a node would manage its memory differently.
 export CGO_ENABLED = 0
 # With the same flags, builds and tests share their compiled packages, also between clones.
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+# Both drop the data for debuggers when they link, so the compiler need not write it.
+shared-flags = -trimpath -gcflags=github.com/omnisales/edgerelay/...=-dwarf=false
+export GOFLAGS := $(filter-out $(shared-flags),$(shell go env GOFLAGS)) $(shared-flags)
 BUILDFLAGS = -ldflags='-s -w'
 OUT = bin/edgerelay
 
@@ -56,6 +58,8 @@ quick: ## Run the short tests of packages without I/O, in under a minute
 		$(addprefix ./relay/internal/,access api/openapi/... intake ratelimit replica/clock replica/placement \
 		state/... systemevent)
 
+# Compilers and simulations need less CPU with more memory.
+test: export GOGC ?= 400
 test: ## Run the tests that need only Go
 	go test -vet=off -parallel $(PARALLEL) -timeout 30m ./...
 
@@ -127,7 +131,7 @@ slow-kubernetes:
 slow-seeds:
 	testdata/schemathesis/install
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
-	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m
+	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m -parallel 1
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
 	$(TEST) ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s

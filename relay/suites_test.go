@@ -71,3 +71,48 @@ func TestNightlyWorkflowRunsEveryPartOfMakeSlow(t *testing.T) {
 		}
 	}
 }
+
+// The Makefile names the tests that it repeats in a larger size. go test passes if a name matches nothing.
+func TestMakefileNamesOnlyTestsThatExist(t *testing.T) {
+	makefile, err := os.ReadFile("../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	selection := regexp.MustCompile(`(?m)^\t.* -run '?([\w|]+).*`)
+	folder := regexp.MustCompile(` (?:\./|-C )([\w/]+)`)
+	commands := selection.FindAllStringSubmatch(strings.ReplaceAll(string(makefile), "\\\n", ""), -1)
+	if len(commands) == 0 {
+		t.Fatal("no command selects tests")
+	}
+
+	for _, command := range commands {
+		var sources []byte
+		for _, dir := range folder.FindAllStringSubmatch(command[0], -1) {
+			sources = append(sources, testSources(t, filepath.Join("..", dir[1]))...)
+		}
+
+		for name := range strings.SplitSeq(command[1], "|") {
+			if !regexp.MustCompile(`\nfunc (Test\w*)?` + name).Match(sources) {
+				t.Errorf("no test matches %s in %s", name, command[0])
+			}
+		}
+	}
+}
+
+func testSources(t *testing.T, dir string) (all []byte) {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, name := range names {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, source...)
+	}
+	return all
+}
