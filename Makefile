@@ -59,8 +59,8 @@ quick: ## Run the short tests of packages without I/O, in under a minute
 		state/... systemevent)
 
 # Compilers and simulations need less CPU with more memory.
-test: export GOGC ?= 400
-test: ## Run the tests that need only Go
+test: export GOGC ?= 300
+test: ## Run the unit and integration tests (needs only Go)
 	go test -vet=off -parallel $(PARALLEL) -timeout 30m ./...
 
 # clustertest has only simulations of package cluster, which make race-all runs.
@@ -70,6 +70,8 @@ race: ## Run the short tests of concurrent packages with the race detector (need
 race-all: ## Run the long tests and those of the CLI with the race detector too (takes hours)
 	$(RACE) -timeout 3h $(sort $(concurrent) $(shell go list ./cmd/edgerelay/internal/...))
 	CGO_ENABLED=1 go test -race -short -timeout 60m ./cmd/edgerelay
+	CGO_ENABLED=1 go test -race -short -timeout 60m -tags e2e ./cmd/edgerelay -run 'E2E_Cluster|E2E_Hostile'
+	$(RACE) -timeout 3h -tags e2e,pebblegozstd ./relay/server/arrivaltest
 
 reference: ## Generate the manual's pages of commands and settings, the sample configuration, the clients' types, and versions
 	go generate ./relay/internal/api/openapi
@@ -85,7 +87,7 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/build
 
 # In a parallel run with test, e2e waits for it, because both choose free ports.
-e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: receivers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
+e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, receivers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
 	testdata/databases/install
 	testdata/receivers/install
 	testdata/schemathesis/install
@@ -133,12 +135,12 @@ slow-seeds:
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m -parallel 1
 	$(TEST) ./relay/server -run Simulation -sim.time 1m
-	$(TEST) ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
+	$(TEST) -tags e2e ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 
 # The packages that mostly simulate clusters take too long, so only make race-all has all their tests.
-simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/... ./relay/server/arrivaltest)
+simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/...)
 
 slow-race:
 	$(RACE) $(filter-out $(simulating),$(concurrent))
@@ -154,7 +156,7 @@ full-size:
 	$(TEST) ./relay/internal/deliver -run 'TestLife|TestDay|TestOrderHoldsAfterRepartitioning' \
 		-life.runs 7 -life.hours 24 -repartition.pause 20ms
 	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
-	$(TEST) ./cmd/edgerelay -run 'TestClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
+	$(TEST) -tags e2e ./cmd/edgerelay -run 'ClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'OutboxSurvivesFaults|Schemathesis' -outbox.rounds 6 -schemathesis.full
 
 vet-systems: ## Run vet for each system that a release has a program for
@@ -202,11 +204,11 @@ torture: ## Run the long tests: crashes, power cuts, bad networks, a million eve
 	go test -tags e2e -count=1 -timeout 60m -run OutboxSurvivesFaults ./cmd/edgerelay -outbox.rounds 160
 	$(MAKE) race-all
 	go test -tags slow -count=5 -timeout 60m -run RepartitionUnderLoad ./cmd/edgerelay
-	go test -tags slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
+	go test -tags e2e,slow -count=1 -timeout 2h -run 'Hostile|MalformedRequests' ./cmd/edgerelay -hostile.requests 100000
 	go test -tags slow -count=1 -timeout 60m -run 'HeavyRestart|Idle|DeadReceivers|ReceiverComesBack' ./cmd/edgerelay -weight.events 1000000
 	go test -C cluster/clustertest -count=1 -timeout 9h -run Simulation -sim.total 100000
 	GOGC=800 go test -C relay/internal/deliver -count=1 -timeout 9h -run Simulation -sim.faults 60 -sim.total 100000
-	go test -C relay/server/arrivaltest -count=1 -timeout 60m -run ArriveSoon -sim.time 30m
+	go test -C relay/server/arrivaltest -tags e2e -count=1 -timeout 60m -run ArriveSoon -sim.time 30m
 	go test -tags e2e -count=1 ./cluster/nettest
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture_Cluster$$' ./cmd/edgerelay -torture.for 30m
 	unshare -m go test -tags e2e -count=1 -v -timeout 60m -run 'TestTorture_Cluster$$' ./cmd/edgerelay -torture.for 30m -torture.nodes 5

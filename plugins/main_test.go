@@ -129,15 +129,6 @@ func guest(tb testing.TB, name string) []byte {
 	return module
 }
 
-// guests lists the guests that set the same field, by the language of their source.
-func guests() []string {
-	names := []string{"set_field", "set_field_as"}
-	if !raced {
-		names = append(names, "set_field_go")
-	}
-	return names
-}
-
 // built contains the compiled guests in Go, by their directories. They are too large for the repository.
 var built = struct {
 	sync.Mutex

@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
-	"slices"
 	"strings"
 	"testing"
 
@@ -19,9 +18,10 @@ func TestSDKsShapeTheRequest(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
 	modules := map[string][]byte{"C": guest(t, "request"), "AssemblyScript": guest(t, "request_as"), "Rust": guest(t, "request_rs")}
-	if !raced {
-		modules["Go"] = goGuest(t, "../testdata/plugins/request")
-	}
+	checkShapedRequests(t, modules)
+}
+
+func checkShapedRequests(t *testing.T, modules map[string][]byte) {
 	in := event("e", `{"name":"Zoë"}`)
 	in.AttemptAt = 1_763_980_260_123
 	sum, mac := sha256.Sum256(in.Body), hmac.New(sha256.New, []byte("key"))
@@ -56,8 +56,12 @@ func TestSDKsShapeTheRequest(t *testing.T) {
 // A module that imports a function can't run on nodes that lack it.
 func TestSDKsImportOnlyWhatPluginsCall(t *testing.T) {
 	t.Parallel()
+	checkImports(t, "set_field", "set_field_as", "redact", "probe", "request")
+}
+
+func checkImports(t *testing.T, guests ...string) {
 	h := openHost(t)
-	for _, name := range slices.Concat(guests(), []string{"redact", "probe", "request"}) {
+	for _, name := range guests {
 		p, err := h.program(guest(t, name))
 		must(t, err)
 		if hasLaterImports(p.module) != (name == "request") {

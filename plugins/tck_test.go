@@ -68,9 +68,6 @@ func TestGuestsConform(t *testing.T) {
 		must(t, err)
 		modules[filepath.Base(file)] = module
 	}
-	if !raced && *guestFlag == "" {
-		modules["set_field in Go"] = guest(t, "set_field_go")
-	}
 	if *guestFlag == "" {
 		modules["set_field in JavaScript"] = guest(t, "set_field_js")
 	}
@@ -78,10 +75,12 @@ func TestGuestsConform(t *testing.T) {
 		if raced && len(module) > 1<<20 {
 			continue
 		}
-		t.Run(name, func(t *testing.T) {
-			for _, fault := range tck.CheckGuest(tckHost{openHost(t)}, module, `{"a":1}`) {
-				t.Error(fault)
-			}
-		})
+		t.Run(name, func(t *testing.T) { checkConforms(t, module) })
+	}
+}
+
+func checkConforms(t *testing.T, module []byte) {
+	for _, fault := range tck.CheckGuest(tckHost{openHost(t)}, module, `{"a":1}`) {
+		t.Error(fault)
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 )
 
-// withTruncations runs a test on three nodes that truncate their logs after each 2 MB.
+// withTruncations runs a test on three nodes that truncate their logs after each 2 MB. Such tests need too
+// much memory to run in parallel.
 func withTruncations(t *testing.T, test func(c *Cluster, leader string, followers []string)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, func(o *cluster.Options) { o.FlushBytes = 2 << 20 })
@@ -51,7 +52,6 @@ func (c *Cluster) snapshotsToConverge() (sent int64) {
 }
 
 func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
-	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, _ []string) {
 		c.writeMegabytes(17)
 		for _, p := range c.Processes() {
@@ -63,7 +63,6 @@ func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
 }
 
 func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
-	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(11)
@@ -75,7 +74,6 @@ func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 }
 
 func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
-	t.Parallel()
 	withTruncations(t, func(c *Cluster, leader string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(11)
@@ -90,7 +88,6 @@ func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 }
 
 func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
-	t.Parallel()
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
 		c.writeMegabytes(17)
@@ -104,7 +101,6 @@ func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
 // A follower's answers are lost, so the leader believes it to be behind and sends its snapshot. Meanwhile the follower
 // has applied more entries and has taken a newer snapshot of its own.
 func TestFollowerWithANewerSnapshotCatchesUp(t *testing.T) {
-	t.Parallel()
 	withTruncations(t, func(c *Cluster, leader string, followers []string) {
 		follower, g := followers[0], c.Process(leader).Group(0)
 		c.Net.Cut(follower, leader)

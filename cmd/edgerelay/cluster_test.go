@@ -2,16 +2,12 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -117,61 +113,4 @@ func (r *trio) leader(i, group int) (leader int) {
 		return leader >= 0
 	})
 	return leader
-}
-
-// TestClusterKill publishes to three nodes as fast as possible. It repeatedly kills a leader with kill -9, and finally
-// all nodes at once. Every acknowledged event reaches every webhook, whichever node acknowledged it.
-func TestClusterKill(t *testing.T) {
-	t.Parallel()
-	seed := testseed.New(t)
-	rng := rand.New(rand.NewPCG(seed, 0))
-	r := startTrio(t)
-	seen := newArrivals()
-	rc := receiveFast(t, seen)
-	hooks := []servertest.Created{apiOf(r.at(0)).Subscribe(t, rc.URL+"/a", ""), apiOf(r.at(1)).Subscribe(t, rc.URL+"/b", `,"max_retries":50`)}
-	stop := make(chan struct{})
-	var publishing sync.WaitGroup
-	var acknowledged atomic.Int64
-	for p := range 6 {
-		publishing.Go(func() {
-			for i := 0; ; i++ {
-				id := fmt.Sprintf("kill-%d-%d", p, i)
-				if !publishUntilAcknowledged(&r.nodes[p%3], id, stop) {
-					return
-				}
-				seen.promise(id)
-				acknowledged.Add(1)
-			}
-		})
-	}
-	for round := range *killRounds {
-		enough := acknowledged.Load() + 200 + rng.Int64N(500)
-		servertest.Eventually(t, "progress", func() bool { return acknowledged.Load() >= enough })
-		victim := r.leader(round%3, rng.IntN(4))
-		r.at(victim).Kill()
-		began, others := time.Now(), acknowledged.Load()
-		servertest.Eventually(t, "progress without it", func() bool { return acknowledged.Load() >= others+200 })
-		t.Logf("%s died; 200 more were acknowledged in %v", child.NodeName(victim), time.Since(began).Round(time.Millisecond))
-		r.again(victim)
-	}
-	for i := range r.nodes {
-		r.at(i).Kill()
-	}
-	r.again(0, 1, 2)
-	enough := acknowledged.Load() + 100
-	servertest.Eventually(t, "progress after all were killed", func() bool { return acknowledged.Load() >= enough })
-	close(stop)
-	publishing.Wait()
-	servertest.Eventually(t, "every acknowledged event at every webhook", func() bool { return len(seen.missing()) == 0 })
-	for i, h := range hooks {
-		servertest.Eventually(t, "every outcome", func() bool {
-			s := apiOf(r.at(2-i)).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
-			return s["pending"] == 0.0 && s["deliveries"].(float64) >= float64(acknowledged.Load())
-		})
-		s := apiOf(r.at(i)).Must(t, 200, "GET", "/api/webhooks/"+h.ID+"/stats", "").Object(t)
-		if got := int64(s["deliveries"].(float64)); got > acknowledged.Load()+6 {
-			t.Errorf("%d deliveries of %d acknowledged events: some were applied twice", got, acknowledged.Load())
-		}
-	}
-	t.Logf("%d events acknowledged, %d deliveries came twice around %d kills", acknowledged.Load(), seen.doubled(), *killRounds+3)
 }

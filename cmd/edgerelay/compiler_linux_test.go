@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -15,7 +17,7 @@ import (
 )
 
 // macOS refuses the compiler's memory limit. Here, the kernel refuses every limit.
-func TestScriptDeliversIfSetrlimitFails(t *testing.T) {
+func TestE2E_ScriptDeliversIfSetrlimitFails(t *testing.T) {
 	t.Parallel()
 
 	// A kernel that supports filters tries to read this one from the address 0.

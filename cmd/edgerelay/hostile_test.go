@@ -35,13 +35,6 @@ var (
 	hostileRequests = flag.Int("hostile.requests", 4000, "how many malformed requests a test sends")
 )
 
-// TestHostile sends malformed requests to every route: HTTP requests with meaningless values, and bytes that aren't
-// HTTP. The API description allows each response, none is a 5xx, and no goroutines are left behind.
-func TestHostile(t *testing.T) {
-	t.Parallel()
-	sendMalformed(t, func(added nodeUsage) bool { return added.goroutines <= 40+20*added.partitions })
-}
-
 // sendMalformed sends malformed requests to a new node, then waits until the usage that they added is acceptable. Some
 // requests add partitions.
 func sendMalformed(t *testing.T, acceptable func(added nodeUsage) bool) {

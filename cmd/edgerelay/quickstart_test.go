@@ -41,17 +41,6 @@ func TestQuickStarts(t *testing.T) {
 	}
 }
 
-func TestManualLeadsFromAShopOrderToXML(t *testing.T) {
-	t.Parallel()
-	skipWithout(t, "bash", "curl", "python3", "openssl")
-
-	const page = "relay/docs/inbound.md"
-	_, second := pasteDocument(t, "../../"+page)
-
-	xml := servertest.CodeBlock(t, page, "## From a shop to an ERP", "xml", 0)
-	second.eventually("the receiver prints the XML", func() bool { return second.shows(strings.TrimSpace(xml)) })
-}
-
 func skipWithout(t *testing.T, tools ...string) {
 	for _, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {

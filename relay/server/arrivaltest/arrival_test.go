@@ -1,3 +1,5 @@
+//go:build e2e
+
 // Package arrivaltest checks one rule on whole nodes in virtual time: if its receiver would accept an event, the event
 // arrives within a bound that follows from the webhook's limits and from the work that was waiting before it.
 //
@@ -24,7 +26,7 @@ func TestMain(m *testing.M) { os.Exit(servertest.Main(m)) }
 
 var only = flag.Int("arrival.only", -1, "run only the scenario with this number, and print its requests")
 
-func TestGoodEventsArriveSoonOnOneNode(t *testing.T) {
+func TestE2E_GoodEventsArriveSoonOnOneNode(t *testing.T) {
 	simulate(t, 48, func(t *testing.T, seed uint64) []servertest.API {
 		n := servertest.Start(t)
 		if seed%2 == 0 {
@@ -34,7 +36,7 @@ func TestGoodEventsArriveSoonOnOneNode(t *testing.T) {
 	})
 }
 
-func TestGoodEventsArriveSoonOnACluster(t *testing.T) {
+func TestE2E_GoodEventsArriveSoonOnACluster(t *testing.T) {
 	simulate(t, 24, func(t *testing.T, seed uint64) (nodes []servertest.API) {
 		size := []int{5, 3, 3}[seed%3]
 		c := servertest.StartCluster(t, size)

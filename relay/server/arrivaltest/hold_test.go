@@ -1,3 +1,5 @@
+//go:build e2e
+
 package arrivaltest
 
 import (
@@ -47,7 +49,7 @@ func putOnHold(t *testing.T, node servertest.API, settings string) *heldWebhook 
 
 func (w *heldWebhook) path() string { return "/api/webhooks/" + w.id }
 
-func TestSuccessfulTestEventEndsAHoldOnAnyNode(t *testing.T) {
+func TestE2E_SuccessfulTestEventEndsAHoldOnAnyNode(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 3)
 		for i := range 3 {
@@ -65,7 +67,7 @@ func TestSuccessfulTestEventEndsAHoldOnAnyNode(t *testing.T) {
 	})
 }
 
-func TestProbeFindsAGoodEventAmongManyBadOnesAfterARestart(t *testing.T) {
+func TestE2E_ProbeFindsAGoodEventAmongManyBadOnesAfterARestart(t *testing.T) {
 	for _, ordered := range []bool{false, true} {
 		t.Run(fmt.Sprint("ordered=", ordered), func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
@@ -95,7 +97,7 @@ func TestProbeFindsAGoodEventAmongManyBadOnesAfterARestart(t *testing.T) {
 	}
 }
 
-func TestKeyThatFailedInAnOutageIsProbedAgain(t *testing.T) {
+func TestE2E_KeyThatFailedInAnOutageIsProbedAgain(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		var up, arrived atomic.Bool
 		rc := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

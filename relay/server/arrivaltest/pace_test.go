@@ -1,3 +1,5 @@
+//go:build e2e
+
 package arrivaltest
 
 import (
@@ -10,7 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestResendKeepsItsPaceAfterAnInterruption(t *testing.T) {
+func TestE2E_ResendKeepsItsPaceAfterAnInterruption(t *testing.T) {
 	const events = 300
 
 	for _, cause := range []string{"pause", "Retry-After", "outage"} {
