@@ -46,6 +46,7 @@ var wrappers = map[string][]string{
 	"github.com/wneessen/go-mail":   {internal + "deliver/mail"},
 	"github.com/coreos/go-oidc":     {api + "/openid"},
 	"golang.org/x/oauth2":           {api + "/openid"},
+	"github.com/fxamacker/cbor":     {internal + "query"},
 	"github.com/aws":                {internal + "deliver/sender"},
 	"github.com/golang-jwt":         {internal + "deliver/token"},
 	"github.com/twmb/franz-go":      {program + "/internal/source", program + "/internal/source/kafkatest"},

@@ -23,7 +23,7 @@ import "github.com/omnisales/edgerelay/relay"
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
-const Format = Format9
+const Format = Format10
 
 // NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
 // to this program. Their data directories and backups still open.
@@ -50,6 +50,8 @@ const (
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
 	// replicas, references, the positions of webhooks, ended sessions, and inbound endpoints.
 	Format9 = 9
+	// Format10 introduced queries that run on the nodes of the partitions.
+	Format10 = 10
 )
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

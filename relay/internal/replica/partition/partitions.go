@@ -61,6 +61,8 @@ type Partitions struct {
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
 
+	servedQueries atomic.Int32 // calls of other nodes in progress
+
 	erased atomic.Int64 // events, by all replicas on this node
 	purges sync.Map     // *purgeRun in progress, by *Partition
 }

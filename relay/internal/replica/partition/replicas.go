@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
@@ -217,15 +218,20 @@ func (p *Partitions) refreshLeaderHints() {
 		case <-p.ctx.Done():
 			return
 		}
-		var calls sync.WaitGroup
+
+		scope := query.Scope{Wait: peer.LeaderWait}
 		for _, partition := range p.Started() {
 			if !partition.IsLocal() {
-				calls.Go(func() { responds(remote{partition, ""}) }) // a wrong leader clears its hint
+				scope.Partitions = append(scope.Partitions, partition.Index)
 			}
 		}
-		calls.Wait()
+		if scope.Partitions != nil {
+			_, _ = emptyQuery.In(p.ctx, p, struct{}{}, scope) // every answer names the leader
+		}
 	}
 }
+
+var emptyQuery = query.Define("empty", func(query.Source, struct{}) (struct{}, error) { return struct{}{}, nil })
 
 // FollowPauses stops and starts the dispatchers of the partitions that this node leads when deliveries are paused or
 // resumed, until the node stops.

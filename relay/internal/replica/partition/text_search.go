@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"context"
 	"runtime"
 	"runtime/metrics"
 	"time"
@@ -62,58 +61,10 @@ func (l localReader) Find(q *partitionstate.Search, before uint64) (*partitionst
 	slots := l.p.partitions.searchSlots
 	select {
 	case slots <- struct{}{}:
-	case <-l.p.ctx.Done():
+	case <-l.ctx.Done():
 		return nil, peer.ErrNoLeader
 	}
 	defer func() { <-slots }()
 	began := time.Now()
 	return q.Find(pausingReader{l, &began}, before)
-}
-
-// textRequest asks another node for partitionstate.Matches.
-type textRequest struct {
-	Search partitionstate.Search
-	Before uint64
-	Stale  bool // the node need not lead the partition
-}
-
-// Find implements partitionstate.Finder. A node of the previous release doesn't know the method. Then, and if the node
-// can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
-func (r remote) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
-	node := r.node
-	if node == "" {
-		var ok bool
-		if node, ok = r.p.Leader(); !ok || node == r.p.peers.Self() {
-			return nil, nil
-		}
-	}
-	part := *q
-	part.Budget = min(part.Budget, remoteBudget)
-	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
-	defer cancel()
-
-	method := peer.MethodFindText
-	if q.Reference != nil {
-		method = peer.MethodFindReference
-	}
-	response, err := r.p.peers.Call(ctx, node, method, r.p.encodeRequest(textRequest{part, before, r.node != ""}))
-	if err != nil {
-		return nil, nil
-	}
-	return peer.ReadJSON[partitionstate.Matches](response)
-}
-
-func (l localReader) serveFind(ctx context.Context, request []byte) ([]byte, error) {
-	args, err := peer.ReadJSON[textRequest](request)
-	if err != nil {
-		return nil, err
-	}
-	if args.Stale {
-		if !l.p.IsLocal() {
-			return nil, peer.ErrNoLeader
-		}
-	} else if err := l.barrier(ctx); err != nil {
-		return nil, err
-	}
-	return peer.JSON(l.Find(&args.Search, args.Before))
 }

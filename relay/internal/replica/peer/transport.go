@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -28,6 +29,7 @@ type Transport struct {
 	members Members
 	logger  *slog.Logger
 	ctx     context.Context // ends when this node stops
+	rests   sync.Map        // the unsent bytes of long calls, by id
 }
 
 // Members are the nodes of the cluster. metadata.Group implements it.
