@@ -82,11 +82,11 @@ func (n *Network) Lost() int {
 func (n *Network) schedule(p *pipe) (at time.Time, ok, inOrder bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cut[[2]string{p.from, p.to}] {
+	if n.cut[[2]string{p.from.name, p.to.name}] || p.from.frozen || p.to.frozen {
 		return at, false, true
 	}
 	delay := n.faults.Delay
-	if only := n.faults.DelayOnly; only != "" && only != p.from && only != p.to {
+	if only := n.faults.DelayOnly; only != "" && only != p.from.name && only != p.to.name {
 		delay = 0
 	}
 	if delay > 0 {
@@ -103,13 +103,17 @@ func (n *Network) schedule(p *pipe) (at time.Time, ok, inOrder bool) {
 			delay, inOrder = delay*4, false
 		}
 	}
-	return time.Now().Add(delay), true, inOrder
+	return time.Now().Add(delay + min(p.from.delay, p.to.delay)), true, inOrder
 }
 
 // Host is the network of one process of a node: its listener and connections.
 type Host struct {
 	net  *Network
 	name string
+
+	// Network.mu guards these.
+	delay  time.Duration
+	frozen bool
 
 	mu    sync.Mutex
 	conns []*conn
@@ -118,6 +122,20 @@ type Host struct {
 
 // Host returns a new host. Its name is the node's.
 func (n *Network) Host(name string) *Host { return &Host{net: n, name: name} }
+
+// SetDelay delays the writes between this host and all others that have the same delay, by exactly that time.
+func (h *Host) SetDelay(delay time.Duration) {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.delay = delay
+}
+
+// Freeze makes the host look like a stopped process: it accepts connections, but nothing passes through them.
+func (h *Host) Freeze() {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.frozen = true
+}
 
 func (h *Host) addConn(c *conn) bool {
 	h.mu.Lock()
@@ -240,7 +258,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if l == nil {
 		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
-	there, back := newPipe(n, h.name, l.host.name), newPipe(n, l.host.name, h.name)
+	there, back := newPipe(n, h, l.host), newPipe(n, l.host, h)
 	a := &conn{in: back, out: there, local: addressOf(h.name), remote: addressOf(address)}
 	b := &conn{in: there, out: back, local: addressOf(address), remote: addressOf(h.name)}
 	if !h.addConn(a) || !l.host.addConn(b) {
@@ -315,7 +333,7 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 // pipe is one direction of a connection.
 type pipe struct {
 	net      *Network
-	from, to string
+	from, to *Host
 	stream   bool
 
 	mu              sync.Mutex
@@ -335,7 +353,7 @@ type packet struct {
 
 const pipeBytes = 4 << 20
 
-func newPipe(n *Network, from, to string) *pipe {
+func newPipe(n *Network, from, to *Host) *pipe {
 	return &pipe{net: n, from: from, to: to, changed: make(chan struct{})}
 }
 

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -10,16 +11,48 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// announceAttention starts to publish system events about what needs attention.
+// announceAttention starts to publish system events about what needs attention, and to count it for the metrics.
 func (n *Node) announceAttention(context.Context) error {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var running sync.WaitGroup
 	running.Go(func() { n.replicas.Outages.Announce(ctx, n.api.Problems()) })
+	running.Go(func() { n.refreshFigures(ctx) })
 
 	n.onStop(func() {
 		cancel()
 		running.Wait()
 	})
+	return nil
+}
+
+// figuresInterval is how often a node of a cluster asks the others what needs attention.
+const figuresInterval = 10 * time.Second
+
+// refreshFigures keeps n.figures current until ctx ends, so that the metrics wait for no other node.
+func (n *Node) refreshFigures(ctx context.Context) {
+	for {
+		if !n.isAlone() {
+			n.figures.Store(new(n.api.Problems().WebhookFigures(partitionstate.AllTenants)))
+		}
+
+		select {
+		case <-time.After(figuresInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (n *Node) isAlone() bool { return len(n.replicas.Metadata.OtherNodes()) == 0 }
+
+// webhookFigures returns the figures of at least one tenant's webhooks, without asking other nodes.
+func (n *Node) webhookFigures(tenant uint32) map[uint32]relay.Attention {
+	if n.isAlone() {
+		return n.api.Problems().WebhookFigures(tenant)
+	}
+	if figures := n.figures.Load(); figures != nil {
+		return *figures
+	}
 	return nil
 }
 
@@ -33,7 +66,7 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 		tenant = only.Ordinal
 	}
 
-	figures, err := n.api.Problems().Figures(tenant, only == nil)
+	figures, err := n.api.Problems().WithRefused(n.webhookFigures(tenant), tenant, only == nil)
 	if err != nil {
 		n.log.Warn("failed to read the counts of refused events", "error", err)
 	}

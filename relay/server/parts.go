@@ -321,17 +321,16 @@ func (n *Node) startEngine(context.Context) error {
 
 func (n *Node) startStreams(context.Context) error {
 	n.streams = stream.New(stream.Options{
-		Readers:          n.replicas.Partitions.ReadLocal,
-		ReadLinearizable: func() ([]state.Reader, error) { return n.replicas.Events.ReadLinearizable(n.ctx) },
-		Repairs:          n.replicas.Partitions.Repairs,
-		Registry:         n.webhooks,
-		MaxStreams:       n.files.streams,
-		OneTenant:        n.keys.OneTenant,
-		Refusals:         n.refusals,
-		RingBytes:        8 << 20,
-		TotalBytes:       n.memory.streams,
-		CursorCodec:      n.keyring.CursorCodec(),
-		Logger:           n.log,
+		Partitions:  n.replicas.Partitions,
+		Repairs:     n.replicas.Partitions.Repairs,
+		Registry:    n.webhooks,
+		MaxStreams:  n.files.streams,
+		OneTenant:   n.keys.OneTenant,
+		Refusals:    n.refusals,
+		RingBytes:   8 << 20,
+		TotalBytes:  n.memory.streams,
+		CursorCodec: n.keyring.CursorCodec(),
+		Logger:      n.log,
 		Encoder: live.Encoder{
 			Registry:       n.webhooks,
 			KeyStore:       n.keys,

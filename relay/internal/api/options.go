@@ -33,6 +33,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/retry"
@@ -110,7 +111,7 @@ type MetaWriter interface {
 
 // EventStore reads committed events and deliveries, and sends them again. partition.Events implements it.
 type EventStore interface {
-	web.Partitions
+	query.Cluster
 	events.Store
 	failures.Replayer
 	problems.Counters

@@ -2,11 +2,10 @@ package deliver
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/queue"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // headUnknown marks a queue that must not start yet. After repartitioning, an ordering key may belong to a new
@@ -14,10 +13,12 @@ import (
 const headUnknown = math.MaxUint64
 
 const (
-	// groupsPerCheck limits how many ordering groups of a lane one check covers.
-	groupsPerCheck = 1024
-	// predecessorRetry is how soon the remaining groups are checked again.
-	predecessorRetry = 100 * time.Millisecond
+	// groupsPerLane and groupsPerCheck limit how many ordering groups one check covers.
+	groupsPerLane  = 1024
+	groupsPerCheck = 64 * groupsPerLane
+	// The remaining groups are checked again after a pause, which grows while the checks start no group.
+	minPredecessorPause = 100 * time.Millisecond
+	maxPredecessorPause = time.Second
 )
 
 // predecessorCheck asks the older partitions for pending deliveries of ordering keys. Its goroutine is one that
@@ -34,6 +35,8 @@ func (c *predecessorCheck) wake() { queue.Wake(c.kick) }
 func (c *predecessorCheck) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+
+	pause := minPredecessorPause
 	for {
 		select {
 		case <-c.kick:
@@ -41,76 +44,70 @@ func (c *predecessorCheck) run() {
 		case <-c.d.quit:
 			return
 		}
-		if c.confirmGroups() {
-			timer.Reset(predecessorRetry)
+
+		pause = min(pause*5/4, maxPredecessorPause)
+		toCheck, waiting := c.takeUnconfirmed()
+		if len(toCheck) > 0 && c.confirmGroups(toCheck) {
+			pause = minPredecessorPause
+		}
+		if waiting {
+			timer.Reset(pause)
 		}
 	}
 }
 
-// confirmGroups starts the ordering groups that have nothing pending in the older partitions. It reports whether others
-// still have to wait.
-func (c *predecessorCheck) confirmGroups() (retry bool) {
-	d, e := c.d, c.d.engine
-	toCheck := map[*lane][]uint64{}
-	e.mu.Lock()
-	for _, l := range d.lanes {
-		if l.ordering != nil && len(l.ordering.unconfirmed) > 0 {
-			n := min(groupsPerCheck, len(l.ordering.unconfirmed))
-			toCheck[l], l.ordering.unconfirmed = l.ordering.unconfirmed[:n:n], l.ordering.unconfirmed[n:]
-			retry = retry || len(l.ordering.unconfirmed) > 0
+// takeUnconfirmed returns the ordering groups for the next check. waiting reports whether any lane had such groups.
+func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane][]uint64, waiting bool) {
+	c.d.engine.mu.Lock()
+	defer c.d.engine.mu.Unlock()
+
+	toCheck = map[*lane][]uint64{}
+	room := groupsPerCheck
+	for _, l := range c.d.lanes {
+		if l.ordering == nil || len(l.ordering.unconfirmed) == 0 {
+			continue
+		}
+
+		waiting = true
+		if n := min(room, groupsPerLane, len(l.ordering.unconfirmed)); n > 0 && !l.paused {
+			toCheck[l] = l.ordering.unconfirmed[:n:n]
+			l.ordering.unconfirmed = l.ordering.unconfirmed[n:]
+			room -= n
 		}
 	}
-	e.mu.Unlock()
-	if len(toCheck) == 0 {
-		return false
+	return toCheck, waiting
+}
+
+// confirmGroups starts the ordering groups that have nothing pending in the older partitions, and reports whether
+// there were any.
+func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bool) {
+	e := c.d.engine
+	asked := map[uint32][]uint64{}
+	for l, ids := range toCheck {
+		asked[l.webhook] = ids
 	}
-	predecessors, err := d.partition.Predecessors()
+	pending, err := c.d.partition.PendingInPredecessors(asked)
 	if err != nil {
 		e.opt.Logger.Debug("failed to ask earlier partitions", "error", err)
+		pending = asked
 	}
+
 	for l, ids := range toCheck {
-		left, any := ids, true
-		if err == nil {
-			left, any = c.pending(predecessors, l.webhook, ids)
-		}
-		retry = retry || len(left) > 0
+		found, any := pending[l.webhook]
+		found = slices.Sorted(slices.Values(found))
+		left := slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool {
+			_, isPending := slices.BinarySearch(found, id)
+			return !isPending
+		})
+		started = started || len(left) < len(ids)
+
 		e.mu.Lock()
-		if d.stopped {
-			e.mu.Unlock()
-			return false
-		}
-		if l.ordering != nil { // the webhook is still ordered
+		if !c.d.stopped && l.ordering != nil { // the webhook is still ordered
 			l.ordering.confirm(ids, left, any)
 		}
 		e.mu.Unlock()
 	}
-	return retry
-}
-
-// pending returns those of a webhook's ordering groups that may have deliveries pending in older
-// partitions. any reports whether other groups may have some.
-func (c *predecessorCheck) pending(
-	predecessors []state.Reader,
-	webhook uint32,
-	ids []uint64,
-) (left []uint64, any bool) {
-	pending := map[uint64]bool{}
-	for _, r := range predecessors {
-		groups, more, err := partitionstate.PendingOrderingGroups(r, webhook, ids)
-		if err != nil {
-			c.d.engine.opt.Logger.Debug("failed to ask an earlier partition", "webhook", webhook, "error", err)
-		}
-		for _, id := range groups {
-			pending[id] = true
-		}
-		any = any || more
-	}
-	for _, id := range ids {
-		if pending[id] {
-			left = append(left, id)
-		}
-	}
-	return left, any
+	return started
 }
 
 // confirm starts the checked ordering groups, except those in left.

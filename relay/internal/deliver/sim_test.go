@@ -395,7 +395,7 @@ func (s *sim) readOne(n *simNode, rng *rand.Rand) {
 	id := fmt.Sprint("evt_", s.ids-rng.IntN(min(s.ids, 20)+1))
 	s.mu.Unlock()
 	call := s.history.begin()
-	readers, err := n.Service.Events.ReadLinearizable(context.Background())
+	readers, err := replicatest.CurrentReaders(context.Background(), n.Service.Partitions)
 	if err != nil || !n.Alive() {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -23,7 +24,7 @@ func (s *sim) check(targets int) {
 	s.eventually("every delivery is final", func() bool {
 		time.Sleep(5 * time.Second)
 		var err error
-		if readers, err = s.some(s.rng).Service.Events.ReadLinearizable(context.Background()); err != nil {
+		if readers, err = replicatest.CurrentReaders(context.Background(), s.some(s.rng).Service.Partitions); err != nil {
 			return false
 		}
 		n, err := s.pending(readers)

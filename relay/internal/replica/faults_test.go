@@ -92,7 +92,7 @@ func TestReadYourWritesThroughFaults(t *testing.T) {
 		if len(acked) < 200 || made.Load() < 10 {
 			r.Errorf("only %d events and %d webhooks: the faults took too long", len(acked), made.Load())
 		}
-		readers, err := r.Nodes["n1"].Service.Events.ReadLinearizable(r.Context())
+		readers, err := replicatest.CurrentReaders(r.Context(), r.Nodes["n1"].Service.Partitions)
 		if err != nil {
 			r.Fatal(err)
 		}

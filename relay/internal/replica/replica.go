@@ -218,6 +218,7 @@ func (s *Service) Start(c Consumers) error {
 	s.Health.serve(s.Metadata.Peers, c)
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
+	s.Outages.Refused.Serve()
 	s.opt.Node.Handle(peer.MethodCanReplace, func(ctx context.Context, from string, _ []byte) ([]byte, error) {
 		return nil, s.Cluster.CanReplace(ctx, from)
 	})

@@ -2,7 +2,6 @@ package replica_test
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"log/slog"
 	"net"
@@ -17,7 +16,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // ids writes only the event id of a message.
@@ -25,7 +23,7 @@ type ids struct{}
 
 func (ids) Event(dst []byte, e *relay.Event) ([]byte, error) { return append(dst, e.ID...), nil }
 
-func (ids) Attempt(dst []byte, _ state.Reader, a *relay.Attempt, _ *relay.Event) ([]byte, error) {
+func (ids) Attempt(dst []byte, a *relay.Attempt, _ []byte, _ *relay.Event) ([]byte, error) {
 	return append(dst, a.EventID...), nil
 }
 
@@ -42,7 +40,7 @@ func listen(r *replicatest.Cluster, n *replicatest.Node) (e *streamListener, sto
 	if err != nil {
 		r.Fatal(err)
 	}
-	hub := stream.New(stream.Options{Readers: n.Service.Partitions.ReadLocal, ReadLinearizable: func() ([]state.Reader, error) { return n.Service.Events.ReadLinearizable(context.Background()) },
+	hub := stream.New(stream.Options{Partitions: n.Service.Partitions,
 		Registry: n.Registry, Encoder: ids{}, OneTenant: func() bool { return true }, MaxStreams: 1, RingBytes: 1 << 20, TotalBytes: 1 << 20, CursorCodec: keys.CursorCodec(), Logger: slog.New(slog.DiscardHandler)})
 	applied := hub.Notify
 	n.Applied.Store(&applied)

@@ -21,20 +21,30 @@ import (
 type Cluster struct {
 	t     testing.TB
 	nodes []atomic.Pointer[Node]
+	join  string   // the addresses of the founders
+	flags []string // of all nodes
 }
 
 // StartCluster starts nodes that form a cluster, and waits until all are ready.
 func StartCluster(t testing.TB, size int, flags ...string) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, nodes: make([]atomic.Pointer[Node], size)}
+	OnOneNode(t, "it starts its own cluster")
+	return startCluster(t, size, flags)
+}
+
+func startCluster(t testing.TB, size int, flags []string) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, nodes: make([]atomic.Pointer[Node], size), flags: flags}
 	addresses, nodes := make([]string, size), make([]*Node, size)
 	for i := range addresses {
 		addresses[i] = FreeAddress()
 	}
+	c.join = strings.Join(addresses, ",")
+
 	for i := range nodes {
 		nodes[i] = newNode(t, t.TempDir(), vfs.NewCrashableMem(), append([]string{
 			"--node-id", nodeName(i), "--cluster-addr", addresses[i],
-			"--join", strings.Join(addresses, ","), "--bootstrap-expect", strconv.Itoa(size),
+			"--join", c.join, "--bootstrap-expect", strconv.Itoa(size),
 		}, flags...))
 	}
 	c.start(nodes)
@@ -69,6 +79,16 @@ func (n *Node) RestartAlone() {
 		n.t.Fatal(err)
 	}
 }
+
+// SetDelay sets how long data takes from one node to another.
+func (c *Cluster) SetDelay(delay time.Duration) {
+	for i := range c.nodes {
+		c.Node(i).host.SetDelay(delay)
+	}
+}
+
+// Freeze makes a node look like a stopped process to all others.
+func (n *Node) Freeze() { n.host.Freeze() }
 
 // LoseDisk kills a node, and leaves it an empty data directory for its next run.
 func (n *Node) LoseDisk() {

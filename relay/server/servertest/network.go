@@ -64,6 +64,9 @@ func (h host) listen(_, address string) (net.Listener, error) {
 }
 
 func (h host) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	if next, ok := balancers.Load(address); ok {
+		address = next.(func() string)()
+	}
 	return h.Dial(ctx, address)
 }
 

@@ -28,17 +28,25 @@ type Node struct {
 	flags    []string
 	log      logBuffer
 	stopOnce sync.Once
+
+	// With -grown, a Node may stand for a whole cluster.
+	cluster *Cluster
+	members []*Node
 }
 
 // Start starts a node with flags of `edgerelay serve`, and waits until it is ready.
 func Start(t testing.TB, flags ...string) *Node {
 	t.Helper()
+	if *grown {
+		return startGrown(t, flags)
+	}
 	return newNode(t, t.TempDir(), vfs.NewCrashableMem(), flags).mustStart()
 }
 
 // StartOnDisk does the same as Start with the databases in a real directory, for tests that look at them.
 func StartOnDisk(t testing.TB, dir string, flags ...string) *Node {
 	t.Helper()
+	OnOneNode(t, "it looks at the files of a node")
 	return newNode(t, dir, nil, flags).mustStart()
 }
 
@@ -56,6 +64,9 @@ func Refusal(t testing.TB, dir string, flags ...string) error {
 func (n *Node) Restart(flags ...string) *Node {
 	n.t.Helper()
 	n.Stop()
+	if n.cluster != nil {
+		return n.cluster.restartAll(flags)
+	}
 	return newNode(n.t, n.Dir, n.disk, flags).mustStart()
 }
 
@@ -115,6 +126,9 @@ func (n *Node) start() error {
 
 // Stop stops the node as SIGTERM does. The test fails if the node does.
 func (n *Node) Stop() {
+	if n.onMembers((*Node).Stop) {
+		return
+	}
 	n.stopOnce.Do(func() {
 		if err := n.server.Stop(); err != nil {
 			n.t.Errorf("the node at %s has failed: %v", n.URL, err)
@@ -124,6 +138,9 @@ func (n *Node) Stop() {
 
 // Kill acts like kill -9: all connections break, and the disk keeps what was written until now.
 func (n *Node) Kill() {
+	if n.onMembers((*Node).Kill) {
+		return
+	}
 	n.stopOnce.Do(func() {
 		n.host.Kill()
 		n.disk = n.Disk()
@@ -147,14 +164,21 @@ func (n *Node) Failure() (err error) {
 
 // Disk returns a copy of the disk with the node's databases, as it is now.
 func (n *Node) Disk() *vfs.MemFS {
+	if n.cluster != nil {
+		OnOneNode(n.t, "it looks at the files of a node")
+	}
 	return n.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
 }
 
 // Log returns everything that the node has logged, as lines of JSON.
-func (n *Node) Log() string {
+func (n *Node) Log() (log string) {
+	for _, member := range n.members {
+		log += member.Log()
+	}
+
 	n.log.mu.Lock()
 	defer n.log.mu.Unlock()
-	return n.log.text.String()
+	return log + n.log.text.String()
 }
 
 type logBuffer struct {

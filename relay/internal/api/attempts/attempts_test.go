@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -23,7 +22,7 @@ func TestSlowAttemptDoesNotHideNewerOnes(t *testing.T) {
 	quick := func(at int64) relay.Attempt { return relay.Attempt{StartedAt: at, DurationUS: 1000} }
 	a := logged{attempts: []relay.Attempt{quick(20_000), quick(40_000), {StartedAt: 11_000, DurationUS: 30_000_000}}}
 	b := logged{attempts: []relay.Attempt{quick(10_000), quick(30_000), quick(50_000)}}
-	list := web.PagedList[relay.Attempt]{
+	list := webtest.List[relay.Attempt]{
 		Read: func(reader state.Reader, _ uint64, _ int) (rows []relay.Attempt, rest uint64, err error) {
 			for i, row := range reader.(logged).attempts {
 				row.LogIndex = uint64(i) + 1

@@ -13,8 +13,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -59,8 +57,15 @@ func newBodies(h Handler, w *relay.Webhook) (*bodies, error) {
 	return b, nil
 }
 
-func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
-	v, err := LoadDetails(reader, a)
+func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
+	e := stored.Event
+	if e != nil && !a.Test {
+		a.EventID = e.ID
+		a.EventType = e.Type
+		a.OrderingKey = e.OrderingKey
+	}
+
+	v, err := stored.Details.Decode()
 	if err != nil {
 		return nil, err
 	}
@@ -70,10 +75,7 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
 		b.explainMissing(s, len(s.Plugins) > 0, "the input and output of plugins are not kept for test events")
 		return s, nil
 	}
-	e, err := partitionstate.LoadEvent(reader, a.Sequence)
-	if err != nil {
-		return nil, err
-	}
+
 	revision, chained := ChainOf(b.Node.Registry, a, v, e)
 	if chained {
 		s.Request.OmitPluginParts(v, b.Node.Registry.Chain(a.Webhook, revision))
@@ -85,10 +87,9 @@ func (b *bodies) load(reader state.Reader, a *relay.Attempt) (*JSON, error) {
 	}
 	if at, replaced := b.Node.Registry.Replaced(a.Webhook, revision); v == nil && replaced && at <= a.StartedAt {
 		// Only the details would say that the attempt used the newer chain.
-		status, err := partitionstate.LoadStatus(reader)
-		if err != nil || a.LogIndex < status.DetailsFrom {
+		if a.LogIndex < stored.DetailsFrom {
 			b.explainNotRebuilt(s, "the plugins had changed before this attempt, and its details are no longer stored")
-			return s, err
+			return s, nil
 		}
 	}
 	if !chained {
@@ -248,9 +249,11 @@ func StepsOf(body json.RawMessage, out *relay.ChainResult) []PluginBodies {
 // SeesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
 // has plugins, or had them when the event was accepted, because they may remove data.
 func SeesPayload(r *web.Request, w *relay.Webhook, ev *relay.Event) bool {
-	if r.Principal.Customer == "" {
-		return true
-	}
-	_, chained := ChainOf(r.Node.Registry, &relay.Attempt{Webhook: w.Ordinal}, nil, ev)
-	return !chained && len(w.Plugins) == 0
+	return r.Principal.Customer == "" || len(w.Plugins) == 0 && !hadPlugins(r.Node.Registry, w.Ordinal, ev)
+}
+
+// hadPlugins reports whether a webhook had plugins when an event was accepted.
+func hadPlugins(from *registry.Registry, webhook uint32, e *relay.Event) bool {
+	_, chained := ChainOf(from, &relay.Attempt{Webhook: webhook}, nil, e)
+	return chained
 }

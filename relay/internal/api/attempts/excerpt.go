@@ -1,13 +1,13 @@
 package attempts
 
 import (
+	"context"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
 // maxExcerpt is the maximum length of a response's excerpt, in characters.
@@ -32,17 +32,15 @@ func ResponseExcerpt(r *web.Request, webhook uint32, v *relay.AttemptDetails) *s
 	return new(FirstCharacters(text, maxExcerpt))
 }
 
-// FailureExcerpt returns the start of the response to a failure's last attempt, or nil if it is not stored.
-func FailureExcerpt(r *web.Request, reader state.Reader, f *relay.Failure) (*string, error) {
-	if f.StatusCode == 0 || f.State != relay.Dead {
-		return nil, nil // there was no response, or newer attempts may have another one
-	}
-	newest, err := partitionstate.LatestDetails(reader, f.Sequence)
-	if err != nil || newest[f.Webhook] == 0 {
-		return nil, err
-	}
-	details, err := DetailsAt(reader, newest[f.Webhook])
-	return ResponseExcerpt(r, f.Webhook, details), err
+// LoadExcerpts returns the ResponseExcerpt for each of some attempts.
+func LoadExcerpts(r *web.Request, keys []query.Key[DetailsKey]) ([]*string, error) {
+	excerpts := make([]*string, len(keys))
+	err := detailsLoader.Load(context.Background(), r.Node.Partitions, keys, func(i int, d StoredDetails) (bool, error) {
+		details, err := d.Decode()
+		excerpts[i] = ResponseExcerpt(r, keys[i].Key.Webhook, details)
+		return true, err
+	})
+	return excerpts, err
 }
 
 // FirstCharacters returns at most limit characters of a text.

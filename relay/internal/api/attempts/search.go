@@ -2,6 +2,7 @@ package attempts
 
 import (
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -22,6 +23,17 @@ type textSearch struct {
 	visible func(*relay.Event) bool
 	events  map[uint64]bool // by sequence
 	rows    int             // cost of the search so far
+}
+
+func newTextSearch(source query.Source, f *logFilter) *textSearch {
+	s := &textSearch{reader: source}
+	if f.Text != "" {
+		s.text = partitionstate.NewTextMatcher(f.Text)
+	}
+	if f.ForCustomer { // otherwise it could confirm a guess of data that a plugin has removed
+		s.visible = func(e *relay.Event) bool { return !f.HasPlugins && !hadPlugins(source.Registry(), f.Webhook, e) }
+	}
+	return s
 }
 
 func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
@@ -53,7 +65,12 @@ func (s *textSearch) data(a *relay.Attempt) ([]byte, error) {
 		}
 		return partitionstate.LoadData(s.reader, a.Sequence)
 	}
-	v, err := LoadDetails(s.reader, a)
+
+	stored, err := DetailsOfAttempt(a).Load(s.reader)
+	if err != nil {
+		return nil, err
+	}
+	v, err := stored.Decode()
 	if v == nil || err != nil {
 		return nil, err
 	}

@@ -10,13 +10,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 const (
-	previewEvents = 1000
 	// previewTime leaves a second for the plugin that is running when it ends, so that the response takes at most 10 s.
 	// Only a call for a large event may take longer.
 	previewTime = 9 * time.Second
@@ -82,7 +79,6 @@ type Previewer struct {
 	MaskBodies bool // secrets are masked in the bodies of differences too
 	// until ends a webhook's comparison when it returns true for an outcome of the second version. It may be nil.
 	until    func(*relay.Event, *previewOutcome) bool
-	readers  []state.Reader
 	Warnings []relay.Warning // about partitions that cannot be read
 	shown    int             // bytes of the bodies in differences
 }
@@ -99,10 +95,6 @@ func (p *Previewer) CompareAll(ctx context.Context, current, changed []*relay.We
 	all, end := []*PreviewJSON{}, time.Now().Add(previewTime)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	p.readers, p.Warnings, err = p.Node.Partitions.ReadBestEffort(ctx)
-	if err != nil {
-		return nil, err
-	}
 
 	for i, w := range current {
 		if i > 0 && time.Until(end) <= 0 {
@@ -124,7 +116,7 @@ func (p *Previewer) CompareAll(ctx context.Context, current, changed []*relay.We
 
 // compare counts the newest events that either version of a webhook subscribes to. It reads the tenant's events and
 // not the webhook's deliveries, because the changed version may want events that the current one did not get.
-func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, changed *relay.Webhook) (readErr error) {
+func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, changed *relay.Webhook) error {
 	before, err := p.newVersion(current, nil)
 	if err != nil {
 		return err
@@ -133,29 +125,26 @@ func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, change
 	if err != nil {
 		return err
 	}
-	for e := range partitionstate.NewestEvents(ctx, p.readers, p.Tenant, p.typesOf(current, changed), &readErr) {
-		if !subscribes(current, e.Event) && !subscribes(changed, e.Event) || p.Node.Registry.Hides(current, e.Event.Type) {
-			continue
-		}
 
-		e.Data, err = partitionstate.LoadData(e.Reader, e.Sequence)
-		if err != nil {
-			return err
-		}
+	recent := eventtypes.Recent{Tenant: p.Tenant, Types: p.typesOf(current, changed)}
+	for _, w := range []*relay.Webhook{current, changed} {
+		subscriber := eventtypes.Subscriber{Events: w.Events, Channels: w.Channels, Customer: w.Customer}
+		recent.Subscribers = append(recent.Subscribers, subscriber)
+	}
 
+	warnings, err := recent.Each(ctx, p.Node.Partitions, func(e *relay.Event) error {
 		if e.Data == nil {
 			s.Skipped++
-		} else if err := p.compareEvent(ctx, s, before, after, e.Event); err != nil {
+		} else if err := p.compareEvent(ctx, s, before, after, e); err != nil {
 			return err
 		}
-		if s.Events++; s.Events == previewEvents {
-			break
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+		s.Events++
+		return nil
+	})
+	if len(warnings) > 0 {
+		p.Warnings = warnings
 	}
-	return readErr
+	return err
 }
 
 func subscribes(w *relay.Webhook, e *relay.Event) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // A customer's list has the events that went to its webhooks. Other events that name the customer are left out,
@@ -22,6 +23,7 @@ func (f *eventFilter) limitToCustomer(r *web.Request) error {
 		}
 	}
 
+	f.Viewer = r.Principal.Customer
 	f.AnyWebhook = []uint32{}
 	for _, w := range r.Node.Registry.OfCustomer(r.Tenant, r.Principal.Customer, 0, math.MaxInt) {
 		f.AnyWebhook = append(f.AnyWebhook, w.Ordinal)
@@ -33,11 +35,13 @@ func (f *eventFilter) limitToCustomer(r *web.Request) error {
 }
 
 // customerDeliveries returns the deliveries of an event that the customer may see.
-func (h Handler) customerDeliveries(e *relay.Event, all []partitionstate.Delivery) []partitionstate.Delivery {
+func customerDeliveries(
+	webhooks *registry.Registry, customer string, e *relay.Event, all []partitionstate.Delivery,
+) []partitionstate.Delivery {
 	return slices.DeleteFunc(all, func(d partitionstate.Delivery) bool {
-		w := h.Node.Registry.Webhook(d.Webhook)
-		own := w != nil && w.Customer == h.Principal.Customer
-		return !own || d.State == relay.Filtered || !h.Node.Registry.Offers(w, e.Type)
+		w := webhooks.Webhook(d.Webhook)
+		own := w != nil && w.Customer == customer
+		return !own || d.State == relay.Filtered || !webhooks.Offers(w, e.Type)
 	})
 }
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
@@ -151,21 +151,16 @@ func (h Handler) readErasureField(raw []byte, q *partitionstate.ReferenceErasure
 // typesWithoutReferences returns the types of the tenants' stored events that no reference can find, sorted. It leaves
 // out system events, which contain no data of other events.
 func (h Handler) typesWithoutReferences(tenants []uint32) ([]string, error) {
-	readers, err := h.Node.Partitions.ReadLinearizable(context.Background())
-	if err != nil {
-		return nil, err
-	}
-
 	names := []string{}
 	for _, tenant := range tenants {
 		references := h.Node.Types.References(tenant)
 		covered := func(name string) bool { return len(references[name]) > 0 || relay.Reserved(name) }
 
-		for _, reader := range readers {
-			stored, err := partitionstate.StoredTypes(reader, tenant)
-			if err != nil {
-				return nil, err
-			}
+		results, err := eventtypes.StoredQuery.Complete(context.Background(), h.Partitions, tenant)
+		if err != nil {
+			return nil, err
+		}
+		for stored := range results.Values {
 			names = append(names, slices.DeleteFunc(stored, covered)...)
 		}
 	}
@@ -205,42 +200,29 @@ func (h Handler) EraseData() error {
 // eventsToErase returns a tenant's events with the id in the path, or only the one that ?ordering_key= selects. If some
 // partitions cannot be read, it returns an error and the events of the others.
 func (h Handler) eventsToErase(tenant uint32) (found []Found, err error) {
-	if query := h.QueryArgs(); query.Has("ordering_key") {
-		f, err := lookUpEvent(h.Partitions, tenant, h.PathID, string(query.Peek("ordering_key")), true)
+	lookup := h.lookupInPath(tenant)
+	if lookup.Keyed {
+		f, err := lookUpEvent(h.Partitions, lookup)
 		if err != nil {
 			return nil, err
 		}
 		return []Found{f}, nil
 	}
-	type position struct {
-		partition int
-		sequence  uint64
+
+	results, err := sameIDQuery.All(context.Background(), h.Partitions, lookup)
+	for _, part := range results.Parts {
+		for _, e := range part.Value {
+			found = append(found, Found{storedEvent: storedEvent{Event: e}, partition: part.Partition})
+		}
 	}
-	seen := map[position]bool{} // FindEvent may visit a partition twice
-	_, err = h.Partitions.FindEvent(context.Background(), tenant, "", h.PathID, func(partition int, reader state.Reader) (bool, error) {
-		sequences, err := partitionstate.AllEvents(reader, tenant, h.PathID)
-		if err != nil {
-			return false, err
-		}
-		for _, sequence := range sequences {
-			e, err := partitionstate.LoadHeader(reader, sequence)
-			if err != nil {
-				return false, err
-			}
-			if at := (position{partition, sequence}); e != nil && !seen[at] {
-				seen[at] = true
-				found = append(found, Found{Event: e, partition: partition})
-			}
-		}
-		return false, nil
-	})
 	if len(found) == 0 {
-		return nil, err
+		return nil, cmp.Or(err, errNotFoundWith(results.Warnings))
 	}
+
 	// Start with the events that still have their data, so that a repeated request continues where the first one
 	// failed.
 	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(a.Event.ErasedAt, b.Event.ErasedAt) })
-	if _, ok := relay.AsError(err); ok {
+	if len(results.Warnings) > 0 {
 		err = &relay.Error{
 			Code: relay.CodeUnavailable,
 			Message: "the event's data is erased, but another event with this id may be on nodes that are down; " +

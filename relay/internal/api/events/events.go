@@ -11,7 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -27,22 +27,22 @@ type Service struct {
 
 // Finder finds events by their ids. partition.Events implements it.
 type Finder interface {
-	// FindEvent calls find for the partitions until it returns true, starting with the one that the event hashes to.
-	FindEvent(ctx context.Context, tenant uint32, orderingKey, id string, find func(reader int,
-		r state.Reader) (found bool, err error)) ([]relay.Warning, error)
+	query.Cluster
+	// HashedTo returns the indexes of the partitions that would accept an event, one for each partition set.
+	HashedTo(tenant uint32, orderingKey, id string) []int
 }
 
 // Store finds, resends and erases events. partition.Events implements it.
 type Store interface {
 	Finder
-	// Resend sends an event to a webhook again. reader is the index of its partition, and sequence its number there.
-	Resend(ctx context.Context, w *relay.Webhook, reader int, sequence uint64, asAccepted bool) (int, error)
+	// Resend sends an event to a webhook again. partition is an index, and sequence the event's number there.
+	Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error)
 	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
-	EndWait(ctx context.Context, webhook uint32, reader int, sequence uint64, giveUp bool) error
+	EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error
 	// SelectChain makes an unfinished delivery use the webhook's current plugins, if all nodes support that.
-	SelectChain(ctx context.Context, webhook uint32, reader int, sequence uint64) (supported bool, err error)
+	SelectChain(ctx context.Context, webhook uint32, partition int, sequence uint64) (supported bool, err error)
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
-	Erase(ctx context.Context, reader int, sequence uint64) error
+	Erase(ctx context.Context, partition int, sequence uint64) error
 	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
 	EraseReference(ctx context.Context, q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error)
 }
@@ -117,15 +117,14 @@ type deliveryJSON struct {
 
 // Get serves GET /api/events/{id}.
 func (h Handler) Get() error {
-	f, err := h.find()
+	lookup := h.lookupInPath(h.Tenant)
+	lookup.LastAttempts = true
+	f, err := lookUpEvent(h.Partitions, lookup)
 	if err != nil {
 		return err
 	}
-	deliveries, err := partitionstate.Deliveries(f.reader, f.Event)
-	if err != nil {
-		return err
-	}
-	s, err := h.newJSON(f.Event, deliveries, len(deliveries))
+
+	s, err := h.newJSON(NewHeadJSON(f.Event, len(f.Deliveries)), f.Event, f.Deliveries)
 	if err != nil {
 		return err
 	}
@@ -134,7 +133,7 @@ func (h Handler) Get() error {
 	} else if f.Event.Data == nil {
 		s.DataDeleted = relay.DeletedForSpace
 	}
-	if err := s.addLastAttempts(h, f, deliveries); err != nil {
+	if err := s.addLastAttempts(h, f); err != nil {
 		return err
 	}
 	if err := s.addFilterErrors(h.Request, f.Event); err != nil {
@@ -146,10 +145,10 @@ func (h Handler) Get() error {
 	return h.Succeed(200, s, f.warnings...)
 }
 
-// newJSON returns the JSON of an event with at most the given number of deliveries.
-func (h Handler) newJSON(e *relay.Event, deliveries []partitionstate.Delivery, maxDeliveries int) (*eventJSON, error) {
-	s := &eventJSON{HeadJSON: NewHeadJSON(e, len(deliveries)), Deliveries: []deliveryJSON{}}
-	for _, d := range deliveries[:min(maxDeliveries, len(deliveries))] {
+// newJSON returns the JSON of an event with some of its deliveries.
+func (h Handler) newJSON(head HeadJSON, e *relay.Event, deliveries []partitionstate.Delivery) (*eventJSON, error) {
+	s := &eventJSON{HeadJSON: head, Deliveries: []deliveryJSON{}}
+	for _, d := range deliveries {
 		item, err := h.newDeliveryJSON(e, d)
 		if err != nil {
 			return nil, err

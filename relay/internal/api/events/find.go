@@ -2,11 +2,11 @@ package events
 
 import (
 	"context"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
 // Ref selects an event in a request body, by its id and, if several events have this id, by its ordering key.
@@ -35,7 +35,7 @@ func (e *Ref) Check() error {
 
 // Find returns the event that the field event_id selects.
 func (e *Ref) Find(partitions Finder, tenant uint32) (Found, error) {
-	f, err := lookUpEvent(partitions, tenant, e.id, e.key, e.keyed)
+	f, err := lookUpEvent(partitions, eventLookup{Tenant: tenant, ID: e.id, OrderingKey: e.key, Keyed: e.keyed})
 	if e, ok := relay.AsError(err); ok {
 		named := *e // other requests may have the same error
 		named.Field = "event_id"
@@ -50,43 +50,50 @@ func errNoEvent() error {
 
 // Found is an event with its partition.
 type Found struct {
-	Event     *relay.Event
+	storedEvent
 	partition int
-	reader    state.Reader
-	warnings  []relay.Warning // about data that may be missing in reader
+	warnings  []relay.Warning // if the partition may lack its newest data
 }
 
-// find returns the event in the path. If there are several events with this id, ?ordering_key= selects one.
-func (h Handler) find() (Found, error) {
-	query := h.QueryArgs()
-	return lookUpEvent(h.Partitions, h.Tenant, h.PathID, string(query.Peek("ordering_key")), query.Has("ordering_key"))
+// lookupInPath selects the event in the path. If there are several with this id, ?ordering_key= selects one.
+func (h Handler) lookupInPath(tenant uint32) eventLookup {
+	args := h.QueryArgs()
+	key := string(args.Peek("ordering_key"))
+	return eventLookup{Tenant: tenant, ID: h.PathID, OrderingKey: key, Keyed: args.Has("ordering_key")}
 }
 
-// lookUpEvent searches the partition that the event hashes to, then all others.
-func lookUpEvent(partitions Finder, tenant uint32, id, key string, keyed bool) (f Found, err error) {
-	search := func(partition int, reader state.Reader) (bool, error) {
-		sequences, err := partitionstate.FindEvents(reader, tenant, id)
+// lookUpEvent first asks the partitions that the event hashes to, so that the state of the others does not matter if it
+// is there. An event with an ordering key is elsewhere if the key is not given.
+func lookUpEvent(partitions Finder, q eventLookup) (Found, error) {
+	var warnings []relay.Warning
+	for _, indexes := range [][]int{partitions.HashedTo(q.Tenant, q.OrderingKey, q.ID), nil} {
+		scope := query.Scope{Partitions: indexes, Wait: query.FullWait}
+		results, err := findQuery.In(context.Background(), partitions, q, scope)
 		if err != nil {
-			return false, err
+			return Found{}, err
 		}
-		for _, sequence := range sequences {
-			e, err := partitionstate.LoadEvent(reader, sequence)
-			if err != nil {
-				return false, err
+
+		warnings = results.Warnings
+		for _, part := range slices.Backward(results.Parts) {
+			if part.Value == nil {
+				continue
 			}
-			if e != nil && (!keyed || e.OrderingKey == key) {
-				f = Found{Event: e, partition: partition, reader: reader}
-				return true, nil
+			if !part.Stale {
+				warnings = nil
 			}
+			return Found{*part.Value, part.Partition, warnings}, nil
 		}
-		return false, nil
 	}
-	warnings, err := partitions.FindEvent(context.Background(), tenant, key, id, search)
-	if err == nil && f.Event == nil {
-		err = errNoEvent()
+	return Found{}, errNotFoundWith(warnings)
+}
+
+// errNotFoundWith returns the error for an event that no partition has returned.
+func errNotFoundWith(warnings []relay.Warning) error {
+	if len(warnings) == 0 {
+		return errNoEvent()
 	}
-	f.warnings = warnings
-	return f, err
+	message := "not found, but some nodes are down: " + warnings[0].Message
+	return &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
 }
 
 // CheckHasData returns an error if the data of an event was deleted.

@@ -2,7 +2,6 @@ package events
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -36,10 +35,8 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 		if err != nil {
 			return err
 		}
-		d, err := deliveryTo(f, w)
+		d := deliveryTo(f, w)
 		switch {
-		case err != nil:
-			return err
 		case d == nil:
 			return &relay.Error{
 				Code:    relay.CodeNotFound,
@@ -78,10 +75,9 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 }
 
 // deliveryTo returns an event's delivery to a webhook, or nil if it has none.
-func deliveryTo(f Found, w *relay.Webhook) (*partitionstate.Delivery, error) {
-	all, err := partitionstate.Deliveries(f.reader, f.Event)
-	if i := slices.IndexFunc(all, func(d partitionstate.Delivery) bool { return d.Webhook == w.Ordinal }); i >= 0 {
-		return &all[i], err
+func deliveryTo(f Found, w *relay.Webhook) *partitionstate.Delivery {
+	if i, ok := f.Event.TargetIndex(w.Ordinal); ok {
+		return &f.Deliveries[i]
 	}
-	return nil, err
+	return nil
 }

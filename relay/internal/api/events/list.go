@@ -1,6 +1,8 @@
 package events
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -8,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
@@ -24,17 +26,12 @@ const textBudget = 30_000
 // /api/events/{id} returns all.
 const shownDeliveries = 100
 
-type eventFilter struct {
-	partitionstate.Search
-	status string
-}
-
 func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
 	f.Search = partitionstate.Search{Store: r.Tenant, Budget: eventBudget}
-	f.status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
-	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.status) // an index finds these deliveries
-	f.WithRow = f.Open && f.status != "pending"
+	f.Status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
+	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.Status) // an index finds these deliveries
+	f.WithRow = f.Open && f.Status != "pending"
 	f.readType(&p)
 	f.Customer = p.Customer()
 	f.ID = p.Get("event_id")
@@ -75,45 +72,32 @@ func (f *eventFilter) readType(p *web.Params) {
 	}
 }
 
-// warnUnindexed warns if a search by reference can't find some older events.
-func (f *eventFilter) warnUnindexed(readers []state.Reader) ([]relay.Warning, error) {
-	var newest int64
-	for _, reader := range readers {
-		if reader == nil {
-			continue
-		}
+// read returns the events of each partition in a window.
+func (f *eventFilter) read(c query.Cluster, window web.Window) (query.Results[web.Rows[listed]], error) {
+	f.Window = window
+	found, err := listQuery.All(context.Background(), c, f)
 
-		acceptedAt, err := f.NewestUnindexed(reader)
-		if err != nil {
-			return nil, err
-		}
-		newest = max(newest, acceptedAt)
+	pages := query.Results[web.Rows[listed]]{Coverage: found.Coverage}
+	var unindexed int64
+	for _, part := range found.Parts {
+		pages.Parts = append(pages.Parts, query.Part[web.Rows[listed]]{Partition: part.Partition, Value: part.Value.Page})
+		unindexed = max(unindexed, part.Value.NewestUnindexed)
 	}
-	if newest == 0 {
-		return nil, nil
+	if unindexed != 0 {
+		pages.Warnings = append(pages.Warnings, warnUnindexed(unindexed))
 	}
+	return pages, err
+}
 
+// warnUnindexed warns that a search by reference may miss the events up to a time, in unix ms.
+func warnUnindexed(newest int64) relay.Warning {
 	until := relay.FormatTime(newest/1000 + 1)
-	return []relay.Warning{{
+	return relay.Warning{
 		Code:  "references_missing",
 		Field: "ref",
 		Message: "older events, from before " + until + ", may be missing, because their type did not have its " +
 			"references yet; to find them, search by text",
-	}}, nil
-}
-
-// passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
-// delivery counts.
-func (f *eventFilter) passes(r *web.Request, deliveries []partitionstate.Delivery) bool {
-	return f.status == "" || slices.ContainsFunc(deliveries, func(d partitionstate.Delivery) bool {
-		return (f.Webhook == 0 || d.Webhook == f.Webhook) && displayState(r.Node.Registry, d).String() == f.status
-	})
-}
-
-// listed is an event on a page, with its deliveries.
-type listed struct {
-	*relay.Event
-	deliveries []partitionstate.Delivery
+	}
 }
 
 // List lists the events of the tenant or of a customer, the last accepted first.
@@ -123,51 +107,51 @@ func (h Handler) List() error {
 		return err
 	}
 
-	isCustomer := h.Principal.Customer != ""
 	lookups := maxCodeLookups
-	list := web.PagedList[listed]{
-		Read: func(reader state.Reader, before uint64, limit int) (rows []listed, rest uint64, err error) {
-			rest, err = f.Run(reader, before, func(e *relay.Event, deliveries []partitionstate.Delivery) bool {
-				if len(rows) == limit {
-					return false
-				}
-				if isCustomer {
-					deliveries = h.customerDeliveries(e, deliveries)
-					if len(deliveries) == 0 {
-						return true
-					}
-				}
-				if f.passes(h.Request, deliveries) {
-					rows = append(rows, listed{e, deliveries})
-				}
-				return true
-			})
-			return rows, rest, err
-		},
+	list := web.PagedList[listed, listedKey, listedEvent]{
+		Read:     func(w web.Window) (query.Results[web.Rows[listed]], error) { return f.read(h.Node.Partitions, w) },
 		Position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
-		Show: func(reader state.Reader, l *listed) (any, error) {
-			e, err := partitionstate.LoadEvent(reader, l.Sequence)
-			if e == nil { // it has expired since the page was read
-				e = l.Event
-			}
-			if err != nil {
-				return nil, err
-			}
-			item, err := h.newJSON(e, l.deliveries, shownDeliveries)
-			if err != nil {
-				return nil, err
-			}
-			if isCustomer {
-				item.HeadJSON = NewHeadJSON(h.customerEvent(e, l.deliveries), len(l.deliveries))
-			}
-			return item, item.addResponseCodes(reader, l, &lookups)
-		},
-	}
-	if f.Text != "" || f.Reference != nil || isCustomer {
-		list.RestAt = partitionstate.AcceptedBelow
-	}
-	if f.Reference != nil {
-		list.Warn = f.warnUnindexed
+		Key:      func(l *listed) listedKey { return l.key(&lookups) },
+		Loader:   listedLoader,
+		Show:     h.newListedJSON,
+		IsSearch: f.isSearch(),
 	}
 	return list.Respond(h.Request)
+}
+
+// maxCodeLookups limits the deliveries of a page whose response code has to be looked up.
+const maxCodeLookups = 500
+
+// key returns what must be loaded to show the event. Only unfinished deliveries lack their response code.
+func (l *listed) key(lookups *int) listedKey {
+	key := listedKey{Sequence: l.Sequence}
+	for _, d := range l.Deliveries {
+		if !d.State.Terminal() && d.Attempts > 0 && d.StatusCode == 0 && *lookups > 0 {
+			key.CodesOf = append(key.CodesOf, d.Webhook)
+			*lookups--
+		}
+	}
+	return key
+}
+
+// newListedJSON returns nil if the event has expired or was hidden since it was listed.
+func (h Handler) newListedJSON(l *listed, loaded listedEvent) (any, error) {
+	e := loaded.Event
+	if e == nil {
+		return nil, nil
+	}
+
+	shown := e
+	if customer := h.Principal.Customer; customer != "" { // the node that has listed it may have older metadata
+		l.Deliveries = customerDeliveries(h.Node.Registry, customer, e, l.Deliveries)
+		if len(l.Deliveries) == 0 {
+			return nil, nil
+		}
+		shown = h.customerEvent(e, l.Deliveries)
+	}
+
+	for i, d := range l.Deliveries {
+		l.Deliveries[i].StatusCode = cmp.Or(d.StatusCode, loaded.Codes[d.Webhook])
+	}
+	return h.newJSON(NewHeadJSON(shown, l.Matched), e, l.Deliveries)
 }

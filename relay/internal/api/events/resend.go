@@ -148,10 +148,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if err != nil {
 		return 0, nil, err
 	}
-	d, err := deliveryTo(f, w)
-	if err != nil {
-		return 0, nil, err
-	}
+	d := deliveryTo(f, w)
 	if err := h.restrictCustomer(w, c, f.Event, d); err != nil {
 		return 0, nil, err
 	}
@@ -177,19 +174,15 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 		if err != nil {
 			return 0, nil, err
 		}
-		d, err := deliveryTo(f, w)
-		if err != nil || d == nil || d.State.Terminal() {
-			return 0, nil, err
+		d := deliveryTo(f, w)
+		if d == nil || d.State.Terminal() {
+			return 0, nil, nil
 		}
 
 		n, waits, err := h.attemptNow(w, f, *d)
 		return n, append(notMoved, waits...), err
 	}
-	status, err := partitionstate.LoadStatus(f.reader)
-	if err != nil {
-		return 0, nil, err
-	}
-	if f.Event.Sequence <= status.ExpiredThrough {
+	if f.Expired {
 		return 0, nil, &relay.Error{
 			Code:  relay.CodeConflict,
 			Field: "event_id",
@@ -255,9 +248,9 @@ func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([
 	}
 
 	for range selectChainTries {
-		d, err := deliveryTo(f, w)
-		if err != nil || d == nil {
-			return nil, err
+		d := deliveryTo(f, w)
+		if d == nil {
+			return nil, nil
 		}
 
 		supported, err := h.Partitions.SelectChain(context.Background(), w.Ordinal, f.partition, f.Event.Sequence)
@@ -295,9 +288,9 @@ func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery
 	}
 
 	reasons := h.newWaitingReasons(f, d)
-	waits, err := reasons.of(d, &deliveryJSON{}, nil, true)
-	if err != nil || waits == nil || n == 1 && waits.Reason == problems.WaitsQueued {
-		return n, nil, err
+	waits := reasons.of(d, &deliveryJSON{}, nil)
+	if waits == nil || n == 1 && waits.Reason == problems.WaitsQueued {
+		return n, nil, nil
 	}
 	if h.Principal.Customer != "" { // the reason may name a plugin or a limit of the node
 		waits.Message = "The delivery is already waiting to be sent."

@@ -8,7 +8,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -22,13 +21,13 @@ type waitingJSON struct {
 // waitingReasons finds out why deliveries of an event wait.
 type waitingReasons struct {
 	*web.Request
-	event  *relay.Event
-	reader state.Reader
-	facts  *problems.Facts // of the webhooks of unfinished deliveries
+	event         *relay.Event
+	behindEarlier map[uint32]bool
+	facts         *problems.Facts // of the webhooks of unfinished deliveries
 }
 
 func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Delivery) *waitingReasons {
-	w := &waitingReasons{Request: h.Request, event: f.Event, reader: f.reader}
+	w := &waitingReasons{Request: h.Request, event: f.Event, behindEarlier: f.BehindEarlier}
 	var webhooks []uint32
 	for _, d := range deliveries {
 		if !d.State.Terminal() {
@@ -41,31 +40,30 @@ func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Deliver
 	return w
 }
 
-// of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil. If detailed is false,
-// the message has only what is in memory.
-func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *relay.Attempt, detailed bool) (*waitingJSON, error) {
+// of returns why a delivery waits, or nil if it is finished. last is its last attempt, or nil.
+func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *relay.Attempt) *waitingJSON {
 	webhook := w.Node.Registry.Webhook(d.Webhook)
 	if d.State.Terminal() || webhook == nil {
-		return nil, nil
+		return nil
 	}
 	all := w.facts.ConditionsOf(webhook)
 	if i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Wait == relay.WaitAllPaused }); i >= 0 {
-		return w.because(all[i]), nil
+		return w.because(all[i])
 	}
 	i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Waiting != "" })
 	if i >= 0 && all[i].Waiting != problems.WaitsQueued {
-		return w.because(all[i]), nil
+		return w.because(all[i])
 	}
-	if ahead, err := w.waitsForEarlier(webhook, d, detailed); ahead || err != nil {
+	if w.behindEarlier[d.Webhook] {
 		message := fmt.Sprintf("An earlier event with the ordering key %s must be delivered first.", w.event.OrderingKey)
-		return &waitingJSON{problems.WaitsOrder, message, nil}, err
+		return &waitingJSON{problems.WaitsOrder, message, nil}
 	}
 	if d.State == relay.Retrying && d.NextAt > w.Node.Now().UnixMilli() {
 		message := "The last attempt was interrupted."
 		if last != nil && last.Error != "" {
 			message = "The last attempt failed" + problems.WithCause(last) + "."
 		}
-		return &waitingJSON{problems.WaitsRetry, message + " Next attempt at " + problems.TimeInText(d.NextAt) + ".", s.LastAttemptAt}, nil
+		return &waitingJSON{problems.WaitsRetry, message + " Next attempt at " + problems.TimeInText(d.NextAt) + ".", s.LastAttemptAt}
 	}
 	since := w.event.AcceptedAt
 	if d.State == relay.Retrying || d.State == relay.Replaying {
@@ -74,7 +72,7 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 	if i >= 0 {
 		waiting := w.because(all[i])
 		waiting.Since = web.TimeOfMS(since)
-		return waiting, nil
+		return waiting
 	}
 	message := "The delivery waits for its turn within the webhook's limits"
 	if webhook.Ordered && w.event.OrderingKey != "" {
@@ -83,21 +81,11 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 	if webhook.Batch != nil {
 		message += " or for its batch to fill"
 	}
-	return &waitingJSON{problems.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}, nil
+	return &waitingJSON{problems.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}
 }
 
 // because returns a condition of the webhook as the reason why a delivery waits.
 func (w *waitingReasons) because(c problems.Condition) *waitingJSON {
 	reason, advice := c.Describe(w.Request, &c)
 	return &waitingJSON{c.Waiting, strings.TrimSpace(reason + " " + advice), web.TimeOfMS(c.Since)}
-}
-
-// waitsForEarlier reports whether an earlier event of the same ordering key has to be delivered first.
-func (w *waitingReasons) waitsForEarlier(webhook *relay.Webhook, d partitionstate.Delivery, detailed bool) (bool, error) {
-	if !webhook.Ordered || w.event.OrderingKey == "" || !detailed {
-		return false, nil
-	}
-	group := relay.OrderingGroup(w.event.OrderingKey, d.State == relay.Replaying)
-	rows, err := partitionstate.ReadOrderingGroup(w.reader, d.Webhook, group, 1)
-	return len(rows) > 0 && rows[0].Sequence < w.event.Sequence, err
 }

@@ -36,13 +36,13 @@ func TestWaitingNamesTheFirstObstacle(t *testing.T) {
 		webhook.Ordinal = 7
 		c.change(webhook)
 		webhooks.Put(webhook)
-		w := s.For(r).newWaitingReasons(Found{Event: &relay.Event{}}, partitionstate.Delivery{Webhook: 7})
-		got, err := w.of(partitionstate.Delivery{Webhook: 7}, &deliveryJSON{}, nil, true)
-		if err != nil || got.Reason != c.reason || got.Message != c.message {
-			t.Errorf("%+v, %v, want %s: %s", got, err, c.reason, c.message)
+		w := s.For(r).newWaitingReasons(Found{storedEvent: storedEvent{Event: &relay.Event{}}}, partitionstate.Delivery{Webhook: 7})
+		got := w.of(partitionstate.Delivery{Webhook: 7}, &deliveryJSON{}, nil)
+		if got.Reason != c.reason || got.Message != c.message {
+			t.Errorf("%+v, want %s: %s", got, c.reason, c.message)
 		}
 	}
-	if got, err := (&waitingReasons{Request: r}).of(partitionstate.Delivery{Webhook: 7, State: relay.Succeeded}, nil, nil, true); got != nil || err != nil {
-		t.Errorf("a finished delivery waits: %+v, %v", got, err)
+	if got := (&waitingReasons{Request: r}).of(partitionstate.Delivery{Webhook: 7, State: relay.Succeeded}, nil, nil); got != nil {
+		t.Errorf("a finished delivery waits: %+v", got)
 	}
 }

@@ -3,6 +3,7 @@ package eventtypes
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -10,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Visible looks up the event types of a tenant. Its errors are responses to the request that named the type.
@@ -131,14 +131,14 @@ func Param(p *web.Params) string {
 		p.Err = Of(p.Request).unknownType(name)
 		return name
 	}
-	readers, warnings, err := p.Node.Partitions.ReadBestEffort(context.Background())
-	if err != nil || len(warnings) > 0 { // a partition that cannot be read may have events of this type
+
+	results, err := StoredQuery.All(context.Background(), p.Node.Partitions, p.Tenant)
+	if err != nil || len(results.Warnings) > 0 { // a partition that cannot be read may have events of this type
 		p.Err = err
 		return name
 	}
-	for _, reader := range readers {
-		if has, err := partitionstate.HasType(reader, p.Tenant, name); err != nil || has {
-			p.Err = err
+	for stored := range results.Values {
+		if slices.Contains(stored, name) {
 			return name
 		}
 	}

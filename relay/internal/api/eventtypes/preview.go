@@ -3,10 +3,10 @@ package eventtypes
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -14,8 +14,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
 
@@ -99,11 +97,17 @@ func (h Handler) readPreview() (*Input, error) {
 // preview checks the newest events of a type until ctx ends. The warnings name the partitions that cannot be read.
 func preview(ctx context.Context, r *web.Request, t *relay.EventType) (*previewJSON, []relay.Warning, error) {
 	p := &previewJSON{Reasons: []reasonJSON{}}
-	readers, unread, err := r.Node.Partitions.ReadBestEffort(ctx)
-	if err == nil {
-		err = p.check(ctx, readers, t)
-	}
-	if err != nil && ctx.Err() == nil {
+	changed := catalogue.TypeOf(t)
+	recent := Recent{Tenant: t.Store, Types: []string{t.Name}}
+	unread, err := recent.Each(ctx, r.Node.Partitions, func(e *relay.Event) error {
+		if e.Data == nil {
+			p.Skipped++
+		} else {
+			p.count(e.ID, changed.Check(e.Data, &schema.Budget{}))
+		}
+		return nil
+	})
+	if err != nil && ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
 		return nil, nil, err
 	}
 
@@ -111,33 +115,6 @@ func preview(ctx context.Context, r *web.Request, t *relay.EventType) (*previewJ
 	slices.SortStableFunc(p.Reasons, func(a, b reasonJSON) int { return b.Events - a.Events })
 	p.Reasons = p.Reasons[:min(len(p.Reasons), previewReasons)]
 	return p, unread, nil
-}
-
-func (p *previewJSON) check(ctx context.Context, readers []state.Reader, t *relay.EventType) (readErr error) {
-	changed := catalogue.TypeOf(t)
-	for e := range partitionstate.NewestEvents(ctx, readers, t.Store, []string{t.Name}, &readErr) {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if strings.HasPrefix(e.ID, relay.TestEventPrefix) {
-			continue // no publisher has sent it
-		}
-
-		data, err := partitionstate.LoadData(e.Reader, e.Sequence)
-		if err != nil {
-			return err
-		}
-
-		if data == nil {
-			p.Skipped++
-		} else {
-			p.count(e.ID, changed.Check(data, &schema.Budget{}))
-		}
-		if p.Checked+p.Skipped == previewEvents {
-			break
-		}
-	}
-	return readErr
 }
 
 // These parts of a message differ between events that have the same fault.

@@ -3,10 +3,9 @@ package failures
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -33,26 +32,19 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 		}
 	}
 
-	// A customer must not hide the failures of the sender's plugins from the sender.
-	var leftOut atomic.Bool
-	allowed := func(f *relay.Failure) bool {
-		if h.Principal.Customer != "" && relay.ParseAttemptError(f.Error).InPlugin() {
-			leftOut.Store(true)
-			return false
-		}
-		return true
+	d := dismissal{
+		Filter:      failureFilter{Webhooks: h.ordinals(w), Event: selected.Event, Cause: selected.Cause()},
+		IDs:         slices.Compact(slices.Sorted(slices.Values(c.ids))),
+		ForCustomer: h.Principal.Customer != "",
+		CountOnly:   c.DryRun,
 	}
-
-	find := findByFilter(h.ordinals(w), selected, allowed)
-	if len(c.ids) > 0 {
-		find = findByID(w.Ordinal, c.ids, allowed)
-	}
-	n, err := h.Partitions.Dismiss(context.Background(), find, c.DryRun)
+	d.Filter.Since, d.Filter.Until = selected.TimeRange()
+	n, leftOut, err := h.dismiss(d)
 	counted := map[string]int{"count": n}
 
 	const message = "deliveries that failed at the sender are not dismissed; replay them, or ask the sender"
 	switch {
-	case err != nil || !leftOut.Load():
+	case err != nil || !leftOut:
 		return h.Result(counted, err)
 	case n == 0:
 		return &relay.Error{Code: relay.CodeConflict, Message: message}
@@ -60,34 +52,25 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 	return h.Succeed(200, counted, relay.Warning{Code: "failed_at_sender", Message: message})
 }
 
-// finder returns the failures to dismiss in a partition.
-type finder = func(state.Reader) ([]partitionstate.DeliveryKey, error)
-
-func findByFilter(webhooks []uint32, selected *relay.ReplayJob, allowed func(*relay.Failure) bool) finder {
-	filter := failureFilter{event: selected.Event, cause: selected.Cause()}
-	filter.since, filter.until = selected.TimeRange()
-	match := func(f *relay.Failure) bool { return filter.passes(f) && allowed(f) }
-
-	return func(r state.Reader) ([]partitionstate.DeliveryKey, error) {
-		return partitionstate.OpenFailures(r, webhooks, match)
+// dismiss returns the number of selected failures. A partition that is unavailable doesn't stop the others.
+func (h Handler) dismiss(d dismissal) (n int, leftOut bool, err error) {
+	results, err := dismissalQuery.All(context.Background(), h.Node.Partitions, d)
+	if err != nil {
+		return 0, false, err
 	}
-}
 
-func findByID(webhook uint32, ids []string, allowed func(*relay.Failure) bool) finder {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-
-	return func(r state.Reader) (found []partitionstate.DeliveryKey, _ error) {
-		for _, id := range ids {
-			f, err := partitionstate.LoadFailure(r, webhook, id)
-			if err != nil {
-				return nil, err
-			}
-			if f != nil && f.Open() && allowed(f) {
-				found = append(found, partitionstate.DeliveryKey{Sequence: f.Sequence, Webhook: webhook})
-			}
-		}
-		return found, nil
+	keys := map[int][]partitionstate.DeliveryKey{}
+	for _, part := range results.Parts {
+		keys[part.Partition] = part.Value.Keys
+		n += part.Value.Count
+		leftOut = leftOut || part.Value.LeftOut
 	}
+
+	err = h.Partitions.Dismiss(context.Background(), keys)
+	if err == nil && len(results.Missing) > 0 {
+		err = query.ErrIncomplete
+	}
+	return n, leftOut, err
 }
 
 func (h Handler) auditDismissal(w *relay.Webhook, selected *relay.ReplayJob) error {

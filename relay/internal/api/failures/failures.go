@@ -8,9 +8,10 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -23,7 +24,7 @@ type Service struct {
 // Replayer sends failed deliveries again, or dismisses them. partition.Events implements it.
 type Replayer interface {
 	Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error)
-	Dismiss(ctx context.Context, find func(state.Reader) ([]partitionstate.DeliveryKey, error), dry bool) (int, error)
+	Dismiss(ctx context.Context, byPartition map[int][]partitionstate.DeliveryKey) error
 }
 
 // Handler serves failed deliveries and their replay. If its methods get no webhook, they are about all webhooks
@@ -73,7 +74,7 @@ func failureStatus(f *relay.Failure) string {
 }
 
 // newJSON returns nil if the failure's webhook was just deleted.
-func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
+func (h Handler) newJSON(f *relay.Failure, ev *relay.Event) (any, error) {
 	w := h.Node.Registry.Webhook(f.Webhook)
 	if w == nil {
 		return nil, nil
@@ -84,10 +85,6 @@ func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
 		LastError:        web.OrNull(h.ShownError(f.Error)),
 		Status:           failureStatus(f),
 		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
-	}
-	ev, err := partitionstate.LoadEvent(reader, f.Sequence)
-	if err != nil {
-		return nil, err
 	}
 	if ev != nil {
 		s.OrderingKey = ev.OrderingKey
@@ -100,16 +97,18 @@ func (h Handler) newJSON(reader state.Reader, f *relay.Failure) (any, error) {
 
 // List lists the dead-letter queue, newest first.
 func (h Handler) List(w *relay.Webhook) error {
-	filter, err := readFailureFilter(h.Request)
+	filter, err := readFailureFilter(h.Request, h.ordinals(w))
 	if err != nil {
 		return err
 	}
-	webhooks := h.ordinals(w)
-	list := web.PagedList[relay.Failure]{
-		Read: func(reader state.Reader, before uint64, limit int) ([]relay.Failure, uint64, error) {
-			return filter.newest(reader, webhooks, before, limit)
+
+	list := web.PagedList[relay.Failure, uint64, *relay.Event]{
+		Read: func(window web.Window) (query.Results[web.Rows[relay.Failure]], error) {
+			return listQuery.All(context.Background(), h.Node.Partitions, listArgs{filter, window})
 		},
 		Position: func(f *relay.Failure) (uint64, int64) { return f.QueueIndex, f.FailedAt },
+		Key:      func(f *relay.Failure) uint64 { return f.Sequence },
+		Loader:   eventtypes.EventLoader,
 		Show:     h.newJSON,
 	}
 	return list.Respond(h.Request)
@@ -235,13 +234,15 @@ func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) (s jobs.ReplayedJ
 }
 
 func (h Handler) mustExist(w *relay.Webhook, id string) error {
-	readers, err := h.Node.Partitions.ReadLinearizable(context.Background())
+	wanted := jobs.FailureIDs{Webhook: w.Ordinal, IDs: []string{id}}
+	results, err := jobs.FailedEventsQuery.Complete(context.Background(), h.Node.Partitions, wanted)
 	if err != nil {
 		return err
 	}
-	for _, reader := range readers {
-		if f, err := partitionstate.LoadFailure(reader, w.Ordinal, id); err != nil || f != nil {
-			return err
+
+	for found := range results.Values {
+		if len(found) > 0 {
+			return nil
 		}
 	}
 	return &relay.Error{

@@ -1,11 +1,11 @@
 package jobs
 
 import (
+	"context"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxAuditedFailures limits how many failures and events an audit record names. The log keeps 100,000 records.
@@ -52,13 +52,15 @@ func (h Handler) FailureDetails(webhook uint32, ids []string) []relay.Change {
 		return nil
 	}
 
+	named := FailureIDs{webhook, ids[:min(len(ids), maxAuditedFailures)]}
+	results, _ := FailedEventsQuery.All(context.Background(), h.Node.Partitions, named)
+
 	var failures, events []string
-	readers, _, _ := h.Readers()
-	for _, id := range ids[:min(len(ids), maxAuditedFailures)] {
-		for _, reader := range readers {
-			if f, err := partitionstate.LoadFailure(reader, webhook, id); err == nil && f != nil {
-				failures = append(failures, f.ID)
-				events = append(events, f.EventID)
+	for _, id := range named.IDs {
+		for found := range results.Values {
+			if event, ok := found[id]; ok {
+				failures = append(failures, id)
+				events = append(events, event)
 				break
 			}
 		}

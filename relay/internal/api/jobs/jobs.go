@@ -2,7 +2,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
@@ -38,9 +38,8 @@ type Jobs interface {
 	Jobs(scope uint32, before uint64, fn func(*relay.ReplayJob) bool) error
 	// AwaitJob returns the job after its last step or when ctx ends. It returns nil if the webhook was deleted.
 	AwaitJob(ctx context.Context, j *relay.ReplayJob) (*relay.ReplayJob, error)
-	JobProgress(j *relay.ReplayJob) (p relay.JobProgress, counted bool, err error)
-	// JobResults may lack deliveries, for example those of a job that is past the retention.
-	JobResults(j *relay.ReplayJob) (relay.JobResults, error)
+	// Statuses returns the status of each job.
+	Statuses(jobs ...*relay.ReplayJob) ([]partitionstate.JobStatus, error)
 	// LeaveOut sets LeftOut of a new job for all webhooks.
 	LeaveOut(ctx context.Context, j *relay.ReplayJob) error
 	// CountJob counts the deliveries that a job would send. whole is false if ctx ended before everything was counted.
@@ -164,7 +163,7 @@ func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (
 		return s, relay.NotFound("the webhook was deleted while the job was running")
 	}
 
-	s.Job, err = h.newJSON(j)
+	s.Job, err = h.loadJSON(j)
 	if err != nil {
 		return s, err
 	}
@@ -232,15 +231,16 @@ type jobJSON struct {
 	LeftOut []leftOutJSON     `json:"left_out,omitempty"`
 }
 
-func (h Handler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
-	p, counted, err := h.Jobs.JobProgress(j)
+func (h Handler) loadJSON(j *relay.ReplayJob) (*jobJSON, error) {
+	statuses, err := h.Jobs.Statuses(j)
 	if err != nil {
 		return nil, err
 	}
-	results, err := h.Jobs.JobResults(j)
-	if err != nil {
-		return nil, err
-	}
+	return h.newJSON(j, statuses[0]), nil
+}
+
+func (h Handler) newJSON(j *relay.ReplayJob, status partitionstate.JobStatus) *jobJSON {
+	p := status.Progress
 	s := &jobJSON{
 		ID: j.ID, Kind: j.Kind, Status: "running", Done: p.Done, Replayed: p.Replayed, Since: web.TimeOfMS(j.Since),
 		Until:      web.TimeOfMS(j.Until),
@@ -254,13 +254,13 @@ func (h Handler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
 		EndedAt:   web.TimeOfMS(max(j.CancelledAt, j.EndedAt)),
 		LeftOut:   h.leftOut(j),
 	}
-	if results.Total() >= p.Replayed {
-		s.Results = &results
+	if status.Results.Total() >= p.Replayed {
+		s.Results = &status.Results
 	}
 	if w := h.Node.Registry.Webhook(j.Webhook); w != nil {
 		s.Webhook = &w.ID
 	}
-	if counted {
+	if status.Counted {
 		s.Count = &p.Count
 	}
 	switch {
@@ -269,7 +269,7 @@ func (h Handler) newJSON(j *relay.ReplayJob) (*jobJSON, error) {
 	case j.EndedAt != 0:
 		s.Status = "finished"
 	}
-	return s, nil
+	return s
 }
 
 // List lists a webhook's jobs, or the jobs for all webhooks if w is nil, newest first.
@@ -282,20 +282,28 @@ func (h Handler) List(w *relay.Webhook) error {
 	if w != nil {
 		scope = w.Ordinal
 	}
-	items, next := []*jobJSON{}, ""
-	var jobErr error
+
+	var page []*relay.ReplayJob
+	next := ""
 	err = h.Jobs.Jobs(scope, before, func(j *relay.ReplayJob) bool {
-		if len(items) == limit {
+		if len(page) == limit {
 			next = h.CursorOf(j.Number + 1)
 			return false
 		}
-		var s *jobJSON
-		s, jobErr = h.newJSON(j)
-		items = append(items, s)
-		return jobErr == nil
+		page = append(page, j)
+		return true
 	})
-	if err = cmp.Or(err, jobErr); err != nil {
+	if err != nil {
 		return err
+	}
+
+	statuses, err := h.Jobs.Statuses(page...)
+	if err != nil {
+		return err
+	}
+	items := make([]*jobJSON, len(page))
+	for i, j := range page {
+		items[i] = h.newJSON(j, statuses[i])
 	}
 	return h.RespondPage(items, next)
 }
@@ -306,7 +314,7 @@ func (h Handler) Get() error {
 	if err != nil {
 		return err
 	}
-	return h.Result(h.newJSON(j))
+	return h.Result(h.loadJSON(j))
 }
 
 // find returns the job in the path.
@@ -336,5 +344,5 @@ func (h Handler) Cancel() error {
 	if err != nil {
 		return err
 	}
-	return h.Result(h.newJSON(j))
+	return h.Result(h.loadJSON(j))
 }

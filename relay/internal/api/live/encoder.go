@@ -7,7 +7,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -29,7 +28,7 @@ func (se Encoder) Event(dst []byte, e *relay.Event) ([]byte, error) {
 }
 
 // Attempt appends the JSON of an attempt, as in the webhook's log.
-func (se Encoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error) {
+func (se Encoder) Attempt(dst []byte, a *relay.Attempt, details []byte, e *relay.Event) ([]byte, error) {
 	w := se.Registry.Webhook(a.Webhook)
 	if w == nil {
 		id, err := se.DeletedWebhook(a.Webhook)
@@ -41,7 +40,7 @@ func (se Encoder) Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay
 			w.Store = e.Store
 		}
 	}
-	v, err := attempts.LoadDetails(r, a)
+	v, err := attempts.StoredDetails(details).Decode()
 	if err != nil {
 		return dst, err
 	}

@@ -50,21 +50,38 @@ func timeToSend(w *relay.Webhook, deliveries int) time.Duration {
 // Figures returns the figures of a tenant, or with partitionstate.AllTenants those of each tenant. Tenants that need
 // no attention have no entry. operator says whether the reader may see all tenants.
 func (s *Service) Figures(tenant uint32, operator bool) (map[uint32]relay.Attention, error) {
-	all := map[uint32]relay.Attention{}
-	add := func(tenant uint32, a relay.Attention) {
-		a.Add(all[tenant])
-		all[tenant] = a
-	}
+	s.Refused.Collect()
+	return s.WithRefused(s.WebhookFigures(tenant), tenant, operator)
+}
 
+// WebhookFigures is Figures without the refused events. It asks other nodes.
+func (s *Service) WebhookFigures(tenant uint32) map[uint32]relay.Attention {
+	all := map[uint32]relay.Attention{}
 	s.eachTroubled(tenant, nil, func(_ *Facts, p Problem) {
 		if p.Webhooks > 0 {
-			add(p.Webhook.Store, p.Attention)
+			p.Add(all[p.Webhook.Store])
+			all[p.Webhook.Store] = p.Attention
 		}
 	})
+	return all
+}
+
+// WithRefused returns the result of Figures from that of WebhookFigures. It asks no other node.
+func (s *Service) WithRefused(
+	webhookFigures map[uint32]relay.Attention, tenant uint32, operator bool,
+) (map[uint32]relay.Attention, error) {
+	all := map[uint32]relay.Attention{}
+	for owner, figures := range webhookFigures {
+		if owner == tenant || tenant == partitionstate.AllTenants {
+			all[owner] = figures
+		}
+	}
 
 	refused, err := s.refusedOf(tenant, operator)
 	for _, r := range refused {
-		add(r.Tenant, relay.Attention{Refused: r.Count})
+		figures := all[r.Tenant]
+		figures.Refused += r.Count
+		all[r.Tenant] = figures
 	}
 	return all, err
 }

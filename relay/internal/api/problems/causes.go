@@ -9,8 +9,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxCause is the length of a response's first line in the cause of a problem, in characters.
@@ -106,19 +104,4 @@ func WithCause(a *relay.Attempt) string {
 		return " with " + cause
 	}
 	return ": " + cause
-}
-
-// lastFailure returns the last failed attempt of a webhook over all partitions, with the reader that has its details,
-// or nil.
-func lastFailure(readers []state.Reader, webhook uint32) (last *relay.Attempt, from state.Reader, err error) {
-	for _, reader := range readers {
-		a, err := partitionstate.LastFailedAttempt(reader, webhook)
-		if err != nil {
-			return nil, nil, err
-		}
-		if a != nil && (last == nil || a.StartedAt > last.StartedAt) {
-			last, from = a, reader
-		}
-	}
-	return last, from, nil
 }

@@ -1,13 +1,11 @@
 package problems
 
 import (
-	"cmp"
+	"context"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -26,13 +24,6 @@ type outageJSON struct {
 	Automatic  int     `json:"automatic"`
 }
 
-const (
-	// maxOutageCost limits the work of one request. The cursor continues after it. Skipping to the tenant's next
-	// webhook costs 1, reading a dead-letter queue queueCost.
-	maxOutageCost = 20_000
-	queueCost     = 100
-)
-
 // ListOutages lists the webhooks that lost deliveries because their receivers were unavailable. Replayed failures do
 // not count.
 func (h Handler) ListOutages() error {
@@ -44,44 +35,32 @@ func (h Handler) ListOutages() error {
 	if err != nil {
 		return err
 	}
-	readers, warnings, err := h.Readers()
+
+	own := slices.DeleteFunc(h.Node.Registry.OfTenant(h.Tenant).Ordinals, func(webhook uint32) bool {
+		return uint64(webhook) < first || only != 0 && webhook != only
+	})
+	results, err := outagesQuery.All(context.Background(), h.Node.Partitions, outagesArgs{own, limit})
 	if err != nil {
 		return err
 	}
-	from := cmp.Or(uint32(first), only)
-	items, next := []*outageJSON{}, ""
-	own := h.Node.Registry.OfTenant(h.Tenant).Ordinals
-	for cost := 0; ; {
-		i, _ := slices.BinarySearch(own, from)
-		if i == len(own) {
-			break
+
+	items := []*outageJSON{}
+	for _, webhook := range own {
+		var outage relay.Outage
+		unread := false
+		for part := range results.Values {
+			outage.Add(part.ByWebhook[webhook])
+			unread = unread || part.Unread == webhook
 		}
-		webhook, ok, err := nextFailed(readers, own[i])
-		if err != nil {
-			return err
+
+		if unread || outage.Deliveries > 0 && len(items) == limit {
+			return h.RespondPage(items, h.CursorOf(uint64(webhook)), results.Warnings...)
 		}
-		if !ok || only != 0 && webhook != only {
-			break
-		}
-		if len(items) == limit || cost >= maxOutageCost {
-			next = h.CursorOf(uint64(webhook))
-			break
-		}
-		from = webhook + 1
-		w := h.Node.Registry.Webhook(webhook)
-		if cost++; w == nil || w.Store != h.Tenant {
-			continue
-		}
-		cost += queueCost
-		o, err := outageOf(readers, webhook)
-		if err != nil {
-			return err
-		}
-		if o.Deliveries > 0 {
-			items = append(items, newOutageJSON(w, &o))
+		if w := h.Node.Registry.Webhook(webhook); w != nil && outage.Deliveries > 0 {
+			items = append(items, newOutageJSON(w, &outage))
 		}
 	}
-	return h.RespondPage(items, next, warnings...)
+	return h.RespondPage(items, "", results.Warnings...)
 }
 
 func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
@@ -97,29 +76,4 @@ func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
 		s.Longer = &p.Name
 	}
 	return s
-}
-
-// nextFailed returns the first webhook at or after an ordinal that has failures in any partition.
-func nextFailed(readers []state.Reader, from uint32) (first uint32, found bool, err error) {
-	for _, reader := range readers {
-		webhook, ok, err := partitionstate.NextFailed(reader, from)
-		if err != nil {
-			return 0, false, err
-		}
-		if ok && (!found || webhook < first) {
-			first, found = webhook, true
-		}
-	}
-	return first, found, nil
-}
-
-func outageOf(readers []state.Reader, webhook uint32) (all relay.Outage, err error) {
-	for _, reader := range readers {
-		o, err := partitionstate.OutageOf(reader, webhook)
-		if err != nil {
-			return all, err
-		}
-		all.Add(o)
-	}
-	return all, nil
 }

@@ -3,6 +3,7 @@ package problems
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"math"
@@ -14,7 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -234,33 +235,67 @@ func (h Handler) List() error {
 	if len(page) < len(rest) {
 		next = h.CursorOf(rest[len(page)].place()...)
 	}
-	items := make([]*problemJSON, len(page))
-	var warnings []relay.Warning
-	if len(page) > 0 {
-		var readers []state.Reader
-		if readers, warnings, err = h.Readers(); err != nil {
-			return err
-		}
-		for i := range page {
-			if items[i], err = h.newJSON(readers, page[i]); err != nil {
-				return err
-			}
-		}
+	items, warnings, err := h.describe(page)
+	if err != nil {
+		return err
 	}
 	return h.WriteEnvelope(200, web.Envelope{Success: true, Data: items, Next: web.OrNull(next), Total: &total, Warnings: warnings})
 }
 
-func (h Handler) newJSON(readers []state.Reader, p *Problem) (*problemJSON, error) {
+// describe returns the JSON of problems. If an error explains one, its message is that error with the response.
+func (h Handler) describe(page []*Problem) ([]*problemJSON, []relay.Warning, error) {
+	items := make([]*problemJSON, len(page))
+	if len(page) == 0 {
+		return items, nil, nil
+	}
+
+	args := make([]historyArgs, len(page))
+	for i, p := range page {
+		args[i] = historyArgs{p.Webhook.Ordinal, p.kind == problemFailures, p.hasFailedAttempts()}
+	}
+	results, err := historyQuery.All(context.Background(), h.Node.Partitions, args)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	histories := make([]history, len(page))
+	var keys []query.Key[attempts.DetailsKey]
+	for i := range histories {
+		for part := range results.Values {
+			histories[i].add(part[i])
+		}
+		if last := histories[i].Last; last != nil {
+			keys = append(keys, last.Details)
+		}
+	}
+	excerpts, err := attempts.LoadExcerpts(h.Request, keys)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for i, p := range page {
+		items[i] = h.newJSON(p, histories[i])
+		if last := histories[i].Last; last != nil {
+			items[i].Message = causeOf(last.StatusCode, last.Error, excerpts[0])
+			excerpts = excerpts[1:]
+		}
+	}
+	return items, results.Warnings, nil
+}
+
+// hasFailedAttempts reports whether the problem is a state that failed attempts have caused.
+func (p *Problem) hasFailedAttempts() bool {
+	failing := p.Wait == relay.WaitOnHold || p.Wait == relay.WaitFailing || p.Wait == relay.WaitPluginFailing
+	return failing && p.kind == p.problem && (p.OnError == "" || p.OnError == relay.OnErrorRetry)
+}
+
+func (h Handler) newJSON(p *Problem, stored history) *problemJSON {
 	w := p.Webhook
 	s := &problemJSON{
 		Webhook: w.ID, Name: w.Name, URL: h.ShownURL(w), Problem: p.kind, State: NewStateJSON(h.Request, p.Condition),
 		Since: web.TimeOfMS(p.Since), FailedDeliveries: p.Failed, UnsentEvents: p.Unsent, Late: p.Late > 0,
+		Pending: stored.Pending.Pending, OldestPendingAt: web.TimeOfMS(stored.Pending.Since),
 	}
-	wait, err := PendingOf(readers, w.Ordinal)
-	if err != nil {
-		return nil, err
-	}
-	s.Pending, s.OldestPendingAt = wait.Pending, web.TimeOfMS(wait.Since)
 	if s.State.Reason != nil {
 		s.Message = *s.State.Reason
 	}
@@ -269,13 +304,15 @@ func (h Handler) newJSON(readers []state.Reader, p *Problem) (*problemJSON, erro
 	case problemUnsent:
 		s.Message = describeUnsent(p.counts.Unsent)
 		s.Since = web.TimeOfMS(p.counts.Unsent.Since)
-		return s, nil
+		return s
 	case problemLate:
 		s.Message = strings.TrimSpace(s.Message + " " + p.describeLate())
 		s.Since = s.OldestPendingAt
-		return s, nil
+		return s
 	case problemFailures:
-		return s, s.describeFailures(h.Request, readers, p)
+		s.Message = fmt.Sprintf("%d deliveries have failed.", p.Failed)
+		s.Since = web.TimeOfMS(stored.FirstFailedAt)
+		return s
 	}
 
 	s.NextAttemptAt = web.TimeOfMS(p.Until)
@@ -286,50 +323,8 @@ func (h Handler) newJSON(readers []state.Reader, p *Problem) (*problemJSON, erro
 		s.EventID, s.OrderingKey = p.EventID, p.OrderingKey
 	case relay.WaitLimit:
 		s.Limit = shownLimit(h.Request, p.Limit)
-	case relay.WaitOnHold, relay.WaitFailing, relay.WaitPluginFailing:
-		if p.OnError == "" || p.OnError == relay.OnErrorRetry { // otherwise no attempt has failed
-			err = s.describeLastFailure(h.Request, readers, p)
-		}
 	}
-	return s, err
-}
-
-// describeLastFailure adds how the last attempt failed, with the start of the response.
-func (j *problemJSON) describeLastFailure(r *web.Request, readers []state.Reader, p *Problem) error {
-	last, reader, err := lastFailure(readers, p.Webhook.Ordinal)
-	if last == nil || err != nil {
-		return err
-	}
-	details, err := attempts.LoadDetails(reader, last)
-	j.Message = causeOf(last.StatusCode, last.Error, attempts.ResponseExcerpt(r, p.Webhook.Ordinal, details))
-	return err
-}
-
-// describeFailures adds since when deliveries have failed, and why the last one did.
-func (j *problemJSON) describeFailures(r *web.Request, readers []state.Reader, p *Problem) error {
-	var since int64
-	var newest *relay.Failure
-	var excerpt *string
-	for _, reader := range readers {
-		first, last, err := partitionstate.FirstAndLastFailure(reader, p.Webhook.Ordinal)
-		if err != nil {
-			return err
-		}
-		if first != nil && (since == 0 || first.FailedAt < since) {
-			since = first.FailedAt
-		}
-		if last != nil && (newest == nil || last.FailedAt > newest.FailedAt) {
-			newest = last
-			if excerpt, err = attempts.FailureExcerpt(r, reader, last); err != nil {
-				return err
-			}
-		}
-	}
-	j.Message, j.Since = fmt.Sprintf("%d deliveries have failed.", p.Failed), web.TimeOfMS(since)
-	if newest != nil {
-		j.Message = causeOf(newest.StatusCode, newest.Error, excerpt)
-	}
-	return nil
+	return s
 }
 
 // sentence returns a text that begins with a capital letter and ends with a full stop.
@@ -339,22 +334,6 @@ func sentence(text string) string {
 		return text
 	}
 	return text + "."
-}
-
-// PendingOf summarizes a webhook's pending deliveries over all partitions.
-func PendingOf(readers []state.Reader, webhook uint32) (all partitionstate.PendingSummary, err error) {
-	for _, reader := range readers {
-		part, err := partitionstate.SummarizePending(reader, webhook)
-		if err != nil {
-			return all, err
-		}
-
-		all.Pending += part.Pending
-		if all.Since == 0 || part.Since > 0 && part.Since < all.Since {
-			all.Since = part.Since
-		}
-	}
-	return all, nil
 }
 
 // WithProblem is the value of the parameter status that selects the webhooks of GET /api/problems.

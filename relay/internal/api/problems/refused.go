@@ -15,6 +15,8 @@ import (
 // RefusedStore keeps the counts of refused events for the whole cluster. outages.Refused implements it.
 type RefusedStore interface {
 	Add(relay.RefusedEvents)
+	// Collect makes the next List include what other nodes have just counted.
+	Collect()
 	List(firstTenant, lastTenant uint32) ([]relay.RefusedEvents, error)
 	Dismiss(ctx context.Context, tenants []uint32) error
 }
@@ -168,6 +170,7 @@ type reasonJSON struct {
 }
 
 func (h Handler) newRefusedJSON() (refusedJSON, error) {
+	h.Refused.Collect()
 	all, err := h.refusedOf(h.Tenant, h.Principal.Role.OfCluster())
 
 	s := refusedJSON{Reasons: []reasonJSON{}}

@@ -1,7 +1,10 @@
 package stats
 
 import (
+	"context"
+
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -15,14 +18,15 @@ type retentionJSON struct {
 
 // Retention responds with the reach of all events, or of the tenant's events if the key belongs to a tenant.
 func (h Handler) Retention() error {
-	readers, warnings, err := h.Readers()
-	if err != nil {
-		return err
+	results, err := horizonsQuery.All(context.Background(), h.Node.Partitions, struct{}{})
+	var all partitionstate.Horizons
+	for part := range results.Values {
+		all.Add(part)
 	}
 
-	reach, err := partitionstate.LoadReach(readers)
+	reach := all.Reach()
 	if err == nil && !h.Principal.Role.OfCluster() {
-		reach, err = reach.OfTenant(readers, h.Tenant)
+		reach, err = h.ownReach(reach)
 	}
 	if err != nil {
 		return err
@@ -33,5 +37,17 @@ func (h Handler) Retention() error {
 		DataSince: web.TimeOfMS(reach.DataSince),
 		IDsSince:  web.TimeOfMS(reach.IDsSince),
 		Shortened: reach.Shortened,
-	}, warnings...)
+	}, results.Warnings...)
+}
+
+// ownReach returns the reach with the times of the tenant's own events, so that it reveals no event of another tenant.
+func (h Handler) ownReach(all partitionstate.Reach) (partitionstate.Reach, error) {
+	results, err := tenantReachQuery.In(context.Background(), h.Node.Partitions, tenantReach{h.Tenant, all}, query.Scope{})
+
+	own := partitionstate.Reach{Shortened: all.Shortened}
+	for part := range results.Values {
+		own.DataSince = partitionstate.Earliest(own.DataSince, part.DataSince)
+		own.IDsSince = partitionstate.Earliest(own.IDsSince, part.IDsSince)
+	}
+	return own, err
 }

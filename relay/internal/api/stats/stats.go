@@ -2,6 +2,7 @@
 package stats
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -94,30 +95,22 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
+	results, err := webhookQuery.All(context.Background(), h.Node.Partitions, w.of(webhook.Ordinal))
+	if err != nil {
+		return err
+	}
+
 	total := partitionstate.Counters{}
-	points := map[int64]partitionstate.Counters{}
-	readers, warnings, err := h.Readers()
-	if err != nil {
-		return err
-	}
-	for _, reader := range readers {
-		slots, err := partitionstate.Stats(reader, webhook.Ordinal, w.since, w.last)
-		if err != nil {
-			return err
-		}
-		for _, slot := range slots {
-			total.Add(slot.Counters)
-			step := slot.Start - slot.Start%w.step
-			if points[step] == nil {
-				points[step] = partitionstate.Counters{}
-			}
-			points[step].Add(slot.Counters)
+	points := series{}
+	var wait partitionstate.PendingSummary
+	for part := range results.Values {
+		wait.Add(part.Pending)
+		for step, counters := range part.Steps {
+			total.Add(counters)
+			points.add(step, counters)
 		}
 	}
-	wait, err := problems.PendingOf(readers, webhook.Ordinal)
-	if err != nil {
-		return err
-	}
+
 	s := summary(total)
 	s.Window, s.Series = web.OrNull(w.name), []point{}
 	s.Since = web.TimeOfMS(w.since)
@@ -129,7 +122,7 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {
 		s.Series = append(s.Series, point{web.TimeOfMS(step), countsOf(points[step])})
 	}
-	return h.Succeed(200, s, warnings...)
+	return h.Succeed(200, s, results.Warnings...)
 }
 
 func summary(c partitionstate.Counters) *statsJSON {

@@ -2,12 +2,12 @@ package stats
 
 import (
 	"cmp"
+	"context"
 	"slices"
-	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -89,14 +89,16 @@ func (h Handler) Totals() error {
 		}
 		owner, tenants = partitionstate.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
 	}
-	readers, warnings, err := h.Readers()
+
+	results, err := totalsQuery.All(context.Background(), h.Node.Partitions, w.of(owner))
 	if err != nil {
 		return err
 	}
-	totals, err := readTotals(readers, owner, w)
-	if err != nil {
-		return err
+	totals := partitionstate.NewTotals()
+	for part := range results.Values {
+		totals.Add(part)
 	}
+
 	s := newTotalsJSON(totals, w, h.Node.Now().UnixMilli())
 	if totals.NoBacklog {
 		s.Backlog.Pending = h.countPending(tenants)
@@ -106,25 +108,7 @@ func (h Handler) Totals() error {
 	if err != nil {
 		return err
 	}
-	return h.Succeed(200, s, warnings...)
-}
-
-// readTotals reads all partitions at the same time, because some may be on other nodes.
-func readTotals(readers []state.Reader, tenant uint32, w statsRange) (*partitionstate.Totals, error) {
-	parts, errs := make([]*partitionstate.Totals, len(readers)), make([]error, len(readers))
-	var wg sync.WaitGroup
-	for i, reader := range readers {
-		wg.Go(func() { parts[i], errs[i] = partitionstate.ReadTotals(reader, tenant, w.since, w.last, w.step) })
-	}
-	wg.Wait()
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
-	}
-	sum := partitionstate.NewTotals()
-	for _, part := range parts {
-		sum.Add(part)
-	}
-	return sum, nil
+	return h.Succeed(200, s, results.Warnings...)
 }
 
 func newTotalsJSON(t *partitionstate.Totals, w statsRange, now int64) *totalsJSON {
@@ -175,10 +159,13 @@ func periodOf(c partitionstate.Counters, ms int64) periodJSON {
 
 // countPending counts the pending deliveries of tenants without totals.
 func (h Handler) countPending(tenants []relay.Tenant) (n int64) {
+	var webhooks []uint32
 	for _, tenant := range tenants {
-		for _, counts := range h.Problems.Partitions.DeliveryCounts(h.Node.Registry.OfTenant(tenant.Ordinal)) {
-			n += int64(counts.Pending)
-		}
+		webhooks = append(webhooks, h.Node.Registry.OfTenant(tenant.Ordinal).Ordinals...)
+	}
+
+	for _, counts := range h.Problems.Partitions.DeliveryCounts(problems.SetOf(webhooks...)) {
+		n += int64(counts.Pending)
 	}
 	return n
 }

@@ -18,6 +18,14 @@ func (c cursor) extendTo(partitions int) cursor {
 	return c
 }
 
+// of returns the position in a partition.
+func (c cursor) of(partition int) partitionstate.FeedPosition {
+	if partition >= len(c) {
+		return partitionstate.FeedPosition{}
+	}
+	return c[partition]
+}
+
 // idCodec encodes the cursors of one tenant as message ids, which are opaque to users.
 type idCodec struct {
 	codec  *access.CursorCodec

@@ -8,7 +8,7 @@
 package stream
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"log/slog"
 	"net"
@@ -18,26 +18,21 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // Encoder writes the data of a message as JSON in one line. live.Encoder implements it.
 type Encoder interface {
 	Event(dst []byte, e *relay.Event) ([]byte, error)
-	// Attempt also gets the attempt's event, nil if there is none.
-	Attempt(dst []byte, r state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error)
+	// Attempt also gets the attempt's stored details and its event. Both may be nil.
+	Attempt(dst []byte, a *relay.Attempt, details []byte, e *relay.Event) ([]byte, error)
 }
 
 // Options configures a Hub. All fields except Repairs and Refusals are required.
 type Options struct {
-	// Readers returns the partitions, always in the same order. New ones are appended, and a deleted one keeps its
-	// index as a partitionstate.EmptyReader.
-	Readers func() []state.Reader
-	// ReadLinearizable is like Readers, and the readers have everything that any node has already shown.
-	ReadLinearizable func() ([]state.Reader, error)
+	Partitions query.Cluster
 	// Repairs returns a number that changes when a partition is repaired; nil: none ever is.
 	Repairs     func() uint32
 	Registry    *registry.Registry
@@ -55,22 +50,25 @@ type Options struct {
 type Hub struct {
 	opt            Options
 	listening      atomic.Bool
-	wake           chan struct{} // signals that entries were applied
-	stop           chan struct{}
+	wake           chan struct{}   // signals that entries were applied
+	ctx            context.Context // ends with Close
+	cancel         context.CancelFunc
 	wg             sync.WaitGroup
 	streams        share.Gate
 	droppedStreams atomic.Int64 // streams that were ended because their client was too slow
 
+	// advancing is a lock that is held while other nodes are asked. It guards position, and is taken before mu.
+	advancing chan struct{}
+	position  cursor // how far the tail goroutine has read, for all tenants
+
 	mu        sync.Mutex
-	position  cursor           // how far the tail goroutine has read, for all tenants
 	tenants   map[uint32]*ring // of the tenants that have streams
 	repairs   uint32           // Options.Repairs when position was set
 	lastGroup int              // wake group of the newest stream
 	conns     map[net.Conn]struct{}
-	closed    bool
 	buffer    []byte // reused by fill
 
-	reading sync.Mutex    // held while a page of past messages is read
+	reading chan struct{} // a lock that is held while a page of past messages is read
 	pages   chan struct{} // semaphore of pages in memory that wait to be written
 }
 
@@ -84,14 +82,16 @@ func New(opt Options) *Hub {
 		opt.Repairs = func() uint32 { return 0 }
 	}
 	h := &Hub{
-		opt:     opt,
-		streams: share.Gate{Resource: relay.ResourceStreams, Refusals: opt.Refusals},
-		wake:    make(chan struct{}, 1),
-		stop:    make(chan struct{}),
-		tenants: map[uint32]*ring{},
-		conns:   map[net.Conn]struct{}{},
-		pages:   make(chan struct{}, maxPages),
+		opt:       opt,
+		streams:   share.Gate{Resource: relay.ResourceStreams, Refusals: opt.Refusals},
+		wake:      make(chan struct{}, 1),
+		advancing: make(chan struct{}, 1),
+		reading:   make(chan struct{}, 1),
+		tenants:   map[uint32]*ring{},
+		conns:     map[net.Conn]struct{}{},
+		pages:     make(chan struct{}, maxPages),
 	}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.wg.Go(h.tail)
 	return h
 }
@@ -99,10 +99,7 @@ func New(opt Options) *Hub {
 // Close ends every stream immediately and rejects new ones. It may be called more than once.
 func (h *Hub) Close() {
 	h.mu.Lock()
-	if !h.closed {
-		h.closed = true
-		close(h.stop)
-	}
+	h.cancel()
 	for c := range h.conns {
 		_ = c.Close() // also unblocks a write; the stream reports its error
 	}
@@ -168,22 +165,22 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 // returns nil if some partition cannot tell its end; the stream then starts at the ring's position.
 func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
 	select {
-	case <-h.stop:
+	case <-h.ctx.Done():
 		return nil, nil // the hub is closed, so serve ends the stream
 	default:
 	}
 	// The id may come from a node that has applied more than this one. And a node that was disconnected would send the
 	// events that it missed as if they were new.
-	readers, err := h.opt.ReadLinearizable()
+	ends, err := endQuery.Complete(h.ctx, h.opt.Partitions, struct{}{})
 	switch {
 	case err != nil && q.After != "":
 		return nil, err
 	case err != nil:
 		return nil, nil // a stream of the other partitions is better than none
 	}
-	end, err := ends(readers)
-	if err != nil || q.After == "" {
-		return end, err
+	end := cursorOf(ends)
+	if q.After == "" {
+		return end, nil
 	}
 	after, err := (idCodec{h.opt.CursorCodec, q.Store}).parse(q.After, len(end))
 	if err != nil {
@@ -221,20 +218,23 @@ func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cu
 
 // enter adds a stream of a tenant. pos is the ring's current end.
 func (h *Hub) enter(conn net.Conn, tenant uint32) (r *ring, pos uint64, group int, err error) {
+	h.advancing <- struct{}{}
+	defer func() { <-h.advancing }()
+	if len(h.listeningTenants()) == 0 && h.ctx.Err() == nil {
+		err = h.moveToEnd()
+	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.closed {
+	if h.ctx.Err() != nil {
 		return nil, 0, 0, nil
 	}
-	if len(h.tenants) == 0 {
-		// Set listening before reading the ends: entries applied after them then wake the tail.
-		h.listening.Store(true)
-		h.repairs = h.opt.Repairs()
-		h.position, err = ends(h.opt.Readers())
-		if err != nil {
-			return nil, 0, 0, err
-		}
+	if err != nil {
+		return nil, 0, 0, err
 	}
+
+	h.listening.Store(true)
+	h.Notify() // for the entries that were applied since moveToEnd
 	r = h.tenants[tenant]
 	if r == nil {
 		r = newRing(idCodec{h.opt.CursorCodec, tenant}, h.position)
@@ -259,174 +259,28 @@ func (h *Hub) leave(conn net.Conn, tenant uint32, r *ring) {
 	h.wg.Done()
 }
 
-// ends returns the end of each partition's feed.
-func ends(readers []state.Reader) (cursor, error) {
-	c := make(cursor, len(readers))
-	for i, r := range readers {
-		s, err := partitionstate.LoadStatus(r)
-		if err != nil {
-			return nil, fmt.Errorf("read a partition's status: %w", err)
-		}
-		c[i] = s.FeedEnd()
-	}
-	return c, nil
-}
-
-// The tail goroutine wakes the streams in groups, one after the other. The more streams there are, the longer it waits
-// before it wakes a group again. A few large writes cost less than many small ones, and other work of the node waits
-// for the writes of one group, not of all.
-const (
-	groups = 16
-	// restPerStream limits waking and writing, which take 20 to 30 µs per stream, to about half a core at any event
-	// rate.
-	restPerStream = 50 * time.Microsecond
-	restAtMost    = 100 * time.Millisecond
-	// restTogether: with a shorter pause than this, all groups are woken together.
-	restTogether = 8 * time.Millisecond
-	pageSteps    = 256
-)
-
-// tail reads applied data into the rings and wakes the streams.
-func (h *Hub) tail() {
-	rest := time.NewTimer(0)
-	defer rest.Stop()
-	next, behind := 0, 0 // the next group to wake, and how many groups may have unread messages
-	for {
-		if behind == 0 {
-			select {
-			case <-h.wake:
-				behind = groups // all, because a stream that catches up may have filled the rings itself
-			case <-h.stop:
-				return
-			}
-		}
-		select {
-		case <-rest.C:
-		case <-h.stop:
-			return
-		}
-		if h.readAll() {
-			behind = groups
-		}
-		most := min(time.Duration(h.streams.Open())*restPerStream, restAtMost)
-		if most < restTogether {
-			for i := range groups {
-				h.wakeGroup(i)
-			}
-			behind = 0
-			rest.Reset(most)
-			continue
-		}
-		h.wakeGroup(next)
-		next, behind = (next+1)%groups, behind-1
-		rest.Reset(most / groups)
-	}
-}
-
-// readAll reads until the end of the state. It reports whether any ring got a message.
-func (h *Hub) readAll() (any bool) {
-	h.endAfterRepair()
-	for {
-		filled, more, err := h.advance()
-		if err != nil {
-			h.opt.Logger.Error("failed to read new events for the streams", "error", err) // the next wake tries again
-		}
-		if any = any || filled; !more {
-			return any
-		}
-	}
-}
-
-// endAfterRepair ends all streams if a partition was repaired. It may have less than they have seen, so they would miss
-// its new messages. Clients resume with their last id, which begin limits to the new end.
-func (h *Hub) endAfterRepair() {
+// listeningTenants returns the tenants that have streams.
+func (h *Hub) listeningTenants() map[uint32]bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.tenants) == 0 || h.repairs == h.opt.Repairs() {
-		return
+
+	tenants := make(map[uint32]bool, len(h.tenants))
+	for tenant := range h.tenants {
+		tenants[tenant] = true
 	}
-	clear(h.tenants)
-	h.listening.Store(false)
-	for c := range h.conns {
-		_ = c.Close()
-	}
+	return tenants
 }
 
-func (h *Hub) wakeGroup(i int) {
+// moveToEnd sets the position to the end of each partition's feed.
+func (h *Hub) moveToEnd() error {
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, r := range h.tenants {
-		r.wake(i)
-	}
-}
+	h.repairs = h.opt.Repairs()
+	h.mu.Unlock()
 
-// advance reads one page of each partition into the rings. It holds mu, so a stream can only enter between two pages.
-func (h *Hub) advance() (filled, more bool, err error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if len(h.tenants) == 0 {
-		return false, false, nil
+	ends, err := endQuery.In(h.ctx, h.opt.Partitions, struct{}{}, query.Scope{})
+	if len(ends.Missing) > 0 {
+		return query.ErrIncomplete
 	}
-	rings, readers := map[*ring]bool{}, h.opt.Readers()
-	h.position = h.position.extendTo(len(readers))
-	for p, r := range readers {
-		again, partitionErr := h.advanceIn(p, r, rings)
-		// A partition without a leader does not block the others.
-		more, err = more || again, errors.Join(err, partitionErr)
-	}
-	for _, r := range h.tenants {
-		r.publish(h.position, rings[r])
-	}
-	return len(rings) > 0, more, err
-}
-
-// advanceIn reads one page of a partition. more reports whether there are further pages.
-func (h *Hub) advanceIn(p int, r state.Reader, rings map[*ring]bool) (more bool, err error) {
-	status, err := partitionstate.LoadStatus(r)
-	if err != nil {
-		return false, err
-	}
-	to := status.FeedEnd()
-	if !(cursor{h.position[p]}).within(cursor{to}) {
-		return false, nil // the reader is another replica than before, which has applied less
-	}
-	steps, reached, err := partitionstate.ReadFeed(r, h.position[p], to, pageSteps, h.wanted())
-	if err != nil {
-		return false, err
-	}
-	for i := range steps {
-		h.position[p] = steps[i].FeedPosition
-		if to := h.fill(r, &steps[i]); to != nil {
-			rings[to] = true
-		}
-	}
-	h.position[p] = reached
-	return reached != to, nil
-}
-
-func (h *Hub) wanted() partitionstate.FeedFilter {
-	return partitionstate.FeedFilter{
-		Store: func(tenant uint32) bool { return h.tenants[tenant] != nil },
-		Webhook: func(webhook uint32) bool {
-			w := h.opt.Registry.Webhook(webhook)
-			return w == nil || h.tenants[w.Store] != nil
-		},
-	}
-}
-
-// fill adds a record to its tenant's ring and returns the ring, or nil if the tenant has no streams.
-func (h *Hub) fill(r state.Reader, s *partitionstate.FeedRecord) *ring {
-	tenant, known := h.tenantOf(s)
-	to := h.tenants[tenant]
-	if !known || to == nil {
-		return nil
-	}
-	message, err := h.appendMessage(h.buffer[:0], to.ids, h.position, r, s)
-	h.buffer = message
-	if err != nil {
-		h.opt.Logger.Error("failed to write a stream message", "error", err) // the details are unreadable, so a retry would not help
-		return nil
-	}
-	to.add(message, filterKeyOf(s), min(h.opt.RingBytes, h.opt.TotalBytes/len(h.tenants)))
-	return to
+	h.position = cursorOf(ends)
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -42,7 +41,7 @@ func passes(q *relay.StreamRequest, l *filterKey) bool {
 
 // appendMessage writes the message of a record. Its id is the position after the record. The JSON has no line breaks,
 // so it needs no escaping.
-func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, s *partitionstate.FeedRecord) ([]byte, error) {
+func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, s *record) ([]byte, error) {
 	start := len(dst)
 	kind := relay.StreamEvent
 	if s.Attempt != nil {
@@ -53,7 +52,7 @@ func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, 
 	dst = append(dst, "\ndata: "...)
 	var err error
 	if s.Attempt != nil {
-		dst, err = h.opt.Encoder.Attempt(dst, r, s.Attempt, s.Event)
+		dst, err = h.opt.Encoder.Attempt(dst, s.Attempt, s.Details, s.Event)
 	} else {
 		dst, err = h.opt.Encoder.Event(dst, s.Event)
 	}
@@ -64,7 +63,7 @@ func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, r state.Reader, 
 }
 
 // tenantOf returns the tenant of a record. It is unknown for the test delivery of a webhook that has been deleted.
-func (h *Hub) tenantOf(s *partitionstate.FeedRecord) (tenant uint32, known bool) {
+func (h *Hub) tenantOf(s *record) (tenant uint32, known bool) {
 	if s.Event != nil {
 		return s.Event.Store, true
 	}

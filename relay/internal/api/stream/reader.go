@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
 const (
@@ -168,7 +168,7 @@ func (re *reader) wait(more <-chan struct{}) error {
 		return re.checkKey()
 	case <-re.disconnected:
 		return errGone
-	case <-re.hub.stop:
+	case <-re.hub.ctx.Done():
 		return errStopped
 	}
 }
@@ -187,27 +187,20 @@ func (re *reader) keepAlive() []byte {
 // because the ring can contain events that have been erased since.
 func (re *reader) catchUp(at cursor) error {
 	at = slices.Clone(at)
-	for p, r := range re.hub.opt.Readers() {
-		if head, _ := re.ring.position(); p < min(len(at), len(head)) && r == (partitionstate.EmptyReader{}) {
-			at[p] = head[p] // the partition was deleted
-		}
+	if err := re.awaitRing(at); err != nil {
+		return err
 	}
+
 	for {
 		head, pos := re.ring.position()
-		if !at.within(head) { // this node has applied less than the client has seen
-			if _, _, err := re.hub.advance(); err != nil {
+		at = at.extendTo(len(head))
+		head = head.extendTo(len(at))
+		for !slices.Equal(at, head) {
+			if err := re.page(at, head); err != nil {
 				return err
 			}
-			continue
 		}
-		at, head = at.extendTo(len(head)), head.extendTo(len(at))
-		for p := range at {
-			for at[p] != head[p] {
-				if err := re.page(at, p, head[p]); err != nil {
-					return err
-				}
-			}
-		}
+
 		re.pos = pos
 		if !re.ring.read(pos, re.group).late {
 			return nil
@@ -215,9 +208,27 @@ func (re *reader) catchUp(at cursor) error {
 	}
 }
 
-// page writes the next messages of one partition, at most up to a position. The number of pages in memory is limited
-// per tenant and over all streams.
-func (re *reader) page(at cursor, p int, to partitionstate.FeedPosition) error {
+// awaitRing fills the ring until it has all that the client has seen.
+func (re *reader) awaitRing(at cursor) error {
+	for more := true; ; {
+		if head, _ := re.ring.position(); at.within(head) {
+			return nil
+		}
+		if !more {
+			return query.ErrIncomplete
+		}
+
+		read, err := re.hub.advance()
+		if err != nil {
+			return err
+		}
+		more = read.more
+	}
+}
+
+// page writes the next messages up to a position, and moves at past them. The number of pages in memory is limited per
+// tenant and over all streams.
+func (re *reader) page(at, to cursor) error {
 	if err := re.acquire(re.ring.pages); err != nil {
 		return err
 	}
@@ -226,7 +237,7 @@ func (re *reader) page(at cursor, p int, to partitionstate.FeedPosition) error {
 		return err
 	}
 	defer func() { <-re.hub.pages }()
-	messages, err := re.read(at, p, to)
+	messages, err := re.read(at, to)
 	if err != nil || len(messages) == 0 {
 		return err
 	}
@@ -249,45 +260,64 @@ func (re *reader) acquire(pages chan<- struct{}) error {
 			}
 		case <-re.disconnected:
 			return errGone
-		case <-re.hub.stop:
+		case <-re.hub.ctx.Done():
 			return errStopped
 		}
 	}
 }
 
-func (re *reader) read(at cursor, p int, to partitionstate.FeedPosition) (messages []byte, err error) {
+// fullPageBytes ends a page of past messages, because each partition may add a large event.
+const fullPageBytes = 1 << 20
+
+func (re *reader) read(at, to cursor) (messages []byte, err error) {
 	h := re.hub
-	h.reading.Lock()
-	defer h.reading.Unlock()
-	r := h.opt.Readers()[p]
-	steps, reached, err := partitionstate.ReadFeed(r, at[p], to, pageSteps, re.wanted())
+	if err := re.acquire(h.reading); err != nil {
+		return nil, err
+	}
+	defer func() { <-h.reading }()
+
+	var behind []int
+	for p := range at {
+		if at[p] != to[p] {
+			behind = append(behind, p)
+		}
+	}
+	q := re.request
+	args := &feedArgs{at, to, len(behind), map[uint32]bool{q.Store: true}, q.Kind, q.Webhook}
+	pages, err := feedQuery.In(h.ctx, h.opt.Partitions, args, query.Scope{Partitions: behind})
 	if err != nil {
 		return nil, err
 	}
-	for i := range steps {
-		at[p] = steps[i].FeedPosition
-		l := filterKeyOf(&steps[i])
-		if tenant, known := h.tenantOf(&steps[i]); !known || tenant != re.request.Store || !passes(re.request, &l) {
-			continue
-		}
-		if messages, err = h.appendMessage(messages, re.ring.ids, at, r, &steps[i]); err != nil {
-			h.opt.Logger.Error("failed to write a stream message", "error", err) // the ring omits such messages, too
+
+	for _, p := range behind {
+		i := slices.IndexFunc(pages.Parts, func(part query.Part[*feedPage]) bool { return part.Partition == p })
+		switch {
+		case i < 0 && !slices.Contains(pages.Missing, p): // the partition was dropped
+			at[p] = to[p]
+		case i < 0 || pages.Parts[i].Value == nil:
+			return nil, query.ErrIncomplete
+		case len(messages) < fullPageBytes:
+			messages = re.appendPage(messages, at, p, pages.Parts[i].Value)
 		}
 	}
-	at[p] = reached
 	return messages, nil
 }
 
-// wanted lets the feed skip records that the stream's filters exclude.
-func (re *reader) wanted() partitionstate.FeedFilter {
-	return partitionstate.FeedFilter{
-		Store: func(tenant uint32) bool { return tenant == re.request.Store && re.request.Kind != relay.StreamAttempt },
-		Webhook: func(webhook uint32) bool {
-			if re.request.Kind == relay.StreamEvent || re.request.Webhook != 0 && re.request.Webhook != webhook {
-				return false
-			}
-			w := re.hub.opt.Registry.Webhook(webhook)
-			return w == nil || w.Store == re.request.Store
-		},
+// appendPage appends the messages of a partition's page that the stream wants, and moves at past the page.
+func (re *reader) appendPage(messages []byte, at cursor, partition int, page *feedPage) []byte {
+	h := re.hub
+	for r := range page.all {
+		at[partition] = r.FeedPosition
+		key := filterKeyOf(&r.FeedRecord)
+		if tenant, known := h.tenantOf(r); !known || tenant != re.request.Store || !passes(re.request, &key) {
+			continue
+		}
+
+		var err error
+		if messages, err = h.appendMessage(messages, re.ring.ids, at, r); err != nil {
+			h.opt.Logger.Error("failed to write a stream message", "error", err) // the ring omits such messages, too
+		}
 	}
+	at[partition] = page.Reached
+	return messages
 }

@@ -16,9 +16,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -35,7 +35,7 @@ type stack struct {
 func openStack(t testing.TB, fs vfs.FS, change func(*Options)) *stack {
 	t.Helper()
 	s, webhooks := &stack{t: t}, registry.New()
-	opt := Options{ReadLinearizable: func() ([]state.Reader, error) { return s.Service.Events.ReadLinearizable(context.Background()) }, Readers: func() []state.Reader { return s.Service.Partitions.ReadLocal() }, Registry: webhooks, Encoder: plain{}, MaxStreams: 200, OneTenant: func() bool { return false }, RingBytes: 1 << 20, TotalBytes: 4 << 20, CursorCodec: veil(), Logger: slog.New(slog.DiscardHandler)}
+	opt := Options{Partitions: runFunc(s.run), Registry: webhooks, Encoder: plain{}, MaxStreams: 200, OneTenant: func() bool { return false }, RingBytes: 1 << 20, TotalBytes: 4 << 20, CursorCodec: veil(), Logger: slog.New(slog.DiscardHandler)}
 	change(&opt)
 	s.hub = New(opt)
 	s.Instance = replicatest.OpenServiceWith(t, fs, func(o *replica.Options, c *replica.Consumers) {
@@ -43,6 +43,17 @@ func openStack(t testing.TB, fs vfs.FS, change func(*Options)) *stack {
 	})
 	replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
 	return s
+}
+
+// runFunc implements query.Cluster.
+type runFunc func(context.Context, query.Runner, any, query.Scope) (query.Results[any], error)
+
+func (f runFunc) Run(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
+	return f(ctx, q, args, scope)
+}
+
+func (s *stack) run(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
+	return s.Service.Partitions.Run(ctx, q, args, scope)
 }
 
 func (s *stack) close() {
@@ -57,7 +68,7 @@ func (plain) Event(dst []byte, e *relay.Event) ([]byte, error) {
 	return fmt.Appendf(dst, `{"store":%d,"what":%q,"type":%q,"data":%s}`, e.Store, e.ID, e.Type, e.Data), nil
 }
 
-func (plain) Attempt(dst []byte, _ state.Reader, a *relay.Attempt, e *relay.Event) ([]byte, error) {
+func (plain) Attempt(dst []byte, a *relay.Attempt, _ []byte, e *relay.Event) ([]byte, error) {
 	return fmt.Appendf(dst, `{"store":%d,"what":"%s at %d","type":%q}`, e.Store, a.EventID, a.Webhook, a.EventType), nil
 }
 

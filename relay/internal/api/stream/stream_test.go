@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,8 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -326,19 +329,14 @@ func (b *behind) Get(key []byte) ([]byte, bool, error) {
 func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	var late *behind
 	s := openStack(t, vfs.NewMem(), func(o *Options) {
-		readers, fresh := o.Readers, o.ReadLinearizable
-		o.Readers = func() []state.Reader {
-			if late == nil {
-				return readers()
+		o.Partitions = runFunc(func(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
+			if scope.Wait > 0 {
+				late.mu.Lock()
+				late.frozen = false
+				late.mu.Unlock()
 			}
-			return []state.Reader{late}
-		}
-		o.ReadLinearizable = func() ([]state.Reader, error) { // returns when it has caught up
-			late.mu.Lock()
-			late.frozen = false
-			late.mu.Unlock()
-			return fresh()
-		}
+			return webtest.Readers{late}.Run(ctx, q, args, scope)
+		})
 	})
 	defer s.close()
 	s.publish(1, "a", []string{"before"})
@@ -359,31 +357,18 @@ func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	}
 }
 
-// away is a partition on other nodes that can lose its leader.
-type away struct {
-	state.Reader
-	lost *atomic.Bool
-}
-
-func (a away) Get(key []byte) ([]byte, bool, error) {
-	if a.lost.Load() {
-		return nil, false, errors.New("it has no leader")
-	}
-	return a.Reader.Get(key)
-}
-
 // A remote partition without a leader does not stop messages from the others, also for new streams.
 func TestPartitionWithoutALeaderDoesNotBlockOthers(t *testing.T) {
 	var lost atomic.Bool
-	s := openStack(t, vfs.NewMem(), func(o *Options) {
-		readers := o.Readers
-		o.Readers = func() []state.Reader { return append(readers(), away{readers()[0], &lost}) }
-		o.ReadLinearizable = func() ([]state.Reader, error) {
+	var s *stack
+	s = openStack(t, vfs.NewMem(), func(o *Options) {
+		o.Partitions = runFunc(func(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
+			here := s.Service.Partitions.ReadLocal()[0]
 			if lost.Load() {
-				return nil, errors.New("a partition has no leader")
+				return webtest.Readers{here, nil}.Run(ctx, q, args, scope)
 			}
-			return o.Readers(), nil
-		}
+			return webtest.Readers{here, here}.Run(ctx, q, args, scope)
+		})
 	})
 	defer s.close()
 	first := s.listen(relay.StreamRequest{Store: 1, Allowed: always}).begun(t)

@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -113,9 +114,8 @@ func (h Handler) LeavesReceiverAlone(w *relay.Webhook) bool {
 // wasUnavailable reports whether the last failed attempt in any partition found the receiver down or overloaded, and
 // its retry is not due yet. It skips partitions that it can't read.
 func (h Handler) wasUnavailable(w *relay.Webhook) bool {
-	readers, _, _ := h.Readers()
-	for _, reader := range readers {
-		a, _ := partitionstate.LastFailedAttempt(reader, w.Ordinal)
+	results, _ := lastFailedQuery.All(context.Background(), h.Node.Partitions, w.Ordinal)
+	for a := range results.Values {
 		waits := a != nil && a.NextAt > h.Node.Now().UnixMilli()
 		if waits && (a.StatusCode == http.StatusTooManyRequests || relay.Unavailable(a.StatusCode, a.Error)) {
 			return true
@@ -123,3 +123,7 @@ func (h Handler) wasUnavailable(w *relay.Webhook) bool {
 	}
 	return false
 }
+
+var lastFailedQuery = query.Define("attempts.last_failed", func(s query.Source, webhook uint32) (*relay.Attempt, error) {
+	return partitionstate.LastFailedAttempt(s, webhook)
+})

@@ -1,7 +1,6 @@
 package web_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -21,23 +19,10 @@ type numbered struct {
 	n uint64
 }
 
-// shaky has partitions of which some cannot be read.
-type shaky struct {
-	web.Partitions
-	readers []state.Reader
-}
-
-func (s *shaky) ReadBestEffort(context.Context) (readers []state.Reader, warnings []relay.Warning, err error) {
-	if slices.Contains(s.readers, nil) {
-		warnings = []relay.Warning{{Code: "partition_unavailable", Message: "one is away"}}
-	}
-	return s.readers, warnings, nil
-}
-
 // A list continues while a partition is unavailable, and includes its rows once it is back. A client that reads all
 // pages reaches the end in any case.
 func TestListContinuesWithoutAPartition(t *testing.T) {
-	rows := web.PagedList[string]{
+	rows := webtest.List[string]{
 		Read: func(reader state.Reader, before uint64, limit int) (rows []string, rest uint64, err error) {
 			all := reader.(numbered)
 			if before == 0 {
@@ -66,11 +51,11 @@ func TestListContinuesWithoutAPartition(t *testing.T) {
 		pages int
 		rows  int
 	}{{"from the first page on", 0, 6, 12}, {"from the third", 2, 6, 12}, {"from behind the last row of the others", 3, 7, 12}, {"never", 99, 4, 5}} {
-		parts := &shaky{}
 		seen, cursor, page := map[string]bool{}, "", 0
 		for ; page == 0 || cursor != ""; page++ {
-			if parts.readers = []state.Reader{a, b}; page < c.back {
-				parts.readers[1] = nil
+			parts := webtest.Readers{a, b}
+			if page < c.back {
+				parts[1] = nil
 			}
 			r := webtest.NewRequest(t)
 			r.Node.Partitions = parts
@@ -118,7 +103,7 @@ func TestSearchStaysInOrder(t *testing.T) {
 		number uint64
 		at     int64
 	}
-	search := web.PagedList[row]{
+	search := webtest.List[row]{
 		Read: func(reader state.Reader, before uint64, limit int) (rows []row, rest uint64, err error) {
 			p := reader.(sparse)
 			if before == 0 {
@@ -136,11 +121,11 @@ func TestSearchStaysInOrder(t *testing.T) {
 		},
 		Position: func(r *row) (uint64, int64) { return r.number, r.at },
 		Show:     func(_ state.Reader, r *row) (any, error) { return r.at, nil },
-		RestAt:   func(reader state.Reader, rest uint64) (int64, error) { return reader.(sparse).at(rest - 1), nil },
+		RestAt:   func(reader state.Reader, rest uint64) int64 { return reader.(sparse).at(rest - 1) },
 	}
-	partitions := &shaky{readers: []state.Reader{sparse{n: 100, every: 10, step: 7}, sparse{n: 20, every: 49, step: 9}, sparse{n: 4, every: 3, step: 1}}}
+	partitions := webtest.Readers{sparse{n: 100, every: 10, step: 7}, sparse{n: 20, every: 49, step: 9}, sparse{n: 4, every: 3, step: 1}}
 	var want, got []int64
-	for _, p := range partitions.readers {
+	for _, p := range partitions {
 		for row := uint64(3); row <= p.(sparse).n; row += 3 {
 			want = append(want, p.(sparse).at(row))
 		}
@@ -178,14 +163,14 @@ func TestSearchStaysInOrder(t *testing.T) {
 }
 
 func TestPageOfLargeRowsEndsEarly(t *testing.T) {
-	list := web.PagedList[uint64]{
+	list := webtest.List[uint64]{
 		Read:     func(state.Reader, uint64, int) ([]uint64, uint64, error) { return []uint64{3, 2, 1}, 0, nil },
 		Position: func(row *uint64) (uint64, int64) { return *row, int64(*row) },
 		Show:     func(state.Reader, *uint64) (any, error) { return strings.Repeat("x", 10<<20), nil },
 	}
 
 	r := webtest.NewRequest(t)
-	r.Node.Partitions = &shaky{readers: []state.Reader{numbered{n: 3}}}
+	r.Node.Partitions = webtest.Readers{numbered{n: 3}}
 	if err := list.Respond(r); err != nil {
 		t.Fatal(err)
 	}

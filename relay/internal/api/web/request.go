@@ -8,7 +8,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,8 +18,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -34,7 +33,7 @@ type Node struct {
 	Inbound    *inbound.Endpoints
 	KeyStore   *access.KeyStore
 	Keyring    *access.Keyring
-	Partitions Partitions
+	Partitions query.Cluster
 	Audit      AuditRecorder
 	Refusals   *share.Refusals      // nil: they are not reported
 	Retention  func() time.Duration // may change at any time
@@ -43,15 +42,6 @@ type Node struct {
 	PublicURL  string // address under which people reach the node; "": unknown
 	// TrustedProxies has the networks whose X-Forwarded-For header counts.
 	TrustedProxies []netip.Prefix
-}
-
-// Partitions reads committed events and deliveries. partition.Events implements it.
-type Partitions interface {
-	// ReadLinearizable returns readers that have everything that was committed before the call, or an error.
-	ReadLinearizable(ctx context.Context) ([]state.Reader, error)
-	// ReadBestEffort is for requests that prefer incomplete data to an error. For a partition without a leader it
-	// returns the reader of some replica, or nil if none is reachable, and a warning.
-	ReadBestEffort(ctx context.Context) ([]state.Reader, []relay.Warning, error)
 }
 
 // AuditRecorder writes to the audit log. metadata.Changes implements it.
@@ -118,12 +108,6 @@ func (r *Request) ShownURL(w *relay.Webhook) string {
 		return w.URL
 	}
 	return destination.MaskURL(w.URL)
-}
-
-// Readers returns a reader for each partition that can be read now, and warnings about the others.
-func (r *Request) Readers() ([]state.Reader, []relay.Warning, error) {
-	all, warnings, err := r.Node.Partitions.ReadBestEffort(context.Background())
-	return slices.DeleteFunc(all, func(reader state.Reader) bool { return reader == nil }), warnings, err
 }
 
 // AllWebhooks yields the tenant's webhooks. It reads them in pages, so that changes don't have to wait.

@@ -1,8 +1,11 @@
 package webhooks
 
 import (
+	"context"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -44,27 +47,30 @@ func (h Handler) UseCurrentPlugins(w *relay.Webhook) error {
 
 // summarizeWaiting counts a webhook's waiting deliveries, and looks for one with older plugins.
 func (h Handler) summarizeWaiting(w *relay.Webhook) (waiting waitingJSON, _ []relay.Warning, _ error) {
-	readers, warnings, err := h.Readers()
-	if err != nil {
-		return waiting, nil, err
-	}
-
-	for _, reader := range readers {
-		part, err := partitionstate.SummarizePending(reader, w.Ordinal)
-		if err != nil {
-			return waiting, nil, err
-		}
-
+	results, err := waitingQuery.All(context.Background(), h.Node.Partitions, waitingArgs{w.Ordinal, w.MinRevision})
+	for part := range results.Values {
 		waiting.Pending += part.Pending
-		if part.Pending == 0 || waiting.OlderPlugins {
-			continue
+		if part.Pending > 0 && !waiting.OlderPlugins {
+			_, waiting.OlderPlugins = h.Node.Registry.Replaced(w.Ordinal, part.LowestRevision)
 		}
-
-		revision, err := partitionstate.LowestRevision(reader, w, part.First)
-		if err != nil {
-			return waiting, nil, err
-		}
-		_, waiting.OlderPlugins = h.Node.Registry.Replaced(w.Ordinal, revision)
 	}
-	return waiting, warnings, nil
+	return waiting, results.Warnings, err
 }
+
+type waitingArgs struct{ Webhook, MinRevision uint32 }
+
+type waitingPart struct {
+	Pending        int64
+	LowestRevision uint32
+}
+
+var waitingQuery = query.Define("deliveries.revision", func(s query.Source, args waitingArgs) (waitingPart, error) {
+	summary, err := partitionstate.SummarizePending(s, args.Webhook)
+	if err != nil || summary.Pending == 0 {
+		return waitingPart{}, err
+	}
+
+	w := &relay.Webhook{Ordinal: args.Webhook, MinRevision: args.MinRevision}
+	revision, err := partitionstate.LowestRevision(s, w, summary.First)
+	return waitingPart{summary.Pending, revision}, err
+})

@@ -4,6 +4,7 @@ package webtest
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -53,13 +55,82 @@ func NewWebhook() *relay.Webhook {
 	}
 }
 
-// Readers implements web.Partitions with fixed readers.
+// Readers implements query.Cluster with a reader for each partition. A nil reader is a partition that can't be read.
 type Readers []state.Reader
 
-func (r Readers) ReadLinearizable(context.Context) ([]state.Reader, error) { return r, nil }
+// Run implements query.Cluster.
+func (r Readers) Run(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
+	results := query.Results[any]{Coverage: query.Coverage{Count: len(r)}}
+	for i, reader := range r {
+		switch {
+		case scope.Partitions != nil && !slices.Contains(scope.Partitions, i):
+		case reader == nil:
+			results.Missing = append(results.Missing, i)
+			results.Warnings = []relay.Warning{{Code: "partition_unavailable"}}
+		default:
+			value, err := q.Run(source{reader, i, ctx}, args)
+			if err != nil {
+				return results, err
+			}
+			results.Parts = append(results.Parts, query.Part[any]{Partition: i, Value: value})
+		}
+	}
+	return results, nil
+}
 
-func (r Readers) ReadBestEffort(context.Context) ([]state.Reader, []relay.Warning, error) {
-	return r, nil, nil
+type source struct {
+	state.Reader
+	index int
+	ctx   context.Context
+}
+
+func (s source) Index() int                   { return s.index }
+func (s source) Registry() *registry.Registry { return registry.New() }
+func (s source) Context() context.Context     { return s.ctx }
+
+var nothing = query.DefineLoader("test.nothing", func(s query.Source, _ bool) (int, int, error) {
+	return s.Index(), 0, nil
+})
+
+// List describes a web.PagedList whose rows have nothing to load.
+type List[T any] struct {
+	Read     func(reader state.Reader, before uint64, limit int) (rows []T, rest uint64, err error)
+	Position func(row *T) (number uint64, at int64)
+	Show     func(reader state.Reader, row *T) (any, error)
+	RestAt   func(reader state.Reader, rest uint64) int64 // nil: the list is no search
+}
+
+// Respond responds to a request whose partitions are Readers.
+func (l *List[T]) Respond(r *web.Request) error {
+	readers := r.Node.Partitions.(Readers)
+	list := web.PagedList[T, bool, int]{
+		Read:     func(w web.Window) (query.Results[web.Rows[T]], error) { return l.read(readers, w) },
+		Position: l.Position,
+		Key:      func(*T) bool { return true },
+		Loader:   nothing,
+		Show:     func(row *T, partition int) (any, error) { return l.Show(readers[partition], row) },
+		IsSearch: l.RestAt != nil,
+	}
+	return list.Respond(r)
+}
+
+func (l *List[T]) read(readers Readers, w web.Window) (results query.Results[web.Rows[T]], err error) {
+	results.Count = len(readers)
+	for i, reader := range readers {
+		if reader == nil {
+			results.Missing = append(results.Missing, i)
+			results.Warnings = []relay.Warning{{Code: "partition_unavailable"}}
+			continue
+		}
+
+		var page web.Rows[T]
+		page.Rows, page.Rest, err = l.Read(reader, w.Before(i), w.Limit)
+		if l.RestAt != nil {
+			page.RestAt = l.RestAt(reader, page.Rest)
+		}
+		results.Parts = append(results.Parts, query.Part[web.Rows[T]]{Partition: i, Value: page})
+	}
+	return results, err
 }
 
 // Healthy implements problems.Counters, problems.Receivers and problems.Cluster for a cluster in which nothing waits.

@@ -16,16 +16,15 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 	if err != nil || len(byReason) == 0 {
 		return err
 	}
-	if _, err := j.events.ReadLinearizable(ctx); err != nil {
-		return err
-	}
+
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		results, err := failuresQuery.Complete(context.WithoutCancel(ctx), j.events, failuresArgs{job, byReason[reason]})
+		if err != nil {
+			return err
+		}
+
 		out := relay.LeftOut{Reason: reason}
-		for _, p := range j.partitions.Started() {
-			counts, err := j.wholePart(p, job).countByWebhook(byReason[reason])
-			if err != nil {
-				return err
-			}
+		for counts := range results.Values {
 			for webhook, n := range counts {
 				out.Webhooks, out.Deliveries = append(out.Webhooks, webhook), out.Deliveries+n
 			}
@@ -65,10 +64,10 @@ func (j *Jobs) unavailable(tenant uint32) (map[string][]uint32, error) {
 	return byReason, err
 }
 
-// webhooksOf returns the webhooks of a job for all webhooks, ascending.
-func (j *Jobs) webhooksOf(job *relay.ReplayJob) []uint32 {
-	return slices.DeleteFunc(j.registry.OfTenant(job.Store).Ordinals, func(webhook uint32) bool {
-		return slices.ContainsFunc(job.LeftOut, func(out relay.LeftOut) bool {
+// webhooks returns the webhooks of a job for all webhooks, ascending.
+func (p *part) webhooks() []uint32 {
+	return slices.DeleteFunc(p.registry.OfTenant(p.job.Store).Ordinals, func(webhook uint32) bool {
+		return slices.ContainsFunc(p.job.LeftOut, func(out relay.LeftOut) bool {
 			_, found := slices.BinarySearch(out.Webhooks, webhook)
 			return found
 		})
@@ -94,7 +93,7 @@ type webhookPart struct {
 // it delays no other owner.
 func (p *part) takeOfAll(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
 	if p.queue == nil {
-		counts, err := p.countByWebhook(p.jobs.webhooksOf(p.job))
+		counts, err := p.countByWebhook(p.webhooks())
 		if err != nil {
 			return false, err
 		}

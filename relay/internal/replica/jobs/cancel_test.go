@@ -61,8 +61,8 @@ func TestCancelledJobCountsTheStepInProgress(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		progress, _, err := s.Service.Jobs.JobProgress(cancelled)
-		if err != nil || progress.Replayed != 1 {
+		progress, err := s.Service.Jobs.Statuses(cancelled)
+		if err != nil || progress[0].Progress.Replayed != 1 {
 			t.Errorf("the cancelled job reports %+v, %v; want the delivery of its last step", progress, err)
 		}
 		if err := <-stopped; err != nil {

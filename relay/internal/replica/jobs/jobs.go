@@ -13,7 +13,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -107,83 +106,4 @@ func (j *Jobs) AwaitJob(ctx context.Context, job *relay.ReplayJob) (*relay.Repla
 			return job, nil
 		}
 	}
-}
-
-// JobProgress returns the progress of a job. counted reports whether every partition has counted its part.
-func (j *Jobs) JobProgress(job *relay.ReplayJob) (sum relay.JobProgress, counted bool, err error) {
-	counted = true
-	readers, _, err := j.events.ReadBestEffort(j.ctx)
-	if err != nil {
-		return sum, false, err
-	}
-	for index, reader := range readers {
-		p := j.partitions.At(index)
-		if p == nil || !j.hasPart(p, job) {
-			continue
-		}
-		if part, ended := job.PartitionProgress(int(p.ID)); ended {
-			sum.Add(part)
-			continue
-		}
-		if reader == nil {
-			counted = false
-			continue
-		}
-		part, partCounted, err := j.partProgress(job, p, reader)
-		if err != nil {
-			return sum, false, err
-		}
-		sum.Add(part)
-		counted = counted && partCounted
-	}
-	return sum, counted, nil
-}
-
-// partProgress returns the progress of a part that had not ended when the job was read. Without a row, it has not begun
-// yet, or it has ended since and its progress is in the job now.
-func (j *Jobs) partProgress(job *relay.ReplayJob, p *partition.Partition, r state.Reader) (relay.JobProgress, bool, error) {
-	row, err := partitionstate.LoadJobProgress(r, job.Number)
-	if row != nil {
-		return row.JobProgress, row.Counted, err
-	}
-	if err == nil {
-		job, err = metastate.LoadJob(j.meta.View(), job.Scope(), job.Number)
-	}
-	if err != nil || job == nil {
-		return relay.JobProgress{}, false, err
-	}
-	part, ended := job.PartitionProgress(int(p.ID))
-	return part, ended, nil
-}
-
-// JobResults returns what became of the deliveries that a job has queued. It lacks those of partitions that can't be
-// read, those that were queued while a node had an older release, and those past the retention.
-func (j *Jobs) JobResults(job *relay.ReplayJob) (sum relay.JobResults, err error) {
-	readers, _, err := j.events.ReadBestEffort(j.ctx)
-	for _, reader := range readers {
-		if reader != nil && err == nil {
-			var part relay.JobResults
-			part, err = partitionstate.LoadJobResults(reader, job.Number)
-			sum.Add(part)
-		}
-	}
-	return sum, err
-}
-
-// CountJob counts the deliveries that a job would start. complete is false if ctx ended first.
-func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (count int, complete bool, err error) {
-	if _, err := j.events.ReadLinearizable(ctx); err != nil {
-		return 0, false, err
-	}
-	for _, p := range j.partitions.Started() {
-		n, err := j.wholePart(p, job).count(ctx)
-		count += n
-		switch {
-		case ctx.Err() != nil:
-			return count, false, nil
-		case err != nil:
-			return 0, false, err
-		}
-	}
-	return count, true, nil
 }

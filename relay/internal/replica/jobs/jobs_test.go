@@ -67,7 +67,8 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 	if err := runOnce(t.Context()); err != nil { // deletes the row of the progress, which jobs[0] doesn't have
 		t.Fatal(err)
 	}
-	if sum, counted, err := s.Service.Jobs.JobProgress(jobs[0]); err != nil || !counted || sum.Count != events || sum.Replayed != events {
+	sum, err := s.Service.Jobs.Statuses(jobs[0])
+	if err != nil || !sum[0].Counted || sum[0].Progress.Count != events || sum[0].Progress.Replayed != events {
 		j, _ := s.Service.Jobs.FindJob(1, jobs[0].ID)
 		t.Errorf("of %d events: %+v, %+v, %v", events, sum, j, err)
 	}

@@ -22,7 +22,7 @@ const maxFailuresInMemory = 1 << 18
 // part is one partition's part of a replay job. It holds the remaining events in ascending order, and is
 // rebuilt from the state by every new leader.
 type part struct {
-	jobs        *Jobs
+	registry    *registry.Registry
 	p           *partition.Partition
 	job         *relay.ReplayJob
 	row         *partitionstate.JobProgressRow
@@ -75,19 +75,16 @@ func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (ol
 	return older, current, index
 }
 
-func (j *Jobs) newPart(p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow) *part {
-	return &part{jobs: j, p: p, job: job, row: row, readThrough: row.Cursor}
-}
-
-// wholePart returns the part of a job that has not begun, with everything that is stored now.
-func (j *Jobs) wholePart(p *partition.Partition, job *relay.ReplayJob) *part {
-	return j.newPart(p, job, &partitionstate.JobProgressRow{Bound: 1<<64 - 1, Last: 1<<64 - 1})
+func newPart(
+	webhooks *registry.Registry, p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow,
+) *part {
+	return &part{registry: webhooks, p: p, job: job, row: row, readThrough: row.Cursor}
 }
 
 // count counts the remaining events.
 func (p *part) count(ctx context.Context) (n int, err error) {
 	if p.job.AllWebhooks {
-		counts, err := p.countByWebhook(p.jobs.webhooksOf(p.job))
+		counts, err := p.countByWebhook(p.webhooks())
 		for _, count := range counts {
 			n += count
 		}
@@ -98,7 +95,7 @@ func (p *part) count(ctx context.Context) (n int, err error) {
 		_, n, err = failures.Find(p.p.Reader(), 1)
 		return n, err
 	}
-	for all := p.jobs.newPart(p.p, p.job, p.row); !all.complete; {
+	for all := newPart(p.registry, p.p, p.job, p.row); !all.complete; {
 		if err := ctx.Err(); err != nil {
 			return n, err
 		}
@@ -118,7 +115,7 @@ func (p *part) countSome(ctx context.Context) (complete bool, err error) {
 		return true, err
 	}
 	if p.counting == nil {
-		p.counting = p.jobs.newPart(p.p, p.job, p.row)
+		p.counting = newPart(p.registry, p.p, p.job, p.row)
 	}
 	for all, i := p.counting, 0; i < maxScansPerTurn && !all.complete && err == nil; i++ {
 		all.pending = nil
@@ -180,7 +177,7 @@ func (p *part) room() (int, error) {
 
 // revision returns the revision of the plugin chain with which a webhook's deliveries are sent; 0: the original one.
 func (p *part) revision(webhook uint32) uint32 {
-	return p.jobs.registry.ReplayRevision(webhook, p.job.AsAccepted)
+	return p.registry.ReplayRevision(webhook, p.job.AsAccepted)
 }
 
 // fill reads until there are pending events, nothing is left, or maxScansPerTurn is reached.
@@ -241,7 +238,7 @@ func (p *part) fillFromFailures() error {
 
 // fillFromEvents reads the next events that match the webhook's current settings, and that the job resends.
 func (p *part) fillFromEvents() error {
-	w := p.jobs.registry.Webhook(p.job.Webhook)
+	w := p.registry.Webhook(p.job.Webhook)
 	if w == nil {
 		p.complete = true
 		return nil
@@ -256,10 +253,10 @@ func (p *part) fillFromEvents() error {
 
 	var removal registry.PluginRemoval
 	if p.job.Delivered && p.job.Customer != "" {
-		removal = p.jobs.registry.LastPluginRemoval(w.Ordinal)
+		removal = p.registry.LastPluginRemoval(w.Ordinal)
 	}
 	match := func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.jobs.registry.Offers(w, e.Type) &&
+		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.registry.Offers(w, e.Type) &&
 			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown)) &&
 			!p.keptFromCustomer(w, e) && !removal.Follows(e)
 	}
@@ -273,7 +270,7 @@ func (p *part) fillFromEvents() error {
 	}
 	if needsData {
 		found, err = partitionstate.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
-			matching, failed, _ := p.jobs.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+			matching, failed, _ := p.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 			return len(matching) > 0 && len(failed) == 0 && p.selects(w, e, registry.SwitchedOff)
 		})
 	}
@@ -303,7 +300,7 @@ func (p *part) keptFromCustomer(w *relay.Webhook, e *relay.Event) bool {
 		return false
 	}
 
-	reason, then := p.jobs.registry.Explain(e).WhyNotSent(w)
+	reason, then := p.registry.Explain(e).WhyNotSent(w)
 	unknown := then.Since == 0
 	return unknown || reason == registry.OtherChannel || then.Filter != "" && then.Filter != w.Filter
 }
@@ -314,6 +311,6 @@ func (p *part) selects(w *relay.Webhook, e *relay.Event, reason registry.Reason)
 	if !p.job.WhileOff {
 		return true
 	}
-	found, _ := p.jobs.registry.Explain(e).WhyNotSent(w)
+	found, _ := p.registry.Explain(e).WhyNotSent(w)
 	return found == reason && !e.HasTarget(w.Ordinal)
 }

@@ -39,7 +39,7 @@ func (p *part) fillUnsent(w *relay.Webhook) error {
 	}
 
 	found, err = partitionstate.FilterByData(r, found, func(e *relay.Event) bool {
-		passed, _, _ := p.jobs.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+		passed, _, _ := p.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 		return len(passed) > 0
 	})
 	if err != nil {

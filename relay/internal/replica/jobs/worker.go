@@ -163,7 +163,7 @@ func (w *worker) step(
 ) (time.Duration, error) {
 	s := w.parts[j.Number]
 	if s == nil {
-		s = w.jobs.newPart(w.p, j, row)
+		s = newPart(w.jobs.registry, w.p, j, row)
 		w.parts[j.Number] = s
 	}
 	c := &partitionstate.AdvanceJob{

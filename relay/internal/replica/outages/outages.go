@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 	"sync"
 	"time"
 
@@ -151,38 +152,50 @@ func (r *Reporter) report(ctx context.Context) error {
 	if err := r.beginSummaries(ctx); err != nil {
 		return err
 	}
+
 	now := r.Clock.Now()
-	var due []*metastate.OutageReport
+	var all []due
 	unhealthy := r.Unhealthy(relay.AllWebhooks)
 	err := metastate.OutageReports(r.Metadata.View(), func(row *metastate.OutageReport) {
-		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
 		w := r.Registry.Webhook(row.Webhook)
-		if sick := unhealthy[row.Webhook].Status != ""; summary || row.DownSince != 0 && !sick && w != nil && !w.DeliveriesPaused() {
-			due = append(due, row)
+		summary := row.Until > r.published[row.Webhook] && now.Sub(time.UnixMilli(row.Until)) < maxAge
+		recovery := row.DownSince != 0 && unhealthy[row.Webhook].Status == "" && w != nil && !w.DeliveriesPaused()
+		if summary || recovery {
+			all = append(all, due{row, summary, recovery})
 		}
 	})
-	if err != nil || len(due) == 0 {
-		return err
-	}
-	readers, err := r.Events.ReadLinearizable(ctx)
 	if err != nil {
 		return err
 	}
-	for _, row := range due {
-		w := r.Registry.Webhook(row.Webhook)
-		if w == nil {
-			continue
-		}
-		if err := r.publishSummary(ctx, w, row, readers); err != nil {
+
+	for chunk := range slices.Chunk(all, webhooksPerQuery) {
+		if err := r.publishDue(ctx, chunk); err != nil {
 			return err
-		}
-		if sick := unhealthy[row.Webhook].Status != ""; row.DownSince != 0 && !sick && !w.DeliveriesPaused() {
-			if err := r.publishRecovery(ctx, w, row, readers); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
+}
+
+// webhooksPerQuery keeps a query short, although each webhook may have maxFailures.
+const webhooksPerQuery = 100
+
+func (r *Reporter) publishDue(ctx context.Context, all []due) error {
+	results, err := findingsQuery.Complete(ctx, r.Events, all)
+	for i, d := range all {
+		var found findings
+		for part := range results.Values {
+			found.add(part[i])
+		}
+
+		w := r.Registry.Webhook(d.Row.Webhook)
+		if err == nil && w != nil && d.Summary {
+			err = r.publishSummary(ctx, w, d.Row, &found)
+		}
+		if err == nil && w != nil && found.RecoveredAt != 0 {
+			err = r.publishRecovery(ctx, w, d.Row, found.RecoveredAt)
+		}
+	}
+	return err
 }
 
 // beginSummaries records the windows that have ended.
@@ -216,16 +229,10 @@ func (r *Reporter) beginSummaries(ctx context.Context) error {
 	return nil
 }
 
-// publishSummary publishes the last summary of a webhook, unless this node has done so.
-func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, readers []state.Reader) error {
-	if row.Until <= r.published[w.Ordinal] {
-		return nil
-	}
-	s, err := summarize(readers, row)
-	if err != nil {
-		return err
-	}
-	if s.Count > 0 {
+// publishSummary publishes the last summary of a webhook, unless all its deliveries have succeeded since.
+func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, f *findings) error {
+	if f.Open {
+		s := f.summary()
 		if r.PublicURL != "" {
 			s.Page = render.PageOf(r.PublicURL, w.ID, true)
 		}
@@ -238,12 +245,8 @@ func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *me
 	return nil
 }
 
-// publishRecovery publishes that a webhook works again, if an attempt has succeeded.
-func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, readers []state.Reader) error {
-	at, err := recoveredAt(readers, row)
-	if at == 0 || err != nil {
-		return err
-	}
+// publishRecovery publishes that a webhook works again since a time, in unix ms.
+func (r *Reporter) publishRecovery(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, at int64) error {
 	page := ""
 	if r.PublicURL != "" {
 		page = render.PageOf(r.PublicURL, w.ID, false)

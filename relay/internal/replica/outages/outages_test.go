@@ -24,7 +24,7 @@ func raised(r *replicatest.Cluster, eventType string) (all []map[string]any) {
 	var readers []state.Reader
 	r.WaitFor("all partitions have a leader", func() (ok bool) {
 		var err error
-		readers, err = r.Nodes[r.Up()[0]].Service.Events.ReadLinearizable(r.Context())
+		readers, err = replicatest.CurrentReaders(r.Context(), r.Nodes[r.Up()[0]].Service.Partitions)
 		return err == nil
 	})
 	for _, reader := range readers {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -16,8 +17,9 @@ import (
 // Refused counts refused events. A node collects them in memory and adds them to the metadata every few seconds, so a
 // flood of refusals causes no more writes than a trickle. Each tenant has one count for each of a fixed set of reasons.
 type Refused struct {
-	meta    *metadata.Group
-	writing peer.Mutex // keeps store from adding counts again that were just dismissed
+	meta      *metadata.Group
+	writing   peer.Mutex  // keeps store from adding counts again that were just dismissed
+	collected atomic.Bool // a call of another node is storing; further calls must not queue up behind it
 
 	mu       sync.Mutex
 	unstored refusedCounts
@@ -67,6 +69,26 @@ func (r *Refused) List(first, last uint32) ([]relay.RefusedEvents, error) {
 		}
 	}
 	return slices.Collect(maps.Values(all)), err
+}
+
+// Serve starts to answer Collect of other nodes.
+func (r *Refused) Serve() {
+	r.meta.Peers.Handle(peer.MethodStoreRefused, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+		if r.collected.CompareAndSwap(false, true) {
+			defer r.collected.Store(false)
+			r.store(context.WithoutCancel(ctx)) // a proposal that is given up may be stored twice
+		}
+		return nil, nil
+	})
+}
+
+// Collect makes the other nodes store their counts now, and waits until this node has them. It skips slow nodes.
+func (r *Refused) Collect() {
+	peer.AskOthers[struct{}](r.meta.Peers, peer.MethodStoreRefused, nil)
+
+	ctx, cancel := context.WithTimeout(context.Background(), peer.LeaderWait/2)
+	defer cancel()
+	_ = r.meta.CatchUp(ctx) // without a leader, no count changes
 }
 
 // Dismiss deletes the counts of some tenants.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -18,77 +19,104 @@ const (
 	maxAttempts = 200
 )
 
+// due is a webhook about which a system event may be due.
+type due struct {
+	Row               *metastate.OutageReport
+	Summary, Recovery bool
+}
+
+// findings is what the partitions have about a due webhook.
+type findings struct {
+	// The failures in the window of the last summary, also if they were replayed since. Failed system events don't
+	// count, because they would cause further ones.
+	Causes   map[relay.FailureCause]cause
+	Examples []relay.Failure
+	First    int64 // unix ms
+	Open     bool  // not all of them have succeeded since
+
+	RecoveredAt int64 // when it first succeeded after it went down, unix ms; 0: it hasn't
+}
+
 // cause is a group of failures with the same reason.
 type cause struct {
-	count  int
-	newest relay.Failure
+	Count  int
+	Newest relay.Failure
 }
 
-// summarize summarizes the deliveries of a webhook that failed in the window of its last summary, also if they were
-// replayed since. If all of them have succeeded since, there is nothing to report, and the count is 0. Failed system
-// events don't count, because they would cause further ones.
-func summarize(readers []state.Reader, row *metastate.OutageReport) (*systemevent.Summary, error) {
-	var s systemevent.Summary
-	open := false
-	first, last := row.Until, int64(0)
-	causes := map[relay.FailureCause]*cause{}
-	for _, r := range readers {
-		rows := 0
-		err := partitionstate.Failures(r, row.Webhook, 0, func(f *relay.Failure) bool {
-			rows++
-			if f.FailedAt <= row.From || f.FailedAt > row.Until || relay.Reserved(f.EventType) {
-				return rows < maxFailures
-			}
-			key := relay.FailureCause{ResponseCode: f.StatusCode, Error: relay.CommonError(f.Error)}
-			c := causes[key]
-			if c == nil {
-				c = &cause{}
-				causes[key] = c
-			}
-			if c.count++; f.FailedAt > c.newest.FailedAt {
-				c.newest = *f
-			}
-			if c.count > s.CauseCount {
-				s.CauseCount = c.count
-			}
-			if len(s.Examples) < maxExamples {
-				s.Examples = append(s.Examples, *f)
-			}
-			s.Count++
-			open = open || f.State != relay.Succeeded
-			first, last = min(first, f.FailedAt), max(last, f.FailedAt)
-			return rows < maxFailures
-		})
-		if err != nil {
-			return nil, err
+var findingsQuery = query.Define("outages.findings", func(s query.Source, all []due) (_ []findings, err error) {
+	found := make([]findings, len(all))
+	for i, d := range all {
+		if err == nil && d.Summary {
+			err = found[i].readFailures(s, d.Row)
+		}
+		if err == nil && d.Recovery {
+			err = found[i].readRecovery(s, d.Row)
 		}
 	}
-	if !open {
-		return &systemevent.Summary{}, nil
-	}
-	for _, c := range causes {
-		if c.count == s.CauseCount && c.newest.FailedAt >= s.Cause.FailedAt {
-			s.Cause = c.newest
+	return found, err
+})
+
+func (f *findings) readFailures(r state.Reader, row *metastate.OutageReport) error {
+	rows := 0
+	return partitionstate.Failures(r, row.Webhook, 0, func(x *relay.Failure) bool {
+		if x.FailedAt > row.From && x.FailedAt <= row.Until && !relay.Reserved(x.EventType) {
+			f.addCause(cause{1, *x})
+			f.add(findings{Examples: []relay.Failure{*x}, First: x.FailedAt, Open: x.State != relay.Succeeded})
 		}
-	}
-	s.First, s.Last = time.UnixMilli(first), time.UnixMilli(last)
-	return &s, nil
+		rows++
+		return rows < maxFailures
+	})
 }
 
-// recoveredAt returns when a webhook first succeeded after it went down (unix ms), or 0 if it hasn't.
-func recoveredAt(readers []state.Reader, row *metastate.OutageReport) (first int64, err error) {
-	for _, r := range readers {
-		rows := 0
-		err := partitionstate.Attempts(r, row.Webhook, 0, 0, func(a *relay.Attempt) bool {
-			rows++
-			if ended := a.StartedAt + a.DurationUS/1000; a.StartedAt > row.DownSince && a.State == relay.Succeeded && !a.Test && (first == 0 || ended < first) {
-				first = ended
-			}
-			return a.StartedAt > row.DownSince && rows < maxAttempts
-		})
-		if err != nil {
-			return 0, err
+func (f *findings) readRecovery(r state.Reader, row *metastate.OutageReport) error {
+	rows := 0
+	return partitionstate.Attempts(r, row.Webhook, 0, 0, func(a *relay.Attempt) bool {
+		if a.StartedAt > row.DownSince && a.State == relay.Succeeded && !a.Test {
+			f.add(findings{RecoveredAt: a.StartedAt + a.DurationUS/1000})
+		}
+		rows++
+		return a.StartedAt > row.DownSince && rows < maxAttempts
+	})
+}
+
+func (f *findings) add(other findings) {
+	for _, c := range other.Causes {
+		f.addCause(c)
+	}
+
+	room := maxExamples - len(f.Examples)
+	f.Examples = append(f.Examples, other.Examples[:min(room, len(other.Examples))]...)
+	f.First = partitionstate.Earliest(f.First, other.First)
+	f.Open = f.Open || other.Open
+	f.RecoveredAt = partitionstate.Earliest(f.RecoveredAt, other.RecoveredAt)
+}
+
+func (f *findings) addCause(c cause) {
+	if f.Causes == nil {
+		f.Causes = map[relay.FailureCause]cause{}
+	}
+
+	key := relay.FailureCause{ResponseCode: c.Newest.StatusCode, Error: relay.CommonError(c.Newest.Error)}
+	known := f.Causes[key]
+	c.Count += known.Count
+	if known.Newest.FailedAt >= c.Newest.FailedAt {
+		c.Newest = known.Newest
+	}
+	f.Causes[key] = c
+}
+
+// summary returns the summary of the failures.
+func (f *findings) summary() *systemevent.Summary {
+	s := &systemevent.Summary{Examples: f.Examples, First: time.UnixMilli(f.First)}
+	var last int64
+	for _, c := range f.Causes {
+		s.Count += c.Count
+		last = max(last, c.Newest.FailedAt)
+		if c.Count > s.CauseCount || c.Count == s.CauseCount && c.Newest.FailedAt > s.Cause.FailedAt {
+			s.CauseCount = c.Count
+			s.Cause = c.Newest
 		}
 	}
-	return first, nil
+	s.Last = time.UnixMilli(last)
+	return s
 }

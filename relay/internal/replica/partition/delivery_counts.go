@@ -1,137 +1,145 @@
 package partition
 
 import (
-	"context"
 	"maps"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
-// partitionCounts has the numbers of deliveries of a partition by webhook. Nodes exchange it as JSON.
-type partitionCounts struct {
-	Partition int // Identity.Index
-	Webhooks  map[uint32]relay.DeliveryCounts
-	FailedAt  map[uint32]int64 `json:",omitempty"` // when a delivery of a webhook last failed, in unix ms
-	// Streaks and SucceededAt come from Counts.Streaks. They are set only for other nodes.
-	Streaks     map[uint32]relay.Streaks `json:",omitempty"`
-	SucceededAt map[uint32]int64         `json:",omitempty"`
-}
+// These queries read what each replica counts in memory. Their callers show a figure beside other data, so they leave
+// out partitions that can't be read. A query runs without a local replica only before format 10.
+
+// countsWait is shorter than query.FullWait, so that webhooks can be managed quickly while a partition has no leader.
+const countsWait = peer.LeaderWait / 2
+
+var countsQuery = query.Define("counts", func(s query.Source, set relay.WebhookSet) (map[uint32]relay.DeliveryCounts, error) {
+	p := Of(s)
+	if !p.IsLocal() {
+		return maps.Collect(relay.Among(set, p.countsOfLeader().Webhooks)), nil
+	}
+	return p.Counts.Of(set), nil
+})
 
 // DeliveryCounts counts the unfinished and the failed deliveries of some webhooks. It has no webhook without any.
-// Partitions without a replica on this node are left out while their leader is unreachable.
 func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
+	results, _ := countsQuery.In(e.ctx, e, webhooks, query.Scope{Wait: countsWait})
+
 	all := map[uint32]relay.DeliveryCounts{}
-	e.eachCounts(webhooks, func(p *partitionCounts) {
-		for webhook, n := range relay.Among(webhooks, p.Webhooks) {
+	for part := range results.Values {
+		for webhook, n := range part {
 			all[webhook] = all[webhook].Plus(n)
 		}
-	})
+	}
 	return all
 }
+
+var failedAtQuery = query.Define("counts.failed_at", func(s query.Source, _ struct{}) (map[uint32]int64, error) {
+	p := Of(s)
+	if !p.IsLocal() {
+		return p.countsOfLeader().FailedAt, nil
+	}
+	return p.Counts.LastFailures(relay.AllWebhooks), nil
+})
 
 // LastFailures returns when a delivery of each webhook last failed, in unix ms, for webhooks of all tenants. Failed
-// system events don't count. Like DeliveryCounts, it may lack partitions.
+// system events don't count.
 func (e *Events) LastFailures() map[uint32]int64 {
+	results, _ := failedAtQuery.In(e.ctx, e, struct{}{}, query.Scope{})
+
 	all := map[uint32]int64{}
-	e.eachCounts(relay.AllWebhooks, func(p *partitionCounts) {
-		for webhook, at := range p.FailedAt {
+	for part := range results.Values {
+		for webhook, at := range part {
 			all[webhook] = max(all[webhook], at)
 		}
-	})
+	}
 	return all
 }
 
-// eachCounts calls fn with the counts of each partition that this node holds or whose leader answers. They include
-// at least the given webhooks.
-func (e *Events) eachCounts(webhooks relay.WebhookSet, fn func(*partitionCounts)) {
-	e.eachPartition(func(p *Partition) { fn(p.counts(webhooks)) }, fn)
+// streaksPart has the fields of relay.Streaks in one partition, by webhook.
+type streaksPart struct {
+	Attempts, Filter map[uint32]relay.Streak
+	Leaderless       []uint32
 }
 
-// eachPartition calls local for each partition that this node holds, and remote for each other whose leader answers.
-func (e *Events) eachPartition(local func(*Partition), remote func(*partitionCounts)) {
-	elsewhere := map[int]bool{}
-	for _, p := range e.partitions.Started() {
-		if p.IsLocal() {
-			local(p)
-		} else {
-			elsewhere[p.Index] = true
-		}
+var streaksQuery = query.Define("counts.streaks", func(s query.Source, set relay.WebhookSet) (streaksPart, error) {
+	p := Of(s)
+	streaks, _ := p.Counts.Streaks(set)
+	if !p.IsLocal() {
+		streaks = p.countsOfLeader().Streaks
 	}
-	if len(elsewhere) == 0 {
-		return
+
+	part := streaksPart{Attempts: map[uint32]relay.Streak{}, Filter: map[uint32]relay.Streak{}}
+	for webhook, own := range relay.Among(set, streaks) {
+		part.Attempts[webhook] = own.Attempts
+		part.Filter[webhook] = own.Filter
 	}
-	for _, node := range e.peerCounts.Get() {
-		for _, p := range *node {
-			if elsewhere[p.Partition] {
-				delete(elsewhere, p.Partition) // during a leader change, two nodes may report it
-				remote(&p)
+
+	if _, ok := p.Leader(); !ok {
+		for webhook, n := range p.Counts.Deliveries(set) {
+			if n.Pending > 0 {
+				part.Leaderless = append(part.Leaderless, webhook)
 			}
 		}
 	}
-}
+	return part, nil
+})
 
-func (p *Partition) counts(webhooks relay.WebhookSet) *partitionCounts {
-	return &partitionCounts{
-		Partition: p.Index, Webhooks: p.Counts.Of(webhooks), FailedAt: p.Counts.LastFailures(webhooks),
+var succeededAtQuery = query.Define("counts.succeeded_at", func(s query.Source, webhooks []uint32) (map[uint32]int64, error) {
+	p := Of(s)
+	if !p.IsLocal() {
+		return p.countsOfLeader().SucceededAt, nil
 	}
-}
 
-// serveDeliveryCounts returns the numbers of deliveries of all partitions that this node leads.
-func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byte, error) {
-	led := []*partitionCounts{}
-	for _, partition := range p.Started() {
-		if partition.Leads() {
-			counts := partition.counts(relay.AllWebhooks)
-			counts.Streaks, counts.SucceededAt = partition.Counts.Streaks(relay.AllWebhooks)
-			led = append(led, counts)
-		}
+	all := map[uint32]int64{}
+	for _, webhook := range webhooks {
+		all[webhook] = p.Counts.SucceededAt(s, webhook)
 	}
-	return peer.JSON(led, nil)
-}
+	return all, nil
+})
 
 // Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
-// cost nothing, unless they are in also. Like DeliveryCounts, it may lack partitions.
+// cost nothing, unless they are in also.
 func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks {
+	streaks, _ := streaksQuery.In(e.ctx, e, webhooks, query.Scope{})
+
 	all := map[uint32]relay.Streaks{}
 	for _, webhook := range also {
 		all[webhook] = relay.Streaks{}
 	}
-	var parts []map[uint32]relay.Streaks
-	var successes []func(webhook uint32) int64
-	e.eachPartition(func(p *Partition) {
-		streaks, _ := p.Counts.Streaks(webhooks)
-		parts = append(parts, streaks)
-		successes = append(successes, func(webhook uint32) int64 {
-			return p.Counts.SucceededAt(p.group.View(), webhook)
-		})
-		if _, ok := p.Leader(); !ok {
-			for webhook, n := range p.Counts.Deliveries(webhooks) {
-				all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless || n.Pending > 0}
-			}
-		}
-	}, func(p *partitionCounts) {
-		parts = append(parts, maps.Collect(relay.Among(webhooks, p.Streaks)))
-		successes = append(successes, func(webhook uint32) int64 { return p.SucceededAt[webhook] })
-	})
-	for _, part := range parts {
-		for webhook := range part {
+	for part := range streaks.Values {
+		for webhook := range part.Attempts {
 			all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless}
 		}
-	}
-	for webhook := range all {
-		s, at := all[webhook], make([]int64, len(parts))
-		for i, succeededAt := range successes {
-			at[i] = succeededAt(webhook)
-			s.SucceededAt = max(s.SucceededAt, at[i])
+		for _, webhook := range part.Leaderless {
+			all[webhook] = relay.Streaks{Leaderless: true}
 		}
-		for i, part := range parts {
-			own := part[webhook]
-			if at[i] < s.SucceededAt { // within a partition, the order of the log decides
-				own.Attempts, own.Filter = own.Attempts.After(s.SucceededAt), own.Filter.After(s.SucceededAt)
+	}
+	if len(all) == 0 {
+		return all
+	}
+
+	successes, _ := succeededAtQuery.In(e.ctx, e, slices.Collect(maps.Keys(all)), query.Scope{})
+	succeededIn := map[int]map[uint32]int64{}
+	for _, part := range successes.Parts {
+		succeededIn[part.Partition] = part.Value
+	}
+
+	for webhook, s := range all {
+		for part := range successes.Values {
+			s.SucceededAt = max(s.SucceededAt, part[webhook])
+		}
+		for _, part := range streaks.Parts {
+			attempts := part.Value.Attempts[webhook]
+			filter := part.Value.Filter[webhook]
+			if succeededIn[part.Partition][webhook] < s.SucceededAt { // within a partition, the order of the log decides
+				attempts = attempts.After(s.SucceededAt)
+				filter = filter.After(s.SucceededAt)
 			}
-			s.Attempts.Add(own.Attempts)
-			s.Filter.Add(own.Filter)
+			s.Attempts.Add(attempts)
+			s.Filter.Add(filter)
 		}
 		all[webhook] = s
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
@@ -75,27 +76,32 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 		}
 	}
 
-	readers, err := e.ReadLinearizable(ctx)
+	all, err := emptyQuery.Complete(ctx, e, struct{}{})
 	if err != nil {
 		return nil, err
 	}
-	at, err := readErasureCursor(q.Cursor, len(q.Tenants), len(readers))
+	at, err := readErasureCursor(q.Cursor, len(q.Tenants), all.Count)
 	if err != nil {
 		return nil, err
 	}
 
 	step := &partitionstate.ErasureStep{ByType: map[string]int{}, ByField: map[string]int{}}
+	found := map[erasureCursor]*partitionstate.Matches{}
 	for began := time.Now(); at.tenant < uint64(len(q.Tenants)); {
 		if time.Since(began) > erasureStepTime || step.Events >= erasureStepEvents {
 			step.Next = at.numbers()
 			return step, nil
 		}
 
-		rest, err := e.erasePart(ctx, &q, readers[at.partition], at, step)
-		if err != nil {
+		if found[at] == nil {
+			if err := e.findToErase(ctx, &q, at, all.Count, found); err != nil {
+				return nil, err
+			}
+		}
+		if err := e.erasePart(ctx, &q, int(at.partition), found[at], step); err != nil {
 			return nil, err
 		}
-		at = at.next(rest, len(readers))
+		at = at.next(found[at].Rest, all.Count)
 	}
 	if q.CountOnly {
 		return step, nil
@@ -111,18 +117,52 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 	return step, nil
 }
 
-// erasePart erases or counts what one part of a search finds, adds it to step, and returns where the search continues.
-func (e *Events) erasePart(
-	ctx context.Context, q *partitionstate.ReferenceErasure, r state.Reader, at erasureCursor, step *partitionstate.ErasureStep,
-) (rest uint64, err error) {
+type erasureSearch struct {
+	Search partitionstate.Search
+	Before uint64
+}
+
+var erasureQuery = query.Define("events.to_erase", func(s query.Source, q erasureSearch) (*partitionstate.Matches, error) {
+	return q.Search.FindPart(s, q.Before)
+})
+
+// findToErase adds the part of the search at a position to found. Most passes have only one part. So at the start of a
+// pass, it also adds the first part of each later partition.
+func (e *Events) findToErase(
+	ctx context.Context, q *partitionstate.ReferenceErasure, at erasureCursor, partitions int,
+	found map[erasureCursor]*partitionstate.Matches,
+) error {
+	in := func(partition int) erasureCursor {
+		return erasureCursor{at.tenant, uint64(partition), at.pass, at.before}
+	}
+	if at.before != 0 {
+		partitions = int(at.partition) + 1
+	}
+	scope := query.Scope{Wait: query.FullWait}
+	for i := int(at.partition); i < partitions; i++ {
+		scope.Partitions = append(scope.Partitions, i)
+		found[in(i)] = &partitionstate.Matches{} // for a partition that was dropped
+	}
+
 	tenant := q.Tenants[at.tenant]
 	wanted := &partitionstate.Reference{Value: q.Value, Fields: e.opt.Types.References(tenant), Field: q.Field, Pass: at.pass}
 	search := partitionstate.Search{Store: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
-	found, err := search.FindPart(r, at.before)
-	if err != nil {
-		return 0, err
+	results, err := erasureQuery.In(ctx, e, erasureSearch{search, at.before}, scope)
+	if len(results.Warnings) > 0 {
+		return query.ErrIncomplete
 	}
 
+	for _, part := range results.Parts {
+		found[in(part.Partition)] = part.Value
+	}
+	return err
+}
+
+// erasePart erases or counts what one part of a search has found, and adds it to step.
+func (e *Events) erasePart(
+	ctx context.Context, q *partitionstate.ReferenceErasure, partition int, found *partitionstate.Matches,
+	step *partitionstate.ErasureStep,
+) error {
 	for _, match := range found.ToErase {
 		step.Events++
 		step.ByType[match.Type]++
@@ -131,11 +171,11 @@ func (e *Events) erasePart(
 		}
 	}
 
-	p := e.partitions.At(int(at.partition))
+	p := e.partitions.At(partition)
 	if q.CountOnly || p == nil { // a partition is dropped when it has no events left
-		return found.Rest, nil
+		return nil
 	}
-	return found.Rest, p.eraseEvents(ctx, found.ToErase)
+	return p.eraseEvents(ctx, found.ToErase)
 }
 
 // eraseEvents commits the erasure of events, in entries that are quick to apply.

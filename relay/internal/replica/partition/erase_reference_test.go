@@ -54,7 +54,7 @@ func eraseShopper(r *replicatest.Cluster, n *replicatest.Node, countOnly bool) (
 // lookUp returns how many events the index finds, and whether there are events that it lacks.
 func lookUp(r *replicatest.Cluster, n *replicatest.Node, value string) (events int, unindexed bool) {
 	r.Helper()
-	readers, err := n.Service.Events.ReadLinearizable(r.Context())
+	readers, err := replicatest.CurrentReaders(r.Context(), n.Service.Partitions)
 	if err != nil {
 		r.Fatal(err)
 	}

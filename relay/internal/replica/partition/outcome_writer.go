@@ -94,12 +94,6 @@ func (w *outcomeWriter) Partitions() []state.Reader { return w.p.partitions.Read
 // HasPredecessors reports whether there are partitions of older partition sets.
 func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }
 
-// Predecessors returns current readers of the partitions of older sets. A delivery that is sent again here may have to
-// wait for one that was sent again there, which a lagging replica would not know.
-func (w *outcomeWriter) Predecessors() ([]state.Reader, error) {
-	return readLinearizable(w.p.ctx, predecessors(w.p))
-}
-
 // Deleted reports whether a webhook was deleted, as far as this node knows.
 func (w *outcomeWriter) Deleted(webhook uint32) bool {
 	id, err := metastate.DeletedWebhookID(w.p.meta.View(), webhook)

@@ -61,7 +61,8 @@ type Partitions struct {
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
 
-	servedQueries atomic.Int32 // calls of other nodes in progress
+	olderCounts   *peer.Cache[[]partitionCounts] // only used before format 10
+	servedQueries atomic.Int32                   // calls of other nodes in progress
 
 	erased atomic.Int64 // events, by all replicas on this node
 	purges sync.Map     // *purgeRun in progress, by *Partition
@@ -71,6 +72,7 @@ type Partitions struct {
 func New(ctx context.Context, opt Options) *Partitions {
 	return &Partitions{
 		host:        host{opt: opt, meta: opt.Metadata, peers: opt.Metadata.Peers, ctx: ctx},
+		olderCounts: peer.NewCache[[]partitionCounts](opt.Metadata.Peers, peer.MethodDeliveryCounts),
 		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
 	}
 }
@@ -181,12 +183,6 @@ func (p *Partitions) Complete() []*Partition {
 		return nil
 	}
 	return all
-}
-
-// predecessors returns the partitions of sets that are older than that of p.
-func predecessors(p *Partition) []*Partition {
-	all := p.partitions.All()
-	return all[:max(0, slices.IndexFunc(all, func(other *Partition) bool { return other.Set == p.Set }))]
 }
 
 // waitSet waits until a set is active or closed, and returns its partitions. It returns nil if that takes too long.

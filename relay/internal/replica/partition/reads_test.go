@@ -13,10 +13,9 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -95,53 +94,36 @@ func TestPartitionWithoutMajorityIsStillReadable(t *testing.T) {
 		}
 		for name, n := range up {
 			n := n.Service.Events
-			if _, err := n.ReadLinearizable(r.Context()); peer.CodeOf(err) != relay.CodeUnavailable {
-				r.Errorf("%s: a linearizable read returned: %v", name, err)
+			if _, err := countID.Complete(r.Context(), n, ids[0]); peer.CodeOf(err) != relay.CodeUnavailable {
+				r.Errorf("%s: a complete read returned: %v", name, err)
 			}
-			readers, warnings, err := n.ReadBestEffort(r.Context())
-			if err != nil || len(warnings) != 1 || warnings[0].Code != "partition_unavailable" || !strings.Contains(warnings[0].Message, "newest") {
-				r.Fatalf("%s warns %v: %v", name, warnings, err)
+			all, err := countID.All(r.Context(), n, ids[0])
+			if w := all.Warnings; err != nil || len(w) != 1 || !strings.Contains(w[0].Message, "newest") || sum(all) != 1 {
+				r.Fatalf("%s returns %+v: %v", name, all, err)
 			}
+
 			for _, id := range ids {
-				if times := replicatest.Count(r, readers, id); times != 1 {
-					r.Errorf("%s finds %s %d times", name, id, times)
-				}
-				want, began := relay.Partition(1, "", id, 4), time.Now()
-				got, warnings, err := search(r, n, id)
-				if got != want || err != nil || len(warnings) != 0 != lost[want] {
-					r.Errorf("%s finds %s of %d in %d, warns %v: %v", name, id, want, got, warnings, err)
+				want := relay.Partition(1, "", id, 4)
+				began := time.Now()
+				got, err := countID.In(r.Context(), n, id, query.Scope{Partitions: n.HashedTo(1, "", id), Wait: query.FullWait})
+				if err != nil || sum(got) != 1 || len(got.Warnings) != 0 != lost[want] {
+					r.Errorf("%s finds %s of %d: %+v, %v", name, id, want, got, err)
 				}
 				if took := time.Since(began); !lost[want] && took > 100*time.Millisecond {
 					r.Errorf("%s took %v to find %s, whose partition has a leader", name, took, id)
 				}
-			}
-			if got, _, err := search(r, n, "evt_none"); got != -1 || peer.CodeOf(err) != relay.CodeUnavailable {
-				r.Errorf("%s about an event that may be in an unavailable partition: %d, %v", name, got, err)
 			}
 		}
 		r.Kill(on[2])
 		delete(up, on[2])
 		time.Sleep(5 * time.Second) // without a majority, no node leads any more
 		for name, n := range up {
-			readers, warnings, err := n.Service.Events.ReadBestEffort(r.Context())
-			if err != nil || len(warnings) == 0 || !strings.Contains(warnings[0].Message, "data is missing") || readers[0] != nil {
-				r.Errorf("%s, without any replica: %v, %v, %v", name, readers, warnings, err)
+			got, err := countID.All(r.Context(), n.Service.Events, ids[0])
+			if err != nil || !slices.Contains(got.Missing, 0) || !strings.Contains(got.Warnings[0].Message, "data is missing") {
+				r.Errorf("%s, without any replica: %+v, %v", name, got, err)
 			}
 		}
 	})
-}
-
-// search looks up an event by id and returns its partition, or -1.
-func search(r *replicatest.Cluster, n *partition.Events, id string) (partition int, warnings []relay.Warning, err error) {
-	partition = -1
-	warnings, err = n.FindEvent(r.Context(), 1, "", id, func(at int, reader state.Reader) (bool, error) {
-		found, err := partitionstate.FindEvents(reader, 1, id)
-		if len(found) > 0 {
-			partition = at
-		}
-		return len(found) > 0, err
-	})
-	return partition, warnings, err
 }
 
 // A read without a response changes nothing, so it is repeated.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -217,4 +218,43 @@ func (l localReader) serveFind(ctx context.Context, request []byte) ([]byte, err
 		return nil, err
 	}
 	return peer.JSON(l.Find(&args.Search, args.Before))
+}
+
+// partitionCounts has the numbers of deliveries of a partition by webhook. Nodes before format 10 exchange it as JSON.
+type partitionCounts struct {
+	Partition int // Identity.Index
+	Webhooks  map[uint32]relay.DeliveryCounts
+	FailedAt  map[uint32]int64 `json:",omitempty"` // when a delivery of a webhook last failed, in unix ms
+	// Streaks and SucceededAt come from Counts.Streaks.
+	Streaks     map[uint32]relay.Streaks `json:",omitempty"`
+	SucceededAt map[uint32]int64         `json:",omitempty"`
+}
+
+// countsOfLeader returns the counts that the partition's leader has reported, or none.
+func (p *Partition) countsOfLeader() partitionCounts {
+	for _, node := range p.partitions.olderCounts.Get() {
+		for _, counts := range *node {
+			if counts.Partition == p.Index {
+				return counts
+			}
+		}
+	}
+	return partitionCounts{}
+}
+
+// serveDeliveryCounts returns the numbers of deliveries of all partitions that this node leads.
+func (p *Partitions) serveDeliveryCounts(context.Context, string, []byte) ([]byte, error) {
+	led := []*partitionCounts{}
+	for _, partition := range p.Started() {
+		if partition.Leads() {
+			counts := &partitionCounts{
+				Partition: partition.Index,
+				Webhooks:  partition.Counts.Of(relay.AllWebhooks),
+				FailedAt:  partition.Counts.LastFailures(relay.AllWebhooks),
+			}
+			counts.Streaks, counts.SucceededAt = partition.Counts.Streaks(relay.AllWebhooks)
+			led = append(led, counts)
+		}
+	}
+	return peer.JSON(led, nil)
 }

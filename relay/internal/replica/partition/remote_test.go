@@ -25,7 +25,7 @@ func TestRemoteReaderReadsLikeALocalOne(t *testing.T) {
 			}
 		}
 		r.Placed()
-		readers, err := n.Service.Events.ReadLinearizable(r.Context())
+		readers, err := replicatest.CurrentReaders(r.Context(), n.Service.Partitions)
 		if err != nil {
 			r.Fatal(err)
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -34,64 +34,78 @@ func (e *Events) TryNow(ctx context.Context, webhook uint32) (int, error) {
 // leader may own the webhook's quota.
 func (e *Events) makeDue(ctx context.Context, webhook uint32) (int, error) {
 	stamp := e.stamp()
+	results, err := retriesQuery.All(ctx, e, retriesArgs{webhook, stamp})
+	if err != nil {
+		return 0, err
+	}
 
-	return e.inEachPartition(ctx, func(p *Partition, r state.Reader) (int, error) {
-		waiting, err := partitionstate.SummarizePending(r, webhook)
-		var retries []uint64
-		if err == nil && waiting.Pending > 0 {
-			retries, err = partitionstate.RetriesAfter(r, webhook, stamp)
+	pending := 0
+	byPartition := map[int][]uint64{}
+	for _, part := range results.Parts {
+		pending += part.Value.Pending
+		byPartition[part.Partition] = part.Value.Sequences
+	}
+
+	_, err = e.inEachPartition(func(p *Partition) (_ int, err error) {
+		if slices.Contains(results.Missing, p.Index) {
+			return 0, peer.ErrNoLeader
 		}
 
+		retries := byPartition[p.Index]
 		for more := true; more && err == nil; more = len(retries) > 0 {
 			n := min(replayChunk, len(retries))
 			c := partitionstate.TryNow{Stamp: stamp, Webhook: webhook, Sequences: retries[:n]}
 			_, err = p.ProposeAtLeader(ctx, c.Encode())
 			retries = retries[n:]
 		}
-		return int(waiting.Pending), err
+		return 0, err
 	})
+	return pending, err
 }
 
-// Dismiss dismisses the failures that find returns for each partition, and returns their number. find is called
-// concurrently.
-func (e *Events) Dismiss(
-	ctx context.Context, find func(state.Reader) ([]partitionstate.DeliveryKey, error), dryRun bool,
-) (int, error) {
-	return e.inEachPartition(ctx, func(p *Partition, r state.Reader) (int, error) {
-		found, err := find(r)
-		if err != nil || dryRun {
-			return len(found), err
-		}
+type retriesArgs struct {
+	Webhook  uint32
+	DueAfter int64 // unix ms
+}
 
-		for chunk := range slices.Chunk(found, replayChunk) {
+type retriesPart struct {
+	Pending   int // all unfinished deliveries
+	Sequences []uint64
+}
+
+var retriesQuery = query.Define("deliveries.retries", func(s query.Source, args retriesArgs) (retriesPart, error) {
+	waiting, err := partitionstate.SummarizePending(s, args.Webhook)
+	if err != nil || waiting.Pending == 0 {
+		return retriesPart{}, err
+	}
+
+	sequences, err := partitionstate.RetriesAfter(s, args.Webhook, args.DueAfter)
+	return retriesPart{int(waiting.Pending), sequences}, err
+})
+
+// Dismiss dismisses failures.
+func (e *Events) Dismiss(ctx context.Context, byPartition map[int][]partitionstate.DeliveryKey) error {
+	_, err := e.inEachPartition(func(p *Partition) (int, error) {
+		for chunk := range slices.Chunk(byPartition[p.Index], replayChunk) {
 			c := partitionstate.Dismiss{Stamp: e.stamp(), Deliveries: chunk}
 			if _, err := p.ProposeAtLeader(ctx, c.Encode()); err != nil {
 				return 0, err
 			}
 		}
-		return len(found), nil
+		return 0, nil
 	})
+	return err
 }
 
 // inEachPartition calls fn for all partitions at once, and returns the sum of the results and the first error. A
 // partition that is unavailable doesn't stop the others.
-func (e *Events) inEachPartition(ctx context.Context, fn func(*Partition, state.Reader) (int, error)) (int, error) {
-	readers, _, err := e.ReadBestEffort(ctx)
-	if err != nil {
-		return 0, err
-	}
-
-	counts := make([]int, len(readers))
-	errs := make([]error, len(readers))
+func (e *Events) inEachPartition(fn func(*Partition) (int, error)) (int, error) {
+	all := e.partitions.Started()
+	counts := make([]int, len(all))
+	errs := make([]error, len(all))
 	var running sync.WaitGroup
-	for i, r := range readers {
-		switch p := e.partitions.At(i); {
-		case p == nil:
-		case r == nil:
-			errs[i] = peer.ErrNoLeader
-		default:
-			running.Go(func() { counts[i], errs[i] = fn(p, r) })
-		}
+	for i, p := range all {
+		running.Go(func() { counts[i], errs[i] = fn(p) })
 	}
 	running.Wait()
 

@@ -67,20 +67,18 @@ const replayChunk = 500
 // asAccepted is set, those at the time when the event was accepted.
 func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error) {
 	revision := e.opt.Registry.ReplayRevision(w.Ordinal, asAccepted)
-	total := 0
-	for len(failures) > 0 {
-		n := min(replayChunk, len(failures))
-		for _, p := range e.partitions.Started() {
-			c := partitionstate.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: failures[:n], Revision: revision}
+
+	return e.inEachPartition(func(p *Partition) (total int, _ error) {
+		for chunk := range slices.Chunk(failures, replayChunk) {
+			c := partitionstate.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: chunk, Revision: revision}
 			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
 			if err != nil {
 				return total, err
 			}
 			total += replayed
 		}
-		failures = failures[n:]
-	}
-	return total, nil
+		return total, nil
+	})
 }
 
 // LogTest records the attempt of a test event.

@@ -31,7 +31,7 @@ func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
 			}
 		}
 		find := func() (found []string) {
-			readers, _, err := away.Service.Events.ReadBestEffort(r.Context())
+			readers, err := replicatest.CurrentReaders(r.Context(), away.Service.Partitions)
 			if err != nil {
 				r.Fatal(err)
 			}

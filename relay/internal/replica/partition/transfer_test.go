@@ -59,7 +59,7 @@ func TestLeadershipTransferLosesNoOutcome(t *testing.T) {
 		wg.Wait()
 		r.WaitFor("every outcome is recorded", func() bool {
 			finished := uint64(0)
-			readers, err := r.Nodes["n2"].Service.Events.ReadLinearizable(r.Context())
+			readers, err := replicatest.CurrentReaders(r.Context(), r.Nodes["n2"].Service.Partitions)
 			if err != nil {
 				return false
 			}

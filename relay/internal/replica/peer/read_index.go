@@ -6,18 +6,11 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
 // ReadTimeout is how long a read waits for this node to catch up.
 const ReadTimeout = 5 * time.Second
-
-// ErrPartitionNoLeader means that the newest data of a group can't be read.
-var ErrPartitionNoLeader = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "a partition of the data has no leader at the moment",
-	RetryAfter: 1,
-}
 
 // CatchUp waits until the local replica of a group has applied everything that was committed before the call. It gets
 // the leader's read index with the given method, whose request is made from the applied index.
@@ -32,7 +25,7 @@ func (t *Transport) CatchUp(ctx context.Context, g Group, raft *cluster.Group, m
 	}
 	if err != nil {
 		t.logger.Debug("failed to read from the leader of a group", "group", raft.ID(), "error", err)
-		return ErrPartitionNoLeader
+		return query.ErrIncomplete
 	}
 	return nil
 }

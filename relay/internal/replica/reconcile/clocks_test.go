@@ -23,7 +23,7 @@ const month = 30 * 24 * time.Hour
 // stamps returns the latest time of all partitions.
 func stamps(r *replicatest.Cluster, n *replicatest.Node) (latest time.Time) {
 	r.Helper()
-	readers, err := n.Service.Events.ReadLinearizable(r.Context())
+	readers, err := replicatest.CurrentReaders(r.Context(), n.Service.Partitions)
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestTimeOfPartitionsIsCorrected(t *testing.T) {
 		}
 		r.Publish(r.Nodes["n3"], "after") // the dispatchers continue
 		r.WaitFor("everything is delivered", func() bool {
-			readers, err := r.Nodes["n1"].Service.Events.ReadLinearizable(r.Context())
+			readers, err := replicatest.CurrentReaders(r.Context(), r.Nodes["n1"].Service.Partitions)
 			for _, reader := range readers {
 				s, e := partitionstate.LoadStatus(reader)
 				if err != nil || e != nil || s.Cursor != s.Sequence {

@@ -336,7 +336,7 @@ func (c *Cluster) Publish(n *Node, id string) partitionstate.Accepted {
 // Found returns how often an event exists in all partitions, as read through a node.
 func (c *Cluster) Found(n *Node, id string) (times int) {
 	c.Helper()
-	readers, err := n.Service.Events.ReadLinearizable(c.Context())
+	readers, err := CurrentReaders(c.Context(), n.Service.Partitions)
 	if err != nil {
 		c.Fatal(err)
 	}

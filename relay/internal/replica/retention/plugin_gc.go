@@ -2,8 +2,11 @@ package retention
 
 import (
 	"context"
+	"math"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -62,19 +65,14 @@ func (k *Keeper) findUnreferenced(
 		return nil, nil
 	}
 	// All partitions are needed, because an event that is not on this node may refer to a candidate.
-	readers, err := k.Events.ReadLinearizable(ctx)
+	oldest, err := oldestRetainedQuery.Complete(ctx, k.Events, struct{}{})
 	if err != nil {
 		return nil, err
 	}
-	for _, reader := range readers {
-		at, ok, err := partitionstate.OldestRetained(reader)
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			since = min(since, at)
-		}
+	for at := range oldest.Values {
+		since = min(since, at)
 	}
+
 	var index referenceIndex
 	var expired []registry.GCCandidate
 	for _, p := range candidates {
@@ -87,26 +85,47 @@ func (k *Keeper) findUnreferenced(
 		}
 	}
 
-	mark := func(webhook, revision uint32) {
-		index.markReferenced(webhook, revision)
-		if w := k.Registry.Webhook(webhook); w != nil && revision < w.MinRevision {
-			index.markReferenced(webhook, w.MinRevision)
+	if len(expired) == 0 {
+		return unreferenced, nil
+	}
+
+	needed, err := expiredReferencesQuery.Complete(ctx, k.Events, struct{}{})
+	if err != nil {
+		return nil, err
+	}
+	for targets := range needed.Values {
+		for t := range targets {
+			index.markReferenced(t.Webhook, t.Revision)
+			if w := k.Registry.Webhook(t.Webhook); w != nil && t.Revision < w.MinRevision {
+				index.markReferenced(t.Webhook, w.MinRevision)
+			}
 		}
 	}
-	for _, reader := range readers {
-		if len(expired) == 0 {
-			break
-		}
-		if err := partitionstate.ExpiredReferences(reader, mark); err != nil {
-			return nil, err
-		}
-	}
+
 	for i, p := range expired {
 		if !index.referenced[i] {
 			unreferenced = append(unreferenced, p)
 		}
 	}
 	return unreferenced, nil
+}
+
+var oldestRetainedQuery = query.Define("events.oldest", func(s query.Source, _ struct{}) (int64, error) {
+	at, ok, err := partitionstate.OldestRetained(s)
+	if !ok {
+		return math.MaxInt64, err
+	}
+	return at, err
+})
+
+var expiredReferencesQuery = query.Define("events.expired_revisions", expiredReferences)
+
+func expiredReferences(s query.Source, _ struct{}) (map[relay.Target]bool, error) {
+	needed := map[relay.Target]bool{}
+	err := partitionstate.ExpiredReferences(s, func(webhook, revision uint32) {
+		needed[relay.Target{Webhook: webhook, Revision: revision}] = true
+	})
+	return needed, err
 }
 
 // referenceIndex finds out which items are referenced by events. Items are identified by number.

@@ -29,11 +29,15 @@ func (k *Keeper) Problems() []relay.NodeProblem {
 
 // Reach returns how far back the partitions on this node reach.
 func (k *Keeper) Reach() (partitionstate.Reach, error) {
-	var readers []state.Reader
+	var all partitionstate.Horizons
 	for _, p := range k.replicas() {
-		readers = append(readers, p.Raft().View())
+		own, err := partitionstate.LoadHorizons(p.Raft().View())
+		if err != nil {
+			return partitionstate.Reach{}, err
+		}
+		all.Add(own)
 	}
-	return partitionstate.LoadReach(readers)
+	return all.Reach(), nil
 }
 
 func (k *Keeper) findProblems() {

@@ -86,6 +86,8 @@ type FeedRecord struct {
 type FeedFilter struct {
 	Store   func(tenant uint32) bool
 	Webhook func(webhook uint32) bool
+	// Parts is the number of calls that share the limit of bytes; 0 means 1.
+	Parts int
 }
 
 // maxFeedBytes bounds the data that one call of ReadFeed returns.
@@ -136,7 +138,7 @@ type feedReader struct {
 }
 
 // full reports whether a limit of the call is reached.
-func (f *feedReader) full() bool { return f.left <= 0 || f.bytes >= maxFeedBytes }
+func (f *feedReader) full() bool { return f.left <= 0 || f.bytes >= maxFeedBytes/max(1, f.want.Parts) }
 
 type numberedFeedRow struct {
 	first uint64

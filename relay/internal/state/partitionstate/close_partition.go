@@ -137,12 +137,3 @@ func IsDrained(r state.Reader, since int64) (bool, error) {
 	}
 	return true, nil
 }
-
-// EmptyReader stands for a drained partition that was deleted.
-type EmptyReader struct{}
-
-// Get finds no row.
-func (EmptyReader) Get([]byte) ([]byte, bool, error) { return nil, false, nil }
-
-// Scan finds no rows.
-func (EmptyReader) Scan(_, _ []byte, _ bool, _ func(key, value []byte) bool) error { return nil }

@@ -11,11 +11,12 @@ type Leader interface {
 	Reader() state.Reader
 	// Partitions returns the replicas of all partitions on this node, whichever node leads them.
 	Partitions() []state.Reader
-	// HasPredecessors reports whether there are partitions of older partition sets. Predecessors returns their readers:
-	// their pending deliveries of an ordering key come before those of this partition. The readers have everything that
-	// was committed there before the call, so it may take long.
+	// HasPredecessors reports whether there are partitions of older partition sets. Their pending deliveries of an
+	// ordering key come before those of this partition.
 	HasPredecessors() bool
-	Predecessors() ([]state.Reader, error)
+	// PendingInPredecessors takes ordering groups by webhook, and returns those that may have such deliveries. A webhook
+	// without an entry has none in any group. The call may take long.
+	PendingInPredecessors(groups map[uint32][]uint64) (map[uint32][]uint64, error)
 	// RecordOutcome queues an outcome and takes it over from the caller. It blocks while the queue is full.
 	RecordOutcome(o *relay.Outcome)
 	// RecordLateOutcome records the outcome of an attempt that was in flight when this node transferred the partition

@@ -68,7 +68,7 @@ func TestReadersContinueAfterEvictedEvents(t *testing.T) {
 
 	status := r.status()
 	all := func(uint32) bool { return true }
-	records, _, err := ReadFeed(r.rows, FeedPosition{}, status.FeedEnd(), 100, FeedFilter{all, all})
+	records, _, err := ReadFeed(r.rows, FeedPosition{}, status.FeedEnd(), 100, FeedFilter{Store: all, Webhook: all})
 	var ids []string
 	for _, record := range records {
 		ids = append(ids, record.Event.ID)
@@ -78,7 +78,9 @@ func TestReadersContinueAfterEvictedEvents(t *testing.T) {
 	}
 
 	want := Reach{DataSince: r.stamp, IDsSince: r.stamp - hourMS, Shortened: true}
-	if got, err := LoadReach([]state.Reader{r.rows, EmptyReader{}}); err != nil || got != want {
+	horizons, err := LoadHorizons(r.rows)
+	horizons.Add(Horizons{}) // an empty partition
+	if got := horizons.Reach(); err != nil || got != want {
 		t.Errorf("the reach is %+v, want %+v: %v", got, want, err)
 	}
 	if at, _, err := OldestRetained(r.rows); err != nil || at != rigStart+3*hourMS {

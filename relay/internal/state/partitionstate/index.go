@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // The index of events refers to blocks of 256 sequences, not to single events. For each tenant, event type and webhook
@@ -42,13 +41,6 @@ func (i indexTerm) key(block uint64) []byte {
 		b = append(append(b, i.name...), 0)
 	}
 	return binary.BigEndian.AppendUint64(b, block)
-}
-
-// HasType reports whether any event of a type is stored.
-func HasType(r state.Reader, tenant uint32, name string) (bool, error) {
-	x := indexTerm{indexType, tenant, name}
-	_, ok, err := lastBlock(r, x.key(0), x.key(1<<64-1), 0)
-	return ok, err
 }
 
 // eachIndexTerm calls fn for each term by which the event can be found.

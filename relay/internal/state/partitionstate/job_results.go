@@ -76,3 +76,12 @@ func (a *applier) expireJobResults(day uint32) {
 		a.deleteRange([]byte{tableJobResults}, state.KeyByNumber(tableJobResults, last+1))
 	}
 }
+
+// JobStatus is the state of a job in all partitions together.
+type JobStatus struct {
+	Progress relay.JobProgress
+	Counted  bool // every partition has counted its part
+	// Results lacks the deliveries of partitions that can't be read, those that were queued while a node had an older
+	// release, and those past the retention.
+	Results relay.JobResults
+}

@@ -10,12 +10,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// StoredEvent is an event without its data, and the reader of its partition.
-type StoredEvent struct {
-	*relay.Event
-	Reader state.Reader
-}
-
 // eventSource has the events of one type, or of all types, in one partition.
 type eventSource struct {
 	searchCursor
@@ -24,16 +18,14 @@ type eventSource struct {
 	ended  bool
 }
 
-// NewestEvents yields a tenant's events in several partitions, the last accepted first. It skips nil readers. types
-// must be distinct, and the type "" selects all. If reading fails or ctx ends, it sets *err and stops.
-func NewestEvents(ctx context.Context, readers []state.Reader, tenant uint32, types []string, err *error) iter.Seq[StoredEvent] {
-	return func(yield func(StoredEvent) bool) {
+// NewestEvents yields a tenant's events without their data, the last accepted first. types must be distinct, and the
+// type "" selects all. If reading fails or ctx ends, it sets *err and stops.
+func NewestEvents(ctx context.Context, r state.Reader, tenant uint32, types []string, err *error) iter.Seq[*relay.Event] {
+	return func(yield func(*relay.Event) bool) {
 		var sources []*eventSource
 		for _, eventType := range types {
 			search := &Search{Store: tenant, Type: eventType, Until: math.MaxInt64, Budget: 256}
-			for _, r := range readers {
-				sources = append(sources, &eventSource{searchCursor: searchCursor{Search: search, r: r}, ended: r == nil})
-			}
+			sources = append(sources, &eventSource{searchCursor: searchCursor{Search: search, r: r}})
 		}
 		for {
 			var newest *eventSource
@@ -41,11 +33,11 @@ func NewestEvents(ctx context.Context, readers []state.Reader, tenant uint32, ty
 				if *err = s.fill(ctx); *err != nil {
 					return
 				}
-				if len(s.read) > 0 && (newest == nil || s.next().AcceptedAt > newest.next().AcceptedAt) {
+				if len(s.read) > 0 && (newest == nil || s.next().Sequence > newest.next().Sequence) {
 					newest = s
 				}
 			}
-			if newest == nil || !yield(StoredEvent{newest.next(), newest.r}) {
+			if newest == nil || !yield(newest.next()) {
 				return
 			}
 			newest.read = newest.read[:len(newest.read)-1]

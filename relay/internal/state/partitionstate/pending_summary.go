@@ -1,6 +1,7 @@
 package partitionstate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
@@ -16,6 +17,15 @@ type PendingSummary struct {
 	// First is the sequence of that event; 0: the event was not found.
 	First uint64
 }
+
+// Add adds Pending and Since of another partition.
+func (p *PendingSummary) Add(other PendingSummary) {
+	p.Pending += other.Pending
+	p.Since = Earliest(p.Since, other.Since)
+}
+
+// Earliest returns the earlier of two times, of which 0 means none.
+func Earliest(a, b int64) int64 { return cmp.Or(min(a, b), max(a, b)) }
 
 const (
 	// maxOldestRows bounds the rows, and the events after the cursor, that are read to find the oldest delivery.

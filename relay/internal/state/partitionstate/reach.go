@@ -1,8 +1,6 @@
 package partitionstate
 
 import (
-	"cmp"
-
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -14,50 +12,57 @@ type Reach struct {
 	Shortened bool  // the size limit has deleted data that is within the retention
 }
 
-// LoadReach returns the reach of several partitions together.
-func LoadReach(partitions []state.Reader) (Reach, error) {
-	var data, ids horizon
-	for _, r := range partitions {
-		s, err := LoadStatus(r)
-		if err != nil {
-			return Reach{}, err
-		}
+// Horizons is the Reach of some partitions, in a form that can be added up.
+type Horizons struct{ Data, IDs horizon }
 
-		deleted := s.Deleted()
-		if err := cmp.Or(data.add(r, &s, deleted.Bodies), ids.add(r, &s, deleted.Events)); err != nil {
-			return Reach{}, err
-		}
+// LoadHorizons returns the horizons of a partition.
+func LoadHorizons(r state.Reader) (h Horizons, err error) {
+	s, err := LoadStatus(r)
+	if err == nil {
+		h.Data, err = loadHorizon(r, &s, s.Deleted().Bodies)
 	}
-	return Reach{DataSince: data.since(), IDsSince: ids.since(), Shortened: data.evicted != 0}, nil
+	if err == nil {
+		h.IDs, err = loadHorizon(r, &s, s.Deleted().Events)
+	}
+	return h, err
+}
+
+// Add adds the horizons of another partition.
+func (h *Horizons) Add(other Horizons) {
+	h.Data.add(other.Data)
+	h.IDs.add(other.IDs)
+}
+
+// Reach returns the reach of the partitions together.
+func (h *Horizons) Reach() Reach {
+	return Reach{DataSince: h.Data.since(), IDsSince: h.IDs.since(), Shortened: h.Data.Evicted != 0}
 }
 
 // horizon finds the time since which all partitions are complete.
 type horizon struct {
-	oldest  int64 // the oldest event of any partition
-	evicted int64 // the latest time up to which a partition has deleted early
+	Oldest  int64 // the oldest event of any partition
+	Evicted int64 // the latest time up to which a partition has deleted early
 }
 
-func (h *horizon) since() int64 { return max(h.oldest, h.evicted) }
+func (h *horizon) since() int64 { return max(h.Oldest, h.Evicted) }
 
-func (h *horizon) add(r state.Reader, s *Status, deletedThrough uint64) error {
-	at, found, err := AcceptedAfter(r, deletedThrough)
-	if err != nil {
-		return err
-	}
-	if found && (h.oldest == 0 || at < h.oldest) {
-		h.oldest = at
+func (h *horizon) add(other horizon) {
+	h.Oldest = Earliest(h.Oldest, other.Oldest)
+	h.Evicted = max(h.Evicted, other.Evicted)
+}
+
+func loadHorizon(r state.Reader, s *Status, deletedThrough uint64) (h horizon, err error) {
+	h.Oldest, _, err = AcceptedAfter(r, deletedThrough)
+	if err != nil || deletedThrough <= s.ExpiredThrough {
+		return h, err
 	}
 
-	if deletedThrough <= s.ExpiredThrough {
-		return nil
-	}
-	h.evicted = max(h.evicted, s.NewestEvicted)
-
+	h.Evicted = s.NewestEvicted
 	withoutData, err := LoadHeader(r, deletedThrough)
 	if withoutData != nil {
-		h.evicted = max(h.evicted, withoutData.AcceptedAt)
+		h.Evicted = max(h.Evicted, withoutData.AcceptedAt)
 	}
-	return err
+	return h, err
 }
 
 // AcceptedAfter returns when the first stored event after a sequence was accepted, in unix ms.

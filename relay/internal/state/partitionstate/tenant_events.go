@@ -24,35 +24,9 @@ func StoredTypes(r state.Reader, tenant uint32) (names []string, err error) {
 	}
 }
 
-// OfTenant returns the reach with the times of a tenant's own events, so that it reveals no event of another tenant.
-func (r Reach) OfTenant(partitions []state.Reader, tenant uint32) (own Reach, err error) {
-	own.Shortened = r.Shortened
-	own.DataSince, err = oldestOfTenant(partitions, tenant, r.DataSince)
-	if err != nil {
-		return Reach{}, err
-	}
-
-	own.IDsSince, err = oldestOfTenant(partitions, tenant, r.IDsSince)
-	return own, err
-}
-
-// oldestOfTenant is firstOfTenant for several partitions.
-func oldestOfTenant(partitions []state.Reader, tenant uint32, since int64) (oldest int64, err error) {
-	for _, r := range partitions {
-		at, err := firstOfTenant(r, tenant, since)
-		if err != nil {
-			return 0, err
-		}
-		if at != 0 && (oldest == 0 || at < oldest) {
-			oldest = at
-		}
-	}
-	return oldest, nil
-}
-
-// firstOfTenant returns when a tenant's first event at or after a time was accepted, or 0 if there is none. Times are
+// FirstOfTenant returns when a tenant's first event at or after a time was accepted, or 0 if there is none. Times are
 // in unix ms.
-func firstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
+func FirstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
 	status, err := LoadStatus(r)
 	if err != nil {
 		return 0, err

@@ -1,0 +1,74 @@
+package partition_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+var countID = query.Define("test.count_id", func(s query.Source, id string) (int, error) {
+	found, err := partitionstate.FindEvents(s, 1, id)
+	return len(found), err
+})
+
+func sum(results query.Results[int]) (total int) {
+	for n := range results.Values {
+		total += n
+	}
+	return total
+}
+
+type work struct {
+	Time  time.Duration
+	Bytes int
+}
+
+// doWork fills its result with a pattern that shows a missing or repeated piece. It panics for negative Bytes.
+var doWork = query.Define("test.work", func(_ query.Source, w work) ([]byte, error) {
+	time.Sleep(w.Time)
+	return bytes.Repeat([]byte("abcdefg"), w.Bytes/7), nil
+})
+
+var onFirst = query.Scope{Partitions: []int{0}, Wait: query.FullWait}
+
+func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
+	t.Parallel()
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		away := r.NodeWithoutReplica().Service.Partitions
+
+		got, err := doWork.In(r.Context(), away, work{8 * time.Second, 7 << 20}, onFirst)
+		if err != nil || len(got.Parts) != 1 || !bytes.Equal(got.Parts[0].Value, bytes.Repeat([]byte("abcdefg"), 1<<20)) {
+			r.Errorf("%d results with %+v: %v", len(got.Parts), got.Coverage, err)
+		}
+
+		if _, err := doWork.In(r.Context(), away, work{Bytes: -7}, onFirst); !strings.Contains(fmt.Sprint(err), "on node") {
+			r.Errorf("a query that panics on another node returns %v", err)
+		}
+	})
+}
+
+func TestQueryReadsKeysOfNodesOfThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	replicatest.WithThreeNodesOf(t, state.Format9, func(r *replicatest.Cluster) {
+		away := r.NodeWithoutReplica()
+		for _, n := range r.Nodes {
+			n.Node.Handle(peer.MethodQuery, nil)
+		}
+
+		for i := range 20 {
+			id := fmt.Sprint("evt_", i)
+			r.Publish(away, id)
+			if got, err := countID.Complete(r.Context(), away.Service.Partitions, id); err != nil || sum(got) != 1 {
+				r.Errorf("%s: %+v, %v", id, got, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,120 @@
+package servertest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// With -grown, Start returns five nodes that were three, behind one address. Each request goes to the next of them. So
+// the tests of one node also show where a cluster behaves differently.
+var grown = flag.Bool("grown", false, "run the tests of one node on five nodes that were three")
+
+// OnOneNode skips a test in a run with -grown. why names the difference, or says that the test is too expensive.
+func OnOneNode(t testing.TB, why string) {
+	t.Helper()
+	if *grown {
+		t.Skip("only on one node: " + why)
+	}
+}
+
+// balancers has a func() string for each address of a grown cluster. It returns the address of the next node.
+var balancers sync.Map
+
+func startGrown(t testing.TB, flags []string) *Node {
+	t.Helper()
+	for _, own := range []string{"--join", "--node-id", "--cluster-addr", "--http-addr", "--inbound-addr"} {
+		if slices.Contains(flags, own) {
+			OnOneNode(t, "it sets "+own)
+		}
+	}
+
+	c := startCluster(t, 3, flags)
+	c.Grow(5)
+	return c.asOneNode()
+}
+
+// Grow adds nodes until the cluster has a size, and waits until it has two open partitions for each.
+func (c *Cluster) Grow(size int) {
+	c.t.Helper()
+	nodes := make([]*Node, size)
+	for i := len(c.nodes); i < size; i++ {
+		own := []string{"--node-id", nodeName(i), "--join", c.join}
+		nodes[i] = newNode(c.t, c.t.TempDir(), vfs.NewCrashableMem(), append(own, c.flags...))
+		c.nodes = append(c.nodes, atomic.Pointer[Node]{})
+	}
+	c.start(nodes)
+
+	change := fmt.Sprintf(`{"partitions":%d}`, 2*size)
+	Eventually(c.t, "more partitions", func() bool {
+		return c.Node(0).Ask(c.t, "POST", "/api/cluster/partitions", change, c.adminHeaders()...).Body.Success
+	})
+	Eventually(c.t, "the new partitions to settle", func() bool {
+		var now client.Cluster
+		c.Node(0).Must(c.t, 200, "GET", "/api/cluster", "", c.adminHeaders()...).Into(c.t, &now)
+		return len(now.Partitions) >= 2*size && !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool {
+			return p.Moving || len(p.Replicas) != 3 || p.Leader != p.Replicas[0]
+		})
+	})
+}
+
+func (c *Cluster) adminHeaders() []string {
+	i := slices.Index(c.flags, "--admin-key-file")
+	if i < 0 {
+		return nil
+	}
+
+	key, err := os.ReadFile(c.flags[i+1])
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return []string{Key{Key: strings.TrimSpace(string(key))}.Header()}
+}
+
+// asOneNode returns a Node that stands for the current runs of all nodes.
+func (c *Cluster) asOneNode() *Node {
+	address := FreeAddress()
+	n := &Node{API: API{"http://" + address}, Dir: c.Node(0).Dir, t: c.t, cluster: c}
+	var addresses []string
+	for i := range c.nodes {
+		n.members = append(n.members, c.Node(i))
+		addresses = append(addresses, strings.TrimPrefix(c.Node(i).URL, "http://"))
+	}
+
+	var requests atomic.Int32
+	balancers.Store(address, func() string { return addresses[int(requests.Add(1))%len(addresses)] })
+	return n
+}
+
+// restartAll starts all nodes again with other flags.
+func (c *Cluster) restartAll(flags []string) *Node {
+	c.t.Helper()
+	nodes := make([]*Node, len(c.nodes))
+	for i := range nodes {
+		n := c.Node(i).nextRun()
+		n.flags = slices.Concat(n.flags[:len(n.flags)-len(c.flags)], flags)
+		nodes[i] = n
+	}
+
+	c.flags = flags
+	c.start(nodes)
+	return c.asOneNode()
+}
+
+// onMembers calls fn at once for all nodes that n stands for, and reports whether there are any.
+func (n *Node) onMembers(fn func(*Node)) bool {
+	var running sync.WaitGroup
+	for _, member := range n.members {
+		running.Go(func() { fn(member) })
+	}
+	running.Wait()
+	return len(n.members) > 0
+}
