@@ -50,7 +50,7 @@ const (
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
 	// replicas, references, the positions of webhooks, ended sessions, and inbound endpoints.
 	Format9 = 9
-	// Format10 introduced queries that run on the nodes of the partitions.
+	// Format10 introduced queries that run on the nodes of the partitions, and access tokens that all nodes share.
 	Format10 = 10
 )
 

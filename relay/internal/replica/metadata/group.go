@@ -41,6 +41,8 @@ type Group struct {
 	// Checkpoints has the checkpoints of this group and of the partitions on this node.
 	Checkpoints cluster.Checkpoints
 	comparison  atomic.Pointer[metastate.Comparison]
+
+	tokenCommands chan struct{} // a semaphore: see maxTokenCommands
 }
 
 // New returns the metadata group of a node that stops when ctx ends.
@@ -52,6 +54,7 @@ func New(ctx context.Context, opt Options) *Group {
 		applying: peer.NewMutex(),
 		Inbound:  inbound.NewEndpoints(opt.Keyring),
 	}
+	m.tokenCommands = make(chan struct{}, maxTokenCommands)
 	m.plainText.found = make(chan struct{}, 1)
 	m.Peers = peer.New(ctx, opt.Node, opt.Self.ID, m, opt.Logger)
 	m.Members.onNodesChanged, m.Members.placementChanged = m.connect, make(chan struct{}, 1)
@@ -261,6 +264,9 @@ func (g *Group) commit(ctx context.Context, data []byte) (*metastate.Result, err
 		return nil, err
 	}
 	r := result.(*metastate.Result)
+	if r.Urgent {
+		g.group.PushCommitIndex(g.visibleIndex.Load())
+	}
 	if !r.AffectsRegistry() {
 		return r, nil
 	}

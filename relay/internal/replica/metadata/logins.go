@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
-// Logins stores the tokens of webhooks with a refresh token. It implements token.Logins.
+// Logins stores the OAuth 2.0 tokens of webhooks. It implements token.Logins.
 type Logins struct{ Group *Group }
 
 // Load returns a login as this node knows it, or nil if no webhook has it. Tokens whose key was lost count as missing.

@@ -50,6 +50,8 @@ func formats(t testing.TB) map[string][]byte {
 		"command delete type":    delType,
 		"key event type":         keyEventType(1, "invoice.paid"),
 		"key webhook":            keyWebhook(1, 3),
+		"key access token":       keyAccessToken(1, "l"),
+		"key token owner":        keyTokenOwner(3),
 		"key uuid":               keyUUID(1, "w"),
 		"key dropped":            keyDeletedWebhook(3),
 	}
@@ -119,6 +121,8 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 			Groups: []GroupComparison{{1, [][]string{{"a"}}, []string{"b"}, [][]string{{"a"}, {"b"}}, []byte("e"), 5, true}},
 			Disks:  []DiskCheck{{"a", "state/000007.sst", 5, true, true, true}},
 		}},
+		{"claim access token", "token owner", keyTokenOwner(1), &ClaimAccessToken{sampleClaim, 1, "b"}},
+		{"finish access token", "access token", keyAccessToken(1, "l"), &FinishAccessToken{sampleClaim, 1, &sealed}},
 	} {
 		b, err := c.command.Encode()
 		if err != nil {

@@ -69,6 +69,7 @@ type Result struct {
 
 	Refreshed   []*relay.Webhook `json:"-"`          // webhooks in which only the login has changed
 	ClaimHolder string           `json:",omitempty"` // see ClaimRefresh
+	Urgent      bool             `json:"-"`          // followers are told of the commit at once
 
 	Checkpoint uint64      `json:"-"` // the id of a Checkpoint
 	Comparison *Comparison `json:"-"`
@@ -216,6 +217,10 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 		return applyJSON(w, body, func(c *ClaimRefresh) (*Result, error) { return claimRefresh(w, c) })
 	case kindFinishRefresh:
 		return applyJSON(w, body, func(c *FinishRefresh) (*Result, error) { return finishRefresh(w, index, c) })
+	case kindClaimAccessToken:
+		return applyJSON(w, body, func(c *ClaimAccessToken) (*Result, error) { return claimAccessToken(w, c) })
+	case kindFinishAccessToken:
+		return applyJSON(w, body, func(c *FinishAccessToken) (*Result, error) { return finishAccessToken(w, index, c) })
 	case kindPutInbound:
 		return applyJSON(w, body, func(c *PutInbound) (*Result, error) { return putInbound(w, index, &c.Inbound) })
 	case kindDeleteInbound:
@@ -336,6 +341,12 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 		}
 	}
 
+	if stored.Auth != nil && (webhook.Auth == nil || webhook.Auth.Type != relay.AuthOAuth2) {
+		if err := deleteAccessToken(w, stored); err != nil {
+			return nil, err
+		}
+	}
+
 	others, err := changeLogin(w, index, stored, webhook)
 	if err != nil {
 		return nil, err
@@ -403,6 +414,7 @@ func deleteWebhook(w state.Batch, c *DeleteWebhook) (*Result, error) {
 		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)),
 		removeCustomerWebhook(w, stored),
 		leaveLogin(w, stored),
+		deleteAccessToken(w, stored),
 		w.Set(keyDeletedWebhook(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)),
 	)
 	return &Result{Webhook: stored, Deleted: true}, err

@@ -28,6 +28,9 @@ const (
 
 	tableLogin byte = 'l' // id -> loginRow
 
+	tableAccessToken byte = 't' // tenant u32, id -> AccessToken
+	tableTokenOwner  byte = 'T' // webhook u32 -> id of the AccessToken that it owns
+
 	tableEndedSession byte = 'q' // id -> nothing
 
 	tableNode byte = 'd' // id -> node

@@ -56,6 +56,8 @@ const (
 	kindDeleteInbound
 	kindNoteRefusedEvents
 	kindEndSession
+	kindClaimAccessToken
+	kindFinishAccessToken
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -81,6 +83,8 @@ var introducedIn = map[byte]int{
 	kindPutInbound:           state.Format9,
 	kindDeleteInbound:        state.Format9,
 	kindEndSession:           state.Format9,
+	kindClaimAccessToken:     state.Format10,
+	kindFinishAccessToken:    state.Format10,
 }
 
 // Check returns a command of the metadata group as nodes of a format can apply it: without newer fields that the

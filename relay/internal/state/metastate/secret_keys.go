@@ -34,6 +34,11 @@ func putSecretKeys(w state.Batch, c *PutSecretKeys) (*Result, error) {
 	if c.Version != stored.Version && !c.Force {
 		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the secret key was changed by another request"}
 	}
+
+	// No token may stay readable with a retired key. The nodes keep the tokens that they have in memory.
+	if err := deleteAllAccessTokens(w); err != nil {
+		return nil, err
+	}
 	return &Result{}, setJSON(w, rowSecretKeys, SecretKeys{IDs: c.IDs, Version: stored.Version + 1})
 }
 
