@@ -128,7 +128,7 @@ func TestForbiddenRenewsOnlyATokenOfUnknownLifetime(t *testing.T) {
 		n := servertest.Start(t)
 		receiver := servertest.Respond(t, 403, "")
 
-		for lifetime, want := range map[string]int64{"null": 2, "3600": 1} {
+		for lifetime, want := range map[string]int64{"null": 4, "3600": 1} {
 			var tokens atomic.Int64
 			provider := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				fmt.Fprintf(w, `{"access_token":"t%d","expires_in":%s}`, tokens.Add(1), lifetime)
@@ -136,7 +136,7 @@ func TestForbiddenRenewsOnlyATokenOfUnknownLifetime(t *testing.T) {
 			id := subscribeOnce(t, n, receiver,
 				`{"type":"oauth2","token_url":"`+provider.URL+`","client_id":"a","client_secret":"b"}`)
 
-			for range 3 {
+			for range 6 {
 				n.Try(t, id)
 			}
 			same(t, "tokens with the lifetime "+lifetime, tokens.Load(), want)

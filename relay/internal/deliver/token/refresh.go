@@ -13,6 +13,8 @@ import (
 
 // Logins stores refresh tokens for all nodes. metadata.Logins implements it. Each call can be repeated after an error.
 type Logins interface {
+	AccessTokens
+
 	// Load returns a login, or nil if no webhook has it. It may be outdated.
 	Load(tenant uint32, id string) (*relay.Login, relay.Tokens, error)
 	// Claim takes the claim if nobody has it, or if its holder is abandoned. It returns who has it afterwards, or "" if
@@ -39,10 +41,11 @@ func needsLogin(detail string) *relay.AttemptError {
 	return &relay.AttemptError{Reason: relay.TokenNeedsLogin, Detail: detail}
 }
 
-// Close ends the pauses of attempts, and waits until no refresh uses Logins any more.
+// Close ends the pauses of attempts, and waits until no source uses Logins any more.
 func (c *Cache) Close() {
 	close(c.closed)
 	c.Drain(context.Background())
+	c.sharing.Wait()
 }
 
 // Drain lets no further refresh start, and waits until those in progress have stored their tokens, or until ctx ends.

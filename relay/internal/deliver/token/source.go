@@ -17,24 +17,25 @@ import (
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
-// Cache has the sources of all webhooks. Webhooks of a tenant with the same settings share a source, because identity
+// Cache has the sources of all webhooks. Webhooks of a tenant with the same settings share a client, because identity
 // providers limit the number of tokens or charge for them.
 type Cache struct {
 	send          func(*wire.Request, *wire.Response) *relay.AttemptError
 	maxRetryAfter time.Duration
 	logins        Logins
 	refreshes     sync.WaitGroup // of logins, in progress
+	sharing       sync.WaitGroup // calls of renewShared in progress
 	closed        chan struct{}
 
 	mu       sync.Mutex
-	sources  map[settings]*Source
+	sources  map[settings]*client
 	draining bool // no refresh starts
 }
 
 // Secrets are the decrypted secrets of a relay.Auth. Those that it doesn't have are "".
 type Secrets struct{ Client, PrivateKey, RefreshToken string }
 
-// settings identifies a source.
+// settings identifies a client.
 type settings struct {
 	Secrets
 	tenant                       uint32
@@ -59,7 +60,7 @@ func NewCache(send func(*wire.Request, *wire.Response) *relay.AttemptError, maxR
 		maxRetryAfter: maxRetryAfter,
 		logins:        logins,
 		closed:        make(chan struct{}),
-		sources:       map[settings]*Source{},
+		sources:       map[settings]*client{},
 	}
 }
 
@@ -103,16 +104,16 @@ func (c *Cache) Source(
 	}
 
 	c.mu.Lock()
-	s := c.sources[key]
-	if s == nil {
-		s = &Source{cache: c, settings: key, endpoint: endpoint, parameters: parameters}
+	s := &Source{client: c.sources[key], webhook: w.Ordinal}
+	if s.client == nil {
+		s.client = &client{cache: c, settings: key, clientID: key.clientID(), endpoint: endpoint, parameters: parameters}
 		if tls != nil {
 			s.tls = tls.WithSystemCA()
 		}
 		if len(c.sources) == maxSources {
 			clear(c.sources)
 		}
-		c.sources[key] = s
+		c.sources[key] = s.client
 	}
 	c.mu.Unlock()
 
@@ -120,10 +121,17 @@ func (c *Cache) Source(
 	return s, nil
 }
 
-// Source gets access tokens and keeps the last one until it expires.
+// Source gets access tokens for a webhook, and keeps the last one until it expires.
 type Source struct {
+	*client
+	webhook uint32
+}
+
+// client is the state that a node's sources with the same settings share.
+type client struct {
 	cache      *Cache
 	settings   settings
+	clientID   string
 	endpoint   *destination.Target
 	tls        *destination.TLSConfig
 	parameters url.Values
@@ -132,10 +140,14 @@ type Source struct {
 
 	mu      sync.Mutex
 	token   accessToken
-	version uint64   // of the login from which a token was last taken
+	version uint64   // of the login or the sharedToken that was last taken
+	applied uint64   // AccessTokens.Applied when the sharedToken was last read
+	holder  string   // of the claim at that time
+	doubted string   // the last token for which Replace or Suspect wanted another
 	running *request // nil: no token is being requested
 	last    *request // the newest request, which may have ended
-	// When a new token was last requested: for any reason, by Replace, and by Suspect.
+	// When a new token was last requested: for any reason, by Replace, and by Suspect. forcedAt is earlier by
+	// replaceEvery for each replacement that is left of replaceBurst.
 	requestedAt, forcedAt, suspectedAt time.Time
 	// noTimeLeftSince is the first of the latest answers in a row with answer.noTimeLeft, or zero.
 	noTimeLeftSince time.Time
@@ -157,9 +169,10 @@ func (s *Source) Connect(timeout time.Duration) *relay.AttemptError {
 
 // request is a token request in progress. Its fields are set before done is closed.
 type request struct {
-	done  chan struct{}
-	token string
-	err   *relay.AttemptError
+	version uint64 // client.version at the start
+	done    chan struct{}
+	token   string
+	err     *relay.AttemptError
 }
 
 // requestTimeout limits a token request. It is the default timeout of a webhook.
@@ -189,7 +202,7 @@ func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *relay
 			return token, true, nil
 		}
 	}
-	token, err = s.await(r, deadline)
+	token, err = s.await(r, "", deadline)
 	return token, true, err
 }
 
@@ -198,6 +211,8 @@ func (s *Source) Token(deadline time.Time) (token string, fresh bool, err *relay
 func (s *Source) current() (token string, r *request, pause time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	s.followShared()
 	now := time.Now()
 	if s.token.validAt(now) {
 		token = s.token.value
@@ -248,70 +263,96 @@ func (s *Source) Suspect(token string, status int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	s.followShared()
 	now := time.Now()
 	tooSoon := now.Sub(s.requestedAt) < replaceEvery || s.knowsLifetime() && now.Sub(s.suspectedAt) < suspectEvery
 	if token == s.token.value && !tooSoon {
 		s.suspectedAt = now
+		s.doubted = token
 		s.start(now)
 	}
 }
 
-// replaceEvery is the shortest time between two token requests that receivers cause by refusing a token.
-const replaceEvery = 10 * time.Second
+// Receivers that refuse tokens cause at most replaceBurst requests in a row, and then one per replaceEvery.
+const (
+	replaceBurst = 3
+	replaceEvery = 10 * time.Second
+)
 
-// Replace returns the token to try after a receiver has refused one. Within replaceEvery of the last replacement, it
-// returns the result of the last request, which may be the refused token. Token keeps returning the old token until
-// there is a new one, because the receivers of other webhooks may accept it.
+// Replace returns the token to try after a receiver has refused one. If no request is allowed yet, it returns the
+// refused token or the error of the last request. Token keeps returning the old token until there is a new one,
+// because the receivers of other webhooks may accept it.
 func (s *Source) Replace(refused string, deadline time.Time) (token string, err *relay.AttemptError) {
 	s.followLogin()
 
 	s.mu.Lock()
+	s.followShared()
 	if s.token.value != refused {
 		s.mu.Unlock()
 		token, _, err = s.Token(deadline)
 		return token, err
 	}
-	if now := time.Now(); now.Sub(s.forcedAt) >= replaceEvery && !now.Before(s.notBefore) {
-		s.forcedAt = now
+
+	s.doubted = refused
+	now := time.Now()
+	credit := min(now.Sub(s.forcedAt), replaceBurst*replaceEvery)
+	if credit >= replaceEvery && s.running == nil && !now.Before(s.notBefore) {
+		s.forcedAt = now.Add(replaceEvery - credit)
 		s.start(now)
 	}
 	r := s.last
+	unchanged := s.running == nil && s.backoff == 0
 	s.mu.Unlock()
-	return s.await(r, deadline)
+
+	if unchanged {
+		return refused, nil
+	}
+	return s.await(r, refused, deadline)
 }
 
 // start starts a token request unless one is in progress, or the last one has just failed. The caller holds s.mu.
 func (s *Source) start(now time.Time) {
 	if s.running == nil && !now.Before(s.notBefore) {
-		s.running = &request{done: make(chan struct{})}
+		s.running = &request{version: s.version, done: make(chan struct{})}
 		s.last = s.running
 		s.requestedAt = now
-		go s.run(s.running, s.version)
+		go s.run(s.running)
 	}
 }
 
-// await returns the result of a request, or an error at the deadline.
-func (s *Source) await(r *request, deadline time.Time) (token string, err *relay.AttemptError) {
+// await returns the result of a request, or an error at the deadline. If another node stores a token other than
+// refused meanwhile, it returns that token, because this node may be unable to reach the provider.
+func (s *Source) await(r *request, refused string, deadline time.Time) (token string, err *relay.AttemptError) {
 	late := time.NewTimer(time.Until(deadline))
 	defer late.Stop()
-	select {
-	case <-r.done:
-		return r.token, r.err
-	case <-late.C:
-		if s.awaitsCluster.Load() {
-			return "", s.newError(awaitsCluster)
+
+	for {
+		select {
+		case <-r.done:
+			return r.token, r.err
+		case <-late.C:
+			if s.awaitsCluster.Load() {
+				return "", s.newError(awaitsCluster)
+			}
+			return "", s.newError(tooSlow)
+		case <-time.After(maxPoll):
+			if stored, ok := s.sharedAfter(r.version); ok && stored.value != refused {
+				return stored.value, nil
+			}
 		}
-		return "", s.newError(tooSlow)
 	}
 }
 
-// run requests a token and ends r. version is s.version at the start of r.
-func (s *Source) run(r *request, version uint64) {
+// run requests a token and ends r.
+func (s *Source) run(r *request) {
 	var fresh result
-	if s.settings.login == "" {
+	switch {
+	case s.settings.login != "":
+		fresh = s.refresh(r.version)
+	case s.shares():
+		fresh = s.renewShared(r.version)
+	default:
 		fresh = s.retrieve("")
-	} else {
-		fresh = s.refresh(version)
 	}
 
 	s.mu.Lock()
@@ -333,7 +374,7 @@ func (s *Source) run(r *request, version uint64) {
 		return
 	}
 
-	if s.version == version || !s.token.validAt(now) { // otherwise the login has brought this token or a newer one
+	if s.version == r.version || !s.token.validAt(now) { // otherwise the cluster has stored this token or a newer one
 		s.token = fresh.token
 	}
 	r.token = s.token.value

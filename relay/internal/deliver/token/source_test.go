@@ -271,14 +271,17 @@ func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
 			t.Error("another webhook waited for the new token")
 		}
 		time.Sleep(2 * time.Second)
-		expectReplaced(t, s, "token 2", "token 2")
+		expectReplaced(t, s, "token 2", "token 3")
+		expectReplaced(t, s, "token 3", "token 4")
+		expectReplaced(t, s, "token 4", "token 4")
 		time.Sleep(10 * time.Second)
 		p.down.Store(true)
 		for range 2 {
-			expectReplaced(t, s, "token 2", "token: https://id.example/token failed: connection_refused: nothing listens")
+			expectReplaced(t, s, "token 4",
+				"token: https://id.example/token failed: connection_refused: nothing listens")
 		}
-		expect(t, s, "token 2")
-		if n := p.requests.Load(); n != 3 {
+		expect(t, s, "token 4")
+		if n := p.requests.Load(); n != 5 {
 			t.Errorf("%d requests", n)
 		}
 	})
@@ -287,13 +290,13 @@ func TestRefusingReceiverDelaysNoOtherWebhook(t *testing.T) {
 // Providers limit the number of tokens.
 func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
 	cache := token.NewCache(new(provider).send, 0, nil)
-	source := func(tenant uint32, secret string) *token.Source {
+	source := func(tenant uint32, secret string) token.Source {
 		a := &relay.Auth{TokenURL: "https://id.example/token", User: "shop", Parameters: map[string]string{"audience": "a"}}
 		s, err := cache.Source(&relay.Webhook{Store: tenant, Auth: a}, token.Secrets{Client: secret}, "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return s
+		return *s
 	}
 	one := source(1, "a")
 	if source(1, "a") != one || source(1, "b") == one || source(2, "a") == one {

@@ -8,7 +8,7 @@ import (
 
 // TryNow ends the pause that a webhook's identity provider has asked for.
 func (c *Cache) TryNow(w *relay.Webhook) {
-	var own []*Source
+	var own []*client
 	c.mu.Lock()
 	for key, s := range c.sources {
 		if key.tenant == w.Store && key.url == w.Auth.TokenURL && key.id == w.Auth.User {
