@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 // While the receiver is down, a delivery that has used up its attempts is retried after minOutageWait to maxOutageWait.
@@ -25,14 +25,11 @@ func outageWait(delay time.Duration) time.Duration {
 // happens automatically only once. It sets Outcome.Outage for other deliveries that fail in an outage. The webhook has
 // AutoReplay, and a request was sent.
 func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *attemptResult) bool {
-	d := dl.lane.d
-	streak, err := partitionstate.LoadStreak(d.partition.Reader(), w.Ordinal)
-	if err != nil {
-		d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "webhook", w.ID, "error", err)
-	}
+	streak := dl.lane.endpoint.limits.Streak()
+
 	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
 	// is out of order too.
-	if result.Class.Has(relay.ClassRejected) && streak.Failures < partitionstate.MaxStreakCount {
+	if result.Class.Has(relay.ClassRejected) && !streak.Long() {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
@@ -40,7 +37,7 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *a
 		return false
 	}
 	// If an event that was refused kept its ordering key, the key might never send one that succeeds.
-	return !result.RefusesEvent() && !dl.refusedRepeatedly()
+	return !result.RefusesEvent() && !dl.refusedRepeatedly(streak)
 }
 
 // A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after
@@ -71,8 +68,8 @@ type refusalCount struct {
 }
 
 // add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
-// lastSuccess is when the webhook's last successful attempt began.
-func (r *refusals) add(key refusalKey, began, now, lastSuccess time.Time) int {
+// streak has the webhook's failures before this one.
+func (r *refusals) add(key refusalKey, began, now time.Time, streak health.Streak) int {
 	if now.Sub(r.sweptAt) >= forgetRefusalsAfter {
 		r.sweptAt = now
 		maps.DeleteFunc(r.byDelivery, func(_ refusalKey, c refusalCount) bool {
@@ -86,7 +83,7 @@ func (r *refusals) add(key refusalKey, began, now, lastSuccess time.Time) int {
 	switch {
 	case !known:
 		c.countedAt = now
-	case began.Sub(c.countedAt) >= refusalsApart && lastSuccess.After(c.countedAt):
+	case began.Sub(c.countedAt) >= refusalsApart && streak.SucceededAfter(c.countedAt):
 		c.n, c.countedAt = c.n+1, now
 	}
 	c.failedAt = now
@@ -96,48 +93,9 @@ func (r *refusals) add(key refusalKey, began, now, lastSuccess time.Time) int {
 
 // refusedRepeatedly records a failed attempt, and reports whether the receiver keeps failing this delivery while it
 // accepts others. Then the failure is about the event, which must not hold up its ordering key.
-func (dl *delivery) refusedRepeatedly() bool {
+func (dl *delivery) refusedRepeatedly(streak health.Streak) bool {
 	d := dl.lane.d
-	success := time.UnixMilli(d.lastSuccess(dl.lane.endpoint))
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
-	return d.refusals.add(refusalKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), success) >= maxRefusals
-}
-
-const (
-	// successReadEvery is how often lastSuccess reads the attempts of a webhook.
-	successReadEvery = time.Second
-	// maxAttemptsRead bounds the attempts that it reads of each partition.
-	maxAttemptsRead = 100
-)
-
-// lastSuccess returns when the last successful attempt of a webhook began, in any partition (unix ms). It may return an
-// earlier one, or 0.
-func (d *Dispatcher) lastSuccess(ep *endpoint) int64 {
-	e := d.engine
-	e.mu.Lock()
-	now, last := e.opt.Now(), ep.lastSuccess
-	if now.Sub(ep.successReadAt) < successReadEvery {
-		e.mu.Unlock()
-		return last
-	}
-	ep.successReadAt = now
-	e.mu.Unlock()
-	for _, r := range d.partition.Partitions() {
-		read := 0
-		err := partitionstate.Attempts(r, ep.webhook, 0, 0, func(a *relay.Attempt) bool {
-			if read++; a.StartedAt > last && a.State == relay.Succeeded && !a.Test {
-				last = a.StartedAt
-				return false
-			}
-			return a.StartedAt > last && read < maxAttemptsRead
-		})
-		if err != nil {
-			e.opt.Logger.Debug("failed to read the last attempts of a webhook", "webhook", ep.webhook, "error", err)
-		}
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	ep.lastSuccess = max(ep.lastSuccess, last)
-	return ep.lastSuccess
+	return d.refusals.add(refusalKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), streak) >= maxRefusals
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 // replayReceiver is the receiver of a webhook with AutoReplay and the default retry schedule.
@@ -169,17 +170,19 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 	}{
 		{"the last attempt of the schedule", 0, 30, 1, 0},
 		{"no success since", 60, 90, 1, 0},
+		{"its own failure has begun the streak", 100, 110, 31, 0},
 		{"a timeout after the recovery", 120, 150, 149, 1},
 		{"too soon after that", 155, 156, 154, 1},
 		{"later", 170, 171, 169, 2},
 		{"in the next outage", 300, 330, 169, 2},
 	} {
-		if got := r.add(refusalKey{1, 1}, at(step.began), at(step.ended), at(step.success)); got != step.want {
+		streak := health.Streak{Failures: 1, First: at(step.success)}
+		if got := r.add(refusalKey{1, 1}, at(step.began), at(step.ended), streak); got != step.want {
 			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
 		}
 	}
 	later := at(330).Add(forgetRefusalsAfter)
-	if r.add(refusalKey{2, 1}, later, later, later); len(r.byDelivery) != 1 {
+	if r.add(refusalKey{2, 1}, later, later, health.Streak{}); len(r.byDelivery) != 1 {
 		t.Error("a delivery that is no longer attempted is kept")
 	}
 }

@@ -36,8 +36,6 @@ type endpoint struct {
 	failurePacing           time.Time      // next attempt on this node if the webhook only fails
 	disableCheckedAt        time.Time      // last check whether it has failed for too long
 	draining                bool           // the node is about to stop, and this receiver is slow
-	lastSuccess             int64          // see Dispatcher.lastSuccess
-	successReadAt           time.Time      // last time that lastSuccess was read
 	breakerOpen             bool           // as limits last said
 	failures                recentFailures // on this node
 	lastFailure             sender.Result  // on this node
@@ -348,7 +346,6 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
 		ep.engine.outages.succeeded(ep.webhook)
-		ep.lastSuccess = max(ep.lastSuccess, o.StartedAt)
 		ep.failures.succeeded(dl)
 		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
 	case r.BreakerOpen:

@@ -6,8 +6,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -32,7 +30,7 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 		e.watchOutage(webhook.Ordinal, outageQuiet)
 	}
 	if checkDisable {
-		e.maybeDisable(o, webhook, now)
+		dl.lane.d.maybeDisable(o, webhook, now)
 	}
 	if s := health.Streak; health.RaiseFailing {
 		addSystemEvent(o, systemevent.Failing(e.opt.Registry, webhook, o, s.Failures, s.First, now))
@@ -69,8 +67,10 @@ func (d *Dispatcher) restoreBreakers() {
 // disableCheckEvery is how often a failing webhook is checked for being disabled.
 const disableCheckEvery = time.Minute
 
-// maybeDisable disables a webhook that has failed for too long without a success.
-func (e *Engine) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
+// maybeDisable disables a webhook that has failed for too long without a success. The time before the webhook was last
+// changed or enabled, or before deliveries were resumed, doesn't count.
+func (d *Dispatcher) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
+	e := d.engine
 	if e.opt.Expiry != nil {
 		aged, ok := e.opt.Expiry()
 		if !ok {
@@ -78,13 +78,22 @@ func (e *Engine) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time)
 		}
 		now = aged
 	}
-	since, err := e.failingSince(w)
-	if err != nil {
-		e.opt.Logger.Error("failed to find out how long a webhook has been failing", "webhook", w.ID, "error", err)
-	}
-	if since.IsZero() || now.Sub(since) < e.opt.DisableAfter {
+
+	changed := max(w.UpdatedAt*1000, e.opt.Resumed())
+	latest := now.Add(-e.opt.DisableAfter).UnixMilli()
+	if changed > latest {
 		return
 	}
+
+	first, err := d.partition.FailingSince(w.Ordinal)
+	if err != nil {
+		e.opt.Logger.Warn("failed to find out how long a webhook has been failing", "webhook", w.ID, "error", err)
+	}
+	if first == 0 || first > latest {
+		return
+	}
+
+	since := time.UnixMilli(max(first, changed))
 	reason := "every attempt since " + relay.FormatTime(since.Unix()) + " has failed" + relay.DisabledAdvice
 	e.disable(o, w, reason, since, now)
 }
@@ -101,41 +110,6 @@ func (e *Engine) noteDown(w *relay.Webhook, since time.Time) {
 	if e.opt.Down != nil {
 		e.opt.Down(w, since)
 	}
-}
-
-// failingSince returns since when a webhook has only failed, in all partitions, or the zero time if it has succeeded or
-// has too few failures. Failures don't count if they happened before the webhook was last changed or enabled, or before
-// deliveries were resumed.
-func (e *Engine) failingSince(w *relay.Webhook) (since time.Time, err error) {
-	changed := w.UpdatedAt * 1000
-	var readers []state.Reader
-	e.mu.Lock()
-	for d := range e.leading {
-		readers = d.partition.Partitions() // the same for every dispatcher
-		break
-	}
-	e.mu.Unlock()
-	first := int64(0)
-	for _, r := range readers {
-		s, err := partitionstate.LoadStreak(r, w.Ordinal)
-		if err != nil {
-			return since, err
-		}
-		if s.Failures >= partitionstate.MaxStreakCount && (first == 0 || s.Since < first) {
-			first = s.Since
-		}
-	}
-	if first == 0 {
-		return since, nil
-	}
-	first = max(first, changed, e.opt.Resumed())
-	for _, r := range readers {
-		succeeded, err := partitionstate.SucceededSince(r, w.Ordinal, first)
-		if succeeded || err != nil {
-			return since, err
-		}
-	}
-	return time.UnixMilli(first), nil
 }
 
 // addSystemEvent adds a system event to an outcome, unless it is nil because no webhook subscribes to it.

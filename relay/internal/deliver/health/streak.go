@@ -26,9 +26,20 @@ func (s *Streak) down() bool {
 	return since.Failing()
 }
 
+// Long reports whether so many attempts have failed that the cause is probably not in their events.
+func (s *Streak) Long() bool { return s.Failures >= FailingAttempts }
+
+// maxTransit is how much later a time may seem after it was sent to another node and back. Nodes exchange ages.
+const maxTransit = time.Second
+
+// SucceededAfter reports whether an attempt has succeeded after the one that failed at a time.
+func (s *Streak) SucceededAfter(failure time.Time) bool {
+	return s.Failures == 0 || s.First.Sub(failure) > maxTransit
+}
+
 // Failing reports whether the webhook counts as failing.
 func (s *Streak) Failing() bool {
-	return s.Failures >= FailingAttempts && s.Last.Sub(s.First) >= FailingFor
+	return s.Long() && s.Last.Sub(s.First) >= FailingFor
 }
 
 // Apply counts the failures among outcomes. A success before them starts a new streak.

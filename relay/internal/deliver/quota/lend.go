@@ -333,12 +333,19 @@ func (l *Limits) queueGrant(loan *loan, urgent bool) {
 // summary is the part of the limits that borrowers must know.
 type summary struct {
 	open, degraded bool
+	outage         bool // rejected deliveries are marked for the automatic replay
 	slots          int
 	until          time.Time
 }
 
 func (l *Limits) summary() summary {
-	return summary{l.receiver.Breaker.Open, l.receiver.Degraded(), l.clusterSlots(), l.receiver.PausedUntil}
+	return summary{
+		open:     l.receiver.Breaker.Open,
+		degraded: l.receiver.Degraded(),
+		outage:   l.config.AutoReplay && l.receiver.Streak.Long(),
+		slots:    l.clusterSlots(),
+		until:    l.receiver.PausedUntil,
+	}
 }
 
 // notifyBorrowers sends the limits to all borrowers if it has changed.
@@ -350,7 +357,7 @@ func (l *Limits) notifyBorrowers(was summary) {
 	if is == was {
 		return
 	}
-	urgent := is.open && !was.open || is.slots < was.slots || is.until != was.until
+	urgent := is.open && !was.open || is.slots < was.slots || is.until != was.until || is.outage != was.outage
 	for _, loan := range l.lent.loans {
 		l.queueGrant(loan, urgent)
 	}

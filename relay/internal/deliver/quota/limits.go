@@ -111,7 +111,9 @@ func (l *Limits) Finish() {
 		if n.Failed == 0 && !n.Up && !n.Urgent() && !l.receiver.Degraded() {
 			*n = health.Outcomes{} // the owner already knows that the receiver is healthy
 		} else {
-			l.queueReport(n.Urgent())
+			// Until a node knows that an outage has begun, its rejected deliveries are not marked for the replay.
+			decidesOutage := l.config.AutoReplay && (n.Succeeded > 0 || l.receiver.Streak.Failures <= health.FailingAttempts)
+			l.queueReport(n.Urgent() || decidesOutage)
 		}
 		if l.inFlight >= l.borrowed.slots {
 			l.queueReport(true)
@@ -230,6 +232,13 @@ func (l *Limits) BreakerOpen() bool {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
 	return l.receiver.Breaker.Open
+}
+
+// Streak returns the failed attempts in a row on all nodes, as far as this node knows.
+func (l *Limits) Streak() health.Streak {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.receiver.Streak
 }
 
 // Idle reports whether new limits would behave the same: nothing is used up, and the receiver is healthy.

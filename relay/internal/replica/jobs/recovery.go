@@ -5,10 +5,11 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -34,13 +35,29 @@ func (w *worker) replayOutages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i := range outages {
-		webhook := w.jobs.registry.Webhook(outages[i].Webhook)
-		if webhook == nil || !webhook.AutoReplay || webhook.DeliveriesPaused() {
-			continue
+	outages = slices.DeleteFunc(outages, func(o partitionstate.Recovery) bool {
+		webhook := w.jobs.registry.Webhook(o.Webhook)
+		justFailed := w.jobs.within(recoveryQuiet, o.Last) && w.jobs.within(recoveryMaxWait, o.First)
+		return webhook == nil || !webhook.AutoReplay || webhook.DeliveriesPaused() || justFailed
+	})
+	if len(outages) == 0 {
+		return nil
+	}
+
+	args := activityArgs{Outages: outages, Recent: w.jobs.stamp() - recoveryMaxWait.Milliseconds()}
+	results, err := activityQuery.In(ctx, w.jobs.partitions, args, query.Scope{})
+	if err != nil {
+		return err
+	}
+
+	for i, o := range outages {
+		all := activity{Busy: len(results.Missing) > 0}
+		for part := range results.Values {
+			all.add(part[i])
 		}
-		over, err := w.isOver(&outages[i])
-		if over && err == nil {
+
+		over, err := w.isOver(o, all)
+		if webhook := w.jobs.registry.Webhook(o.Webhook); over && webhook != nil {
 			err = w.jobs.startAutomatic(ctx, webhook)
 		}
 		if err != nil {
@@ -52,59 +69,76 @@ func (w *worker) replayOutages(ctx context.Context) error {
 
 // isOver reports whether an outage is over. If nothing is sent to the receiver any more, nobody can tell. The replay
 // then finds out: its deliveries wait until the receiver works.
-func (w *worker) isOver(o *partitionstate.Recovery) (bool, error) {
-	if w.jobs.within(recoveryQuiet, o.Last) && w.jobs.within(recoveryMaxWait, o.First) {
-		return false, nil
-	}
+func (w *worker) isOver(o partitionstate.Recovery, all activity) (bool, error) {
 	streak, err := partitionstate.LoadStreak(w.p.Reader(), o.Webhook)
-	if err != nil {
-		return false, err
-	}
-	if streak.Failures == 0 || streak.Since > o.First { // bad events may have begun another streak since the success
-		return true, nil
-	}
-
-	last, succeeded := w.recentAttempts(o)
 	switch {
-	case succeeded:
+	case err != nil:
+		return false, err
+	case all.Succeeded, streak.Failures == 0:
 		return true, nil
-	case last.ReceiverUp(): // it has refused the event, so a replay would fail instead of waiting
-		return false, nil
-	case w.jobs.within(recoveryMaxWait, o.Last):
+	case streak.Since > o.First: // bad events have begun another streak since the success
+		return true, nil
+	case all.LastUp: // it has refused the event, so a replay would fail instead of waiting
 		return false, nil
 	}
-
-	for _, p := range append([]*partition.Partition{w.p}, w.jobs.partitions.Started()...) {
-		pending, err := partitionstate.SummarizePending(p.Reader(), o.Webhook)
-		if err != nil || pending.Pending > 0 {
-			return false, err
-		}
-	}
-	return true, nil
+	return !all.Busy, nil
 }
 
-// maxAttemptsRead bounds the attempts that recentAttempts reads of each partition.
+// activity is what has happened to the deliveries of a webhook since an outage began.
+type activity struct {
+	Succeeded bool  // one of the last few attempts has
+	LastAt    int64 // start of the last attempt, unix ms
+	LastUp    bool  // that attempt has found the receiver up
+	Busy      bool  // deliveries have failed recently or are pending, so further attempts are likely
+}
+
+func (a *activity) add(other activity) {
+	a.Succeeded = a.Succeeded || other.Succeeded
+	a.Busy = a.Busy || other.Busy
+	if other.LastAt > a.LastAt {
+		a.LastAt = other.LastAt
+		a.LastUp = other.LastUp
+	}
+}
+
+type activityArgs struct {
+	Outages []partitionstate.Recovery
+	Recent  int64 // recoveryMaxWait before now, unix ms
+}
+
+// activityQuery returns an activity for each outage. The partition that asks may get only bad events, or none.
+var activityQuery = query.Define("recovery.activity", func(s query.Source, args activityArgs) ([]activity, error) {
+	var all []activity
+	for _, o := range args.Outages {
+		found, err := readActivity(s, o, args.Recent)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found)
+	}
+	return all, nil
+})
+
+// maxAttemptsRead bounds the attempts that readActivity reads.
 const maxAttemptsRead = 100
 
-// recentAttempts returns the last attempt of a webhook in the partitions of this node, and whether one of the last few
-// has succeeded since an outage began. This partition may get only bad events, or none.
-func (w *worker) recentAttempts(o *partitionstate.Recovery) (last relay.Attempt, succeeded bool) {
-	for _, p := range w.jobs.partitions.Started() {
-		if !p.IsLocal() {
-			continue
-		}
+func readActivity(s query.Source, o partitionstate.Recovery, recent int64) (found activity, err error) {
+	found.Busy = o.Last > recent && o.Last <= recent+recoveryMaxWait.Milliseconds() // as in Jobs.within
 
-		read := 0
-		_ = partitionstate.Attempts(p.Reader(), o.Webhook, 0, 0, func(a *relay.Attempt) bool { // the next poll retries
-			if a.StartedAt > last.StartedAt {
-				last = *a
-			}
-			succeeded = succeeded || a.State == relay.Succeeded && a.StartedAt > o.First
-			read++
-			return !succeeded && w.jobs.within(recoveryMaxWait, a.StartedAt) && read < maxAttemptsRead
-		})
+	read := 0
+	err = partitionstate.Attempts(s, o.Webhook, 0, 0, func(a *relay.Attempt) bool {
+		succeeded := a.State == relay.Succeeded && a.StartedAt > o.First
+		found.add(activity{Succeeded: succeeded, LastAt: a.StartedAt, LastUp: a.ReceiverUp()})
+		read++
+		return !succeeded && a.StartedAt > recent && read < maxAttemptsRead
+	})
+	if err != nil || found.Succeeded || found.Busy {
+		return found, err
 	}
-	return last, succeeded
+
+	pending, err := partitionstate.SummarizePending(s, o.Webhook)
+	found.Busy = pending.Pending > 0
+	return found, err
 }
 
 // within reports whether less than d has passed since a time (unix ms). A time in the future comes from a clock that

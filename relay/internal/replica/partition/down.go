@@ -1,36 +1,136 @@
 package partition
 
 import (
+	"context"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
+const (
+	// downSinceTimeout is short, because a new leader reads no backlog meanwhile.
+	downSinceTimeout = 250 * time.Millisecond
+	// failingSinceTimeout allows for one frozen node. One failed attempt waits meanwhile.
+	failingSinceTimeout = 2 * frozenAfter
+)
+
 // DownSince returns since when webhooks have been down by the metadata group, in unix ms. That learns of a recovery
-// some seconds late, so webhooks are left out if a local replica knows that the receiver was up later.
+// some seconds late, so a webhook is left out if its last attempt has found the receiver up.
 func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
-	all := map[uint32]int64{}
+	down := map[uint32]int64{}
 	err := metastate.OutageReports(w.p.meta.View(), func(row *metastate.OutageReport) {
-		if row.DownSince != 0 && !slices.ContainsFunc(w.p.partitions.Active(), func(p *Partition) bool {
-			return p.IsLocal() && wasUpAfter(p.localReader(), row.Webhook, row.DownSince)
-		}) {
-			all[row.Webhook] = row.DownSince
+		if row.DownSince != 0 {
+			down[row.Webhook] = row.DownSince
 		}
 	})
-	return all, err
+	if err != nil || len(down) == 0 {
+		return down, err
+	}
+
+	webhooks := slices.Collect(maps.Keys(down))
+	parts := w.p.partitions.lastAttempts(webhooks)
+	for _, webhook := range webhooks {
+		last := lastAttempt{StartedAt: down[webhook]}
+		for _, part := range parts {
+			if part[webhook].StartedAt > last.StartedAt {
+				last = part[webhook]
+			}
+		}
+		if last.ReceiverUp {
+			delete(down, webhook)
+		}
+	}
+	return down, nil
 }
 
-// wasUpAfter reports whether the last attempt of a webhook began after a time (unix ms) and found the receiver up.
-func wasUpAfter(r state.Reader, webhook uint32, at int64) (up bool) {
-	_ = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool { // if it can't be read, a probe finds out
-		if a.Test && a.State != relay.Succeeded {
-			return true
-		}
-		up = a.ReceiverUp() && a.StartedAt > at
-		return false
-	})
-	return up
+type lastAttempt struct {
+	StartedAt  int64 // unix ms
+	ReceiverUp bool
 }
+
+// lastAttempts returns the last attempts of webhooks in each partition that answers quickly. If a success is missed,
+// the first probe finds out.
+func (p *Partitions) lastAttempts(webhooks []uint32) (parts []map[uint32]lastAttempt) {
+	var elsewhere []int
+	for _, partition := range p.Started() {
+		if partition.IsLocal() {
+			parts = append(parts, readLastAttempts(partition.localReader(), webhooks))
+		} else {
+			elsewhere = append(elsewhere, partition.Index)
+		}
+	}
+	if len(elsewhere) == 0 || !p.meta.FormatActive(state.Format10) { // reading key by key would take too long
+		return parts
+	}
+
+	ctx, cancel := context.WithTimeout(p.ctx, downSinceTimeout)
+	defer cancel()
+	results, _ := lastAttemptsQuery.In(ctx, p, webhooks, query.Scope{Partitions: elsewhere})
+	return slices.AppendSeq(parts, results.Values)
+}
+
+var lastAttemptsQuery = query.Define("receiver.last_attempts",
+	func(s query.Source, webhooks []uint32) (map[uint32]lastAttempt, error) {
+		return readLastAttempts(s, webhooks), nil
+	})
+
+// readLastAttempts leaves out failed tests, and webhooks whose attempts can't be read.
+func readLastAttempts(r state.Reader, webhooks []uint32) map[uint32]lastAttempt {
+	last := map[uint32]lastAttempt{}
+	for _, webhook := range webhooks {
+		_ = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
+			if a.Test && a.State != relay.Succeeded {
+				return true
+			}
+			last[webhook] = lastAttempt{a.StartedAt, a.ReceiverUp()}
+			return false
+		})
+	}
+	return last
+}
+
+// FailingSince implements partitionstate.Leader. It fails unless all partitions answer, because any of them may have
+// a success.
+func (w *outcomeWriter) FailingSince(webhook uint32) (int64, error) {
+	ctx, cancel := context.WithTimeout(w.p.ctx, failingSinceTimeout)
+	defer cancel()
+
+	successes, err := lastSuccessQuery.Complete(ctx, w.p.partitions, webhook)
+	if err != nil {
+		return 0, err
+	}
+	args := streakArgs{Webhook: webhook}
+	for at := range successes.Values {
+		args.Success = max(args.Success, at)
+	}
+
+	streaks, err := streakQuery.In(ctx, w.p.partitions, args, query.Scope{})
+	var sum partitionstate.FailureStreak
+	for streak := range streaks.Values {
+		sum.Add(streak)
+	}
+	if sum.Failures < partitionstate.MaxStreakCount {
+		return 0, err
+	}
+	return sum.Since, nil
+}
+
+var lastSuccessQuery = query.Define("receiver.last_success", func(s query.Source, webhook uint32) (int64, error) {
+	return partitionstate.LastSuccess(s, webhook)
+})
+
+type streakArgs struct {
+	Webhook uint32
+	Success int64 // unix ms
+}
+
+var streakQuery = query.Define("receiver.streak",
+	func(s query.Source, args streakArgs) (partitionstate.FailureStreak, error) {
+		return partitionstate.StreakAfter(s, args.Webhook, args.Success)
+	})

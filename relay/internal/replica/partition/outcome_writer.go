@@ -88,9 +88,6 @@ func (w *outcomeWriter) Reader() state.Reader { return w.p.group.View() }
 // HasLease reports whether this node leads the partition and no other node can.
 func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() }
 
-// Partitions returns readers of all partitions, by index.
-func (w *outcomeWriter) Partitions() []state.Reader { return w.p.partitions.ReadLocal() }
-
 // HasPredecessors reports whether there are partitions of older partition sets.
 func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }
 

@@ -9,8 +9,6 @@ import (
 // and the way to commit outcomes. relay/internal/replica/partition implements it with outcomeWriter.
 type Leader interface {
 	Reader() state.Reader
-	// Partitions returns the replicas of all partitions on this node, whichever node leads them.
-	Partitions() []state.Reader
 	// HasPredecessors reports whether there are partitions of older partition sets. Their pending deliveries of an
 	// ordering key come before those of this partition.
 	HasPredecessors() bool
@@ -32,6 +30,9 @@ type Leader interface {
 	HasLease() bool
 	// DownSince returns since when webhooks have been failing or disabled without a success, in unix ms.
 	DownSince() (map[uint32]int64, error)
+	// FailingSince returns when a webhook first failed after its last success in any partition, in unix ms. It returns
+	// 0 if fewer than MaxStreakCount attempts have failed since. It may wait two seconds for other nodes.
+	FailingSince(webhook uint32) (int64, error)
 	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
 	// know it yet.
 	Deleted(webhook uint32) bool

@@ -1,7 +1,6 @@
 package partitionstate
 
 import (
-	"math"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
@@ -50,12 +49,43 @@ func TestFailureStreakEndsWithASuccess(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v: %v", c.name, got, c.want, err)
 		}
 	}
-	if some, err := SucceededSince(r.rows, 3, begin-StatsBucketMS); err != nil || !some {
-		t.Errorf("it succeeded: %v, %v", some, err)
+}
+
+func TestLastSuccessIsFoundBehindManyFailures(t *testing.T) {
+	r := newRig(t)
+	r.accept(r.event("a", 3), r.event("b", 3))
+	success := r.outcome(1, 3, relay.Succeeded, 1)
+	success.StartedAt = r.stamp
+	r.record(0, success)
+
+	r.stamp += 3 * StatsBucketMS
+	for failures := range maxAttemptsToSuccess + 2 {
+		at, err := LastSuccess(r.rows, 3)
+		late := at - success.StartedAt
+		if err != nil || late < 0 || late > StatsBucketMS || late > 0 && failures < maxAttemptsToSuccess {
+			t.Fatalf("after %d failures, the success seems %d ms later: %v", failures, late, err)
+		}
+		r.record(0, r.outcome(2, 3, relay.Dead, 1))
 	}
-	for _, webhook := range []uint32{3, 4} {
-		if some, err := SucceededSince(r.rows, webhook, math.MaxInt64-2*StatsBucketMS); err != nil || some {
-			t.Errorf("%d succeeded later: %v, %v", webhook, some, err)
+}
+
+func TestSuccessInAnotherPartitionShortensAStreak(t *testing.T) {
+	r := newRig(t)
+	r.accept(r.event("a", 3))
+	r.stamp += StatsBucketMS - r.stamp%StatsBucketMS
+	begin := r.stamp
+	for range 3 {
+		r.record(0, r.outcome(1, 3, relay.Dead, 1))
+		r.stamp += 10 * StatsBucketMS
+	}
+
+	for success, want := range map[int64]FailureStreak{
+		begin - 1: {begin, 3},
+		begin + 1: {begin + 11*StatsBucketMS, 2},
+		r.stamp:   {},
+	} {
+		if got, err := StreakAfter(r.rows, 3, success); err != nil || got != want {
+			t.Errorf("after a success at %d: %+v, want %+v: %v", success-begin, got, want, err)
 		}
 	}
 }
