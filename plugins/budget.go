@@ -20,5 +20,8 @@ func (h *Host) fuelFor(size int) int64 {
 // maxOutputFor returns the limit of a call's output for an event of size bytes.
 func (h *Host) maxOutputFor(size int) int { return max(h.maxOutput, outputPerByte*size) }
 
+// extraTimeFactor multiplies the time limit with relay.ChainInput.ExtraTime.
+const extraTimeFactor = 10
+
 // wallClockFor returns the time limit of a call that has this much fuel.
 func wallClockFor(fuel int64) time.Duration { return time.Duration(fuel) * wallPerFuel }

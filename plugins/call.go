@@ -92,6 +92,8 @@ var (
 	errStack = &guestError{message: "nested its calls too deeply", crashed: true}
 	errNest  = &guestError{message: "nested its calls too deeply for the interpreter that this node runs plugins with: set MemoryDenyWriteExecute=no, or allow the process executable memory", nodeFailed: true}
 	errTime  = &guestError{message: "ran for too long: it may loop without end, or the node is busy", nodeFailed: true}
+
+	errExtraTime = &guestError{message: errTime.message, nodeFailed: true, crashed: true}
 )
 
 // begin starts a call with its budget.

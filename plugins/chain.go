@@ -124,6 +124,7 @@ func (r *run) step(p *relay.Plugin) *relay.PluginStep {
 // fail records an error in the plugin's step and removes the headers that the plugin has set.
 func (r *run) fail(f *guestError, step *relay.PluginStep) {
 	step.Decision, step.Reason, step.Crashed = relay.DecisionError, f.message, f.crashed
+	step.NodeFailed = f.nodeFailed
 	r.out.Reusable = false
 	r.headers.rollback()
 }
@@ -178,8 +179,16 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	c.in, c.link, c.body, c.headers, c.output = r.in, l, r.body, &r.headers, r.raw[:0]
 	c.maxOutput = r.host.maxOutputFor(len(r.in.Body))
 	fuel := r.host.fuelFor(len(r.in.Body))
+	wall := wallClockFor(fuel)
+	if r.in.ExtraTime {
+		wall *= extraTimeFactor
+	}
 
-	code, f := in.run(fuel, wallClockFor(fuel), step)
+	code, f := in.run(fuel, wall, step)
+	if f == errTime && r.in.ExtraTime {
+		f = errExtraTime
+	}
+
 	r.raw, c.output = c.output, nil
 	r.out.Reusable = r.out.Reusable && !c.usesWebhook
 	r.out.UsesAttemptAt = r.out.UsesAttemptAt || c.usesAttemptAt

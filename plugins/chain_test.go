@@ -145,6 +145,28 @@ func TestFailureOfTheNodeIsRetried(t *testing.T) {
 	}
 }
 
+func TestTimeoutIsACrashOnlyAfterExtraTime(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1, 0)
+	slow := openHost(t, func(o *Options) {
+		o.Now = func() time.Time { now = now.Add(time.Second / 2); return now }
+	})
+
+	fuel := int64(0)
+	for _, extra := range []bool{false, true} {
+		in := event("e", "{}")
+		in.ExtraTime = extra
+		var out relay.ChainResult
+		slow.Run(slow.probes(relay.OnErrorDrop, `{"do":"spin"}`), in, &out)
+
+		step := out.Steps[0]
+		if !step.NodeFailed || step.Crashed != extra || step.Fuel <= fuel || out.Verdict != relay.ChainFail {
+			t.Errorf("extra time %v: %s, %+v", extra, show(&out), step)
+		}
+		fuel = step.Fuel
+	}
+}
+
 // An event may refer to a version that was deleted since.
 func TestDeletedVersionFailsTheAttempt(t *testing.T) {
 	t.Parallel()

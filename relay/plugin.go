@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/setting"
 )
@@ -131,6 +132,8 @@ type ChainInput struct {
 	AllowEncodedSlashes bool
 	// LastAttempt is true if no retry follows. OnError then also applies to a plugin that ran out of the node's time.
 	LastAttempt bool
+	// ExtraTime gives each plugin ten times as long, with the same fuel. A plugin that exceeds even that has crashed.
+	ExtraTime bool
 	// CaptureSteps fills in PluginStep.Output.
 	CaptureSteps bool
 	// DryRun leaves the run out of all statistics. It is set for tests of a plugin, and when a past delivery is shown.
@@ -194,9 +197,21 @@ type PluginStep struct {
 	Memory     int64       `json:"memory_bytes,omitempty"`
 	// Crashed is true if the plugin trapped or used up its budget. Crashes lead to quarantine.
 	Crashed bool `json:"broken,omitempty"`
+	// NodeFailed is true if the call may succeed on another node or later, for example because it ran out of time.
+	NodeFailed bool `json:"-" since:"-"`
 	// Deprecated: Use Crashed. The conformance kit reads both.
 	Broken bool   `json:"-" since:"-"`
 	Output []byte `json:"-"`
+}
+
+// PluginCrashes is what one node knows about a plugin version at one place of a webhook's chain. Nodes exchange it as
+// JSON. It has ages instead of times, because their clocks differ.
+type PluginCrashes struct {
+	Name           string
+	Version, Index int
+	UpdatedAt      int64           // of the webhook
+	Survived       time.Duration   // age of the last call without a crash; the maximum if there was none
+	Crashes        []time.Duration // ages of the newest crashes on new events since then
 }
 
 // PluginLog is a log line of a plugin.

@@ -306,6 +306,7 @@ func (n *Node) startEngine(context.Context) error {
 		Disable:              n.disable,
 		Down:                 n.replicas.Outages.Down,
 		Quarantine:           n.quarantine,
+		CrashesElsewhere:     n.replicas.CrashesElsewhere,
 		Abort: func() {
 			client.Close()
 			if mailServer != nil {
@@ -350,6 +351,8 @@ func (n *Node) startReplicas(context.Context) error {
 		Quotas:     n.engine.Quotas,
 		Plugins:    n.plugins,
 		OnApplied:  n.streams.Notify,
+
+		PluginCrashes: n.engine.PluginCrashes,
 	})
 	if err != nil {
 		return err

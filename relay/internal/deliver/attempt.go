@@ -65,8 +65,8 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	if !w.runChain(dl, ready) {
 		return nil, nil
 	}
-	if dl.chain.Crashed != nil {
-		e.quarantine(dl, ready)
+	if dl.chain.Crashes > 0 {
+		e.onCrash(dl.lane.endpoint, dl.chain.Crashes)
 	}
 	// While the chain waited to run, the owner may have given a borrowed slot to another node.
 	if dl.chain.ChainResult != nil && dl.lane.endpoint.limits.SlotExpired() {
@@ -266,7 +266,7 @@ func (dl *delivery) traced(w *relay.Webhook, method string, now time.Time) *rela
 		TakenAt:    dl.since,
 		StartedAt:  now,
 	}
-	if dl.attempts == 0 && !dl.replayed {
+	if dl.isNew() {
 		t.AcceptedAt = time.UnixMilli(dl.acceptedAt)
 	}
 	if dl.chain.ChainResult != nil {

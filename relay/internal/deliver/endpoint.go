@@ -3,6 +3,7 @@ package deliver
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -40,7 +41,8 @@ type endpoint struct {
 	failures                recentFailures // on this node
 	lastFailure             sender.Result  // on this node
 	wait                    limitWait
-	pluginErrors            pluginErrors
+
+	uncheckedCrashes atomic.Int32 // while it is above 0, a goroutine of Engine.onCrash runs; needs no lock
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
 	resting bool        // a lane waits for schedule; see lane.rest

@@ -100,6 +100,8 @@ type Options struct {
 	Down func(w *relay.Webhook, since time.Time)
 	// Quarantine pauses a webhook until its plugins are changed or the crashing version is released.
 	Quarantine func(w *relay.Webhook, q relay.Quarantine)
+	// CrashesElsewhere returns the Engine.PluginCrashes of the other nodes that answer quickly; nil: there are none.
+	CrashesElsewhere func(webhook uint32) []relay.PluginCrashes
 	// Peers are the other nodes of the cluster. If it is nil, this node owns the quota of every webhook.
 	Peers quota.Peers
 	// EgressPeers send the attempts to receivers that only this node can't reach; nil: no node does.
@@ -144,6 +146,7 @@ type Engine struct {
 
 	preparer        sender.Preparer
 	chains          *pluginchain.Scheduler
+	pluginErrors    pluginchain.Errors
 	costlyRules     ruleSlots
 	attemptsPerPass int // see burstPace
 
@@ -234,6 +237,10 @@ func (e *Engine) Close() {
 // webhookChanged applies a changed webhook, or all webhooks for 0, to lanes and endpoints.
 func (e *Engine) webhookChanged(ordinal uint32) {
 	e.Quotas.WebhookChanged(ordinal)
+	if ordinal == 0 || e.ignoresPluginErrors(ordinal) {
+		e.pluginErrors.Forget(e.ignoresPluginErrors)
+	}
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for d := range e.leading {

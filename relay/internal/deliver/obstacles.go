@@ -2,11 +2,9 @@ package deliver
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 )
 
 // limitedAfter is how long deliveries must wait without a break before their limit is reported. A burst ends earlier.
@@ -51,34 +49,6 @@ func (d *Dispatcher) Stalled(webhook uint32) bool {
 	return !needsGoodEvent && (l.queue.Len() > 0 || l.hasBacklog() || l.hasAnyRows())
 }
 
-// pluginErrors counts the plugin chains of an endpoint that have failed in a row, although the webhook's on_error has
-// kept their attempts from failing. So their outcomes don't show the error.
-type pluginErrors struct {
-	streak relay.Streak
-	plugin string // Ref of the last one that failed
-	worked bool   // an earlier chain has run without an error
-}
-
-// noteChain counts the result of a plugin chain.
-func (ep *endpoint) noteChain(r pluginchain.Result) {
-	p := &ep.pluginErrors
-	failed := r.Failed()
-	if failed < 0 || r.Verdict == relay.ChainFail {
-		p.streak = relay.Streak{}
-		p.worked = p.worked || failed < 0
-		return
-	}
-
-	w := ep.engine.opt.Registry.Webhook(ep.webhook)
-	if w == nil {
-		return
-	}
-
-	now := ep.engine.opt.Now().UnixMilli()
-	p.streak.Add(relay.Streak{N: 1, First: now, Last: now, Version: w.Version})
-	p.plugin = r.Steps[failed].Name + "@" + strconv.Itoa(r.Steps[failed].Version)
-}
-
 // Obstacles returns what keeps the events of some webhooks from arriving, as far as only this node knows it.
 func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacle {
 	all := e.blockedKeys(webhooks)
@@ -91,36 +61,15 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 				all[webhook] = append(all[webhook], o)
 			}
 		}
-		add(ep.failingPlugin())
+		if w := e.opt.Registry.Webhook(webhook); w != nil && len(w.Plugins) > 0 {
+			add(e.pluginErrors.Hidden(w, e.currentChain(webhook)))
+		}
 		add(ep.slowedBy(now))
 		for _, l := range ep.lanes {
 			add(l.heldUpBy(now))
 		}
 	}
 	return all
-}
-
-// failingPlugin returns the plugin that keeps failing, unless the webhook or the plugin has changed since.
-func (ep *endpoint) failingPlugin() (none relay.Obstacle) {
-	p := &ep.pluginErrors
-	if !p.streak.Lasts(p.worked) {
-		return none
-	}
-
-	r := ep.engine.opt.Registry
-	if w := r.Webhook(ep.webhook); w == nil || w.Version != p.streak.Version {
-		return none
-	}
-
-	for _, link := range r.Chain(ep.webhook, r.Revision(ep.webhook)) {
-		if link.Plugin != nil && link.Plugin.Ref() == p.plugin {
-			return relay.Obstacle{
-				Wait: relay.WaitPluginFailing, Since: p.streak.First, Last: p.streak.Last,
-				Plugin: p.plugin, OnError: link.Use.OnError,
-			}
-		}
-	}
-	return none
 }
 
 // heldUpBy returns the lane's obstacle, unless it is brief or another part reports it with more details.

@@ -36,6 +36,7 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 				e.waitForChain(dl)
 				return false
 			}
+			e.noteChain(dl, &dl.chain)
 		}
 		if !e.takeCorrection(dl, dl.chain.Failed()) {
 			return true
@@ -102,8 +103,8 @@ func (e *Engine) waitForChain(dl *delivery) {
 }
 
 func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhook) pluginchain.Call {
-	repeated := dl.attempts > 0 || dl.replayed
-	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Repeated: repeated, Input: relay.ChainInput{
+	extraTime := dl.lane != nil && dl.isNew() && dl.lane.d.engine.pluginErrors.NeedsExtraTime(w.Webhook, plugins)
+	return pluginchain.Call{Plugins: plugins, Shared: &dl.sharedResult, Input: relay.ChainInput{
 		StoreName:   w.TenantName,
 		WebhookID:   w.ID,
 		WebhookName: w.Name,
@@ -113,6 +114,7 @@ func newChainCall(plugins []relay.ResolvedPlugin, dl *delivery, w *sender.Webhoo
 		Body:        dl.payload,
 		Headers:     w.OwnHeaders,
 		LastAttempt: dl.lane == nil || dl.attempts+1 >= w.MaxRetries,
+		ExtraTime:   extraTime,
 		AttemptAt:   dl.timeOfBatch(),
 
 		AllowEncodedSlashes: w.AllowEncodedSlashes,
@@ -137,6 +139,8 @@ func (dl *delivery) PrepareChain(call *pluginchain.Call) bool {
 // ChainDone implements pluginchain.Delivery. It returns the delivery to its lane, which continues it before others.
 func (dl *delivery) ChainDone(r pluginchain.Result) {
 	e := dl.lane.d.engine
+	e.noteChain(dl, &r)
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if dl.chain = r; dl.lane.d.stopped {
@@ -164,15 +168,5 @@ func (l *lane) abandon() {
 	}
 	for l.chainsDone.Len() > 0 {
 		l.abandonDelivery(l.chainsDone.Pop())
-	}
-}
-
-// quarantine pauses the webhook if a plugin version of its current chain keeps crashing.
-func (e *Engine) quarantine(dl *delivery, w *sender.Webhook) {
-	r := e.opt.Registry
-	ran, current := r.Chain(w.Ordinal, dl.revision), r.Chain(w.Ordinal, r.Revision(w.Ordinal))
-	if q := dl.chain.Crashed.Quarantine(ran, current, e.opt.Now()); q != nil {
-		q.Reason = e.maskerOf(dl, w).PluginText(q.Reason)
-		e.opt.Quarantine(w.Webhook, *q)
 	}
 }

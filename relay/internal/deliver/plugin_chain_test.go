@@ -49,6 +49,7 @@ func (s script) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *rel
 		}
 		if len(r.Steps) > 0 {
 			step.Crashed, step.Logs, step.Fuel = r.Steps[0].Crashed, r.Steps[0].Logs, r.Steps[0].Fuel
+			step.NodeFailed = r.Steps[0].NodeFailed
 		}
 		switch r.Verdict {
 		case relay.ChainDrop:

@@ -112,3 +112,33 @@ func TestWaitingDeliveriesTakeCorrectedPlugin(t *testing.T) {
 		}
 	}
 }
+
+// On a busy node, every call exceeds the usual time. Extra time tells an endless loop from a good plugin.
+func TestBusyNodeQuarantinesOnlyTheEndlessLoop(t *testing.T) {
+	s := newTestNode(t)
+	timeout := relay.ChainResult{Verdict: relay.ChainFail, Steps: []relay.PluginStep{{NodeFailed: true}}}
+	for name, run := range (script{"good": unchanged, "endless": breaks}) {
+		s.plugins[name] = func(in *relay.ChainInput, body []byte) relay.ChainResult {
+			if !in.ExtraTime {
+				return timeout
+			}
+			return run(in, body)
+		}
+	}
+
+	const events = 4 * pluginchain.MaxCrashes
+	rc := newReceiver(t, nil)
+	good := s.subscribe(rc.URL, nil)
+	s.attach(good, "good")
+	for _, id := range s.publish(events, good) {
+		s.awaitAttempt(id)
+	}
+
+	endless := s.subscribe(rc.URL, nil)
+	s.attach(endless, "endless")
+	s.publish(events, endless)
+	s.eventually(func() bool { return len(s.quarantined) > 0 })
+	if got := <-s.quarantined; got != "endless@1" {
+		t.Errorf("%s was quarantined", got)
+	}
+}

@@ -49,9 +49,6 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	if o.State == relay.Succeeded {
 		dl.lane.batching.successes++
 	}
-	if dl.chain.ChainResult != nil && o.Attempt > 0 {
-		dl.lane.endpoint.noteChain(dl.chain)
-	}
 	if dl.lane.isOrdered(dl.orderingGroup) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.
 		o.OrderingGroup = dl.orderingGroup

@@ -79,6 +79,8 @@ type Consumers struct {
 	// Obstacles returns what keeps the events of webhooks from arriving on this node; nil: nothing does.
 	Obstacles func(relay.WebhookSet) map[uint32][]relay.Obstacle
 	OnApplied func() // called whenever a partition's state has grown; must not block
+	// PluginCrashes answers Service.CrashesElsewhere of other nodes; nil: no plugin runs.
+	PluginCrashes func(webhook uint32) []relay.PluginCrashes
 }
 
 // Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.
@@ -216,6 +218,7 @@ func (s *Service) Start(c Consumers) error {
 	s.Publisher.Serve()
 	s.Comparer.Serve()
 	s.Health.serve(s.Metadata.Peers, c)
+	s.servePluginCrashes(c)
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
 	s.Outages.Refused.Serve()

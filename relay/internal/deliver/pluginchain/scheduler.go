@@ -1,6 +1,6 @@
 // Package pluginchain runs the plugin chains of deliveries. Its Scheduler limits how many run at once, so that other
-// attempts and the rest of the node don't wait for plugins. It reuses results that don't depend on the webhook, and
-// counts crashes of plugins.
+// attempts and the rest of the node don't wait for plugins. It reuses results that don't depend on the webhook.
+// Errors remembers which plugins keep failing.
 //
 // Locks: deliver.Engine.mu may be held when a function of this package is called, except for Scheduler.Run. The
 // scheduler holds its own lock for list operations only. It never holds it when it runs a chain or calls a Delivery.
@@ -31,16 +31,13 @@ type Call struct {
 	Plugins []relay.ResolvedPlugin
 	Input   relay.ChainInput // without AttemptAt, the chain gets the current time
 	Shared  *SharedResult    // of the event
-
-	// Repeated is true for a retry, a replay or a resend. Its crash does not count towards quarantine.
-	Repeated bool
 }
 
 // Result is the result of a chain.
 type Result struct {
-	*relay.ChainResult           // nil: no chain has run
-	Crashed            *Position // a plugin version that has crashed too often; nil: none
-	AttemptAt          int64     // that the chain got; only valid with UsesAttemptAt
+	*relay.ChainResult       // nil: no chain has run
+	AttemptAt          int64 // that the chain got; only valid with UsesAttemptAt
+	Crashes            int   // what Errors.Note has returned; the scheduler leaves it 0
 }
 
 // Scheduler runs a quick chain at once on the goroutine that needs it, if a slot is free. All other deliveries wait.
@@ -83,7 +80,6 @@ type Queue struct {
 	suspended int    // calls of Suspend whose function has not returned
 	class     *class // nil: it has no class yet
 	place     int    // index in class.queues plus one; 0: it does not wait for a slot
-	crashes   crashCounts
 }
 
 const (
@@ -137,7 +133,7 @@ func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok
 	switch {
 	case known != nil:
 		defer s.mu.Unlock()
-		return Result{ChainResult: known, Crashed: q.crashes.count(c, known.Steps)}, true
+		return Result{ChainResult: known}, true
 	case !s.mayRunNow(q):
 		s.mu.Unlock()
 		return Result{}, false
@@ -302,7 +298,7 @@ func (s *Scheduler) finishCall(q *Queue, c *Call, out *relay.ChainResult, took t
 	if out == nil {
 		return Result{}
 	}
-	return Result{out, q.crashes.count(c, out.Steps), c.Input.AttemptAt}
+	return Result{ChainResult: out, AttemptAt: c.Input.AttemptAt}
 }
 
 // isSlow reports whether the queue counts as slow. A queue that has not run its chain yet does, because the plugins may
