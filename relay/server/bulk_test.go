@@ -63,6 +63,7 @@ func awaitText(t *testing.T, n *servertest.Node, path, text string) {
 }
 
 func TestThousandProductsWithThreeBadOnesTakeTenRequests(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		api := &bulkAPI{padding: 1000, status: func(n, _ int) int {
@@ -87,6 +88,7 @@ func TestThousandProductsWithThreeBadOnesTakeTenRequests(t *testing.T) {
 }
 
 func TestBadItemsAtTheEndOfABatchLeaveTheWebhookActive(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		api := &bulkAPI{status: func(n, _ int) int { return []int{200, 400}[n/30] }}
@@ -100,6 +102,7 @@ func TestBadItemsAtTheEndOfABatchLeaveTheWebhookActive(t *testing.T) {
 }
 
 func TestOnlyFailedItemsAreRetried(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		api := &bulkAPI{status: func(n, arrivals int) int {
 			if n == 0 || n%2 == 0 && arrivals == 1 {
@@ -132,6 +135,7 @@ func TestRuleFindsAnItemByWhatThePluginHasSent(t *testing.T) {
 }
 
 func TestBatchShrinksIfItsResponseIsTooLong(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		api := &bulkAPI{padding: 150_000, status: func(int, int) int { return 200 }}
@@ -143,6 +147,7 @@ func TestBatchShrinksIfItsResponseIsTooLong(t *testing.T) {
 }
 
 func TestLinesJoinEventsAndRawBodies(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		for i, c := range []struct{ result, envelope, contentType, body string }{

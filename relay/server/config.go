@@ -47,7 +47,7 @@ type Config struct {
 	MaxRetryAfter   time.Duration      `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`
 	DisableAfter    userinput.Duration `group:"Deliveries" default:"5d" help:"Switch a webhook off after it has failed continuously for this long, such as 5d or 36h. 0s: never."`
 	MaxInFlight     int                `group:"Deliveries" placeholder:"N" help:"Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow, such as 4096 with 2 GiB and 2 cores."`
-	MaxInFlightHost int                `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests to one host."`
+	MaxInFlightHost int                `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests of this node to one host."`
 	DrainTimeout    time.Duration      `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
 
 	RequireHTTPS      bool     `group:"Reaching receivers" name:"require-https" help:"Reject webhook URLs that do not start with https://."`

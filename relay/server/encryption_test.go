@@ -148,6 +148,7 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 
 // Without a lost key, nothing is sent to the masked form of a URL, and a change loses no secret.
 func TestWrongSecretKeyLosesNothing(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	servertest.Run(t, func(t *testing.T) {
 		var path string
 		rc := servertest.Receive(t, func(r *http.Request) int { path = r.URL.RequestURI(); return 200 })

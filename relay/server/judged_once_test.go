@@ -13,6 +13,7 @@ import (
 
 // withTenPartitions runs a test on one node and on five.
 func withTenPartitions(t *testing.T, test func(*testing.T, *tenPartitions), flags ...string) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	t.Parallel()
 	for _, size := range []int{1, 5} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {

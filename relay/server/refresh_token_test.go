@@ -106,6 +106,7 @@ func TestNewRefreshTokenIsKeptUntilThereIsAMajority(t *testing.T) {
 }
 
 func TestStoppingNodeStoresItsRefreshToken(t *testing.T) {
+	servertest.OnOneNode(t, servertest.NeedsMajority)
 	servertest.Run(t, func(t *testing.T) {
 		p := servertest.StartProvider(t)
 		n := servertest.Start(t)
@@ -258,6 +259,7 @@ func TestRefreshTokenIsRecognizedWithAnotherClient(t *testing.T) {
 }
 
 func TestBatchWaitsWholeForANewLogin(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		p := servertest.StartProvider(t)
 		n := servertest.Start(t)

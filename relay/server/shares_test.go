@@ -100,6 +100,7 @@ func TestRefusedEventOfALargeBatchIsNotOvertaken(t *testing.T) {
 
 // Of a batch that is larger than its customer's share, the events that fit are accepted. The others may follow soon.
 func TestBatchIsAcceptedUpToTheShare(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t, "--max-backlog", "1000"), servertest.Receive(t, servertest.OK)
 		n.Subscribe(t, rc.URL, `,"customer":"a"`)
@@ -118,6 +119,7 @@ func TestBatchIsAcceptedUpToTheShare(t *testing.T) {
 // Each failure of a customer raises delivery.dead for its 25 paused webhooks. These deliveries count against its share,
 // and replays end there. The tenant's own subscriber still gets every event.
 func TestSystemEventsAndReplaysCountAgainstTheShare(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--max-backlog", "1000")
 		rejecting, alerts := servertest.Receive(t, func(*http.Request) int { return 400 }), servertest.Receive(t, servertest.OK)
@@ -182,6 +184,7 @@ func TestHangingReceiversDelayOnlyTheirCustomer(t *testing.T) {
 }
 
 func TestTenantGetsHalfOfTheStreams(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--max-streams", "20")
 		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`)

@@ -47,6 +47,7 @@ func (s *silentServer) stopWithin(t *testing.T, n *servertest.Node, limit time.D
 }
 
 func TestStopAbortsAttemptsWithoutCountingThem(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	const auth = `,"auth":{"type":"oauth2","token_url":"URL","client_id":"shop","client_secret":"s3cret"`
 	for name, c := range map[string]struct {
 		settings string
@@ -104,6 +105,7 @@ func TestStopAbortsATestEvent(t *testing.T) {
 }
 
 func TestShortDrainTimeoutLosesNoRefreshToken(t *testing.T) {
+	servertest.OnOneNode(t, servertest.NeedsMajority)
 	servertest.Run(t, func(t *testing.T) {
 		p := servertest.StartProvider(t)
 		n := servertest.Start(t, "--drain-timeout", "1s")

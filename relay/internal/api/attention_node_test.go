@@ -55,6 +55,7 @@ func TestRefusalsOfASchemaArePreviewedAndListed(t *testing.T) {
 }
 
 func TestKeyInUseIsListedBeforeItExpires(t *testing.T) {
+	servertest.OnOneNode(t, servertest.KnownPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)

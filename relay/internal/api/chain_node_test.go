@@ -64,6 +64,7 @@ func TestSameBytesAlways(t *testing.T) {
 
 // A store's read key sees only the metrics of its own plugins.
 func TestPluginMetrics(t *testing.T) {
+	servertest.OnOneNode(t, servertest.MetricsPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, servertest.AllowLoopback...)
 		var root, blue servertest.Key

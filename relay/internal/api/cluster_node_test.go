@@ -80,6 +80,7 @@ func TestDeadNodeCanBeRemoved(t *testing.T) {
 }
 
 func TestBackupHasOldAndNewPartitions(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.PublishOrder(t)
@@ -124,6 +125,7 @@ func TestConfirmedBackupIsNeverInTheFuture(t *testing.T) {
 }
 
 func TestOneNodeHasNothingToRepairAndTooFewNodesForFiveReplicas(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		var repair client.Repair

@@ -391,6 +391,7 @@ func TestLimitOfWebhooksPerCustomer(t *testing.T) {
 
 // A customer's test events keep to the tenant's rate for customers.
 func TestRateOfACustomersTests(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":0.001}}}`)
@@ -425,11 +426,9 @@ func TestLongLogRevealsNoEventsOfOthers(t *testing.T) {
 			n.Must(t, 202, "POST", "/api/events/batch", "["+strings.Join(events, ",")+"]", root.Header())
 		}
 		rc.Wait(t, 3000)
-		servertest.Eventually(t, "a search that needs a second page", func() bool {
-			return n.Must(t, 200, "GET", logs+"unknown", "", key).Body.Next != nil
-		})
-		if a := n.Must(t, 200, "GET", logs+"foreign", "", key); a.Body.Next == nil {
-			t.Error("the search for another customer's event ends at once:", a.Raw)
+		unknown := n.Must(t, 200, "GET", logs+"unknown", "", key)
+		if foreign := n.Must(t, 200, "GET", logs+"foreign", "", key); foreign.Raw != unknown.Raw || unknown.Body.Next != nil {
+			t.Errorf("another customer's event gives %s, and an unknown one %s", foreign.Raw, unknown.Raw)
 		}
 		servertest.Eventually(t, "the customer's oldest event on the first page", func() bool {
 			return len(n.Must(t, 200, "GET", logs+"own-0", "", key).IDs(t)) > 0

@@ -50,6 +50,8 @@ func TestResendAttemptsAWaitingRetryNow(t *testing.T) {
 			t.Errorf("a delivery that waits for its retry: %s", r.Raw)
 		}
 		waitForStatus(t, n, "next", "succeeded")
+
+		servertest.OnOneNode(t, servertest.WaitsForHours)
 		<-time.After(2 * time.Hour)
 		if events, requests := rc.Counts(); events != 2 || requests != 2 {
 			t.Errorf("%d events arrived in %d requests", events, requests)

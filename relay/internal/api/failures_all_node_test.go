@@ -53,6 +53,7 @@ func finalResults(t testing.TB, n *servertest.Node, id string) relay.JobResults 
 }
 
 func TestFailuresOfAllWebhooksAreListedOnceAndGrouped(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.PublishOrder(t) // keeps the first partition

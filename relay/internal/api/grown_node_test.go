@@ -81,7 +81,10 @@ func (s *grownShop) reads(t *testing.T) (all []string) {
 	for range 3 {
 		n.Must(t, 200, "POST", "/api/webhooks/"+s.bad+"/replay", `{"since":1,"until":2}`).Into(t, &started)
 	}
-	n.Pushed(t, "echo", "echo")
+	for _, name := range []string{"echo", "a", "b", "c"} {
+		n.Pushed(t, name, "echo")
+		n.Subscribe(t, s.receiver.URL, `,"channels":["none"],"plugins":[{"name":"`+name+`"}]`)
+	}
 	ids := strings.NewReplacer("webhooks/{id}", "webhooks/"+s.bad, "events/{id}", "events/e7",
 		"jobs/{id}", "jobs/"+started.Job.ID, "inbound/{id}", "inbound/"+n.AddShop(t).ID,
 		"event-types/{name}", "event-types/order.created", "event-types/{id}", "event-types/order.created",

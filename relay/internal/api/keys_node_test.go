@@ -75,6 +75,9 @@ func TestKeysAndStores(t *testing.T) {
 		audit := n.Must(t, 200, "GET", "/api/audit", "", root.Header())
 		var rows []struct{ Actor, Action, Store, Target string }
 		audit.Into(t, &rows)
+		if strings.HasPrefix(rows[len(rows)-1].Action, "cluster.") { // with -grown
+			rows = rows[:len(rows)-1]
+		}
 		if rows[0].Action != "key.delete" || rows[0].Actor != root.ID || rows[len(rows)-1].Actor != "open" || rows[len(rows)-1].Action != "webhook.create" {
 			t.Errorf("audit: %s", audit.Raw)
 		}

@@ -201,6 +201,7 @@ func TestCustomersRunningResendStopsWhenAPluginIsRemoved(t *testing.T) {
 }
 
 func TestCustomersRepairsAreLimited(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		first := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", `,"customer":"green"`).ID

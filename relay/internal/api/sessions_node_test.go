@@ -68,6 +68,7 @@ func TestAdminSignsInWithoutMajority(t *testing.T) {
 }
 
 func TestRefusedSignInsDoNotFloodTheLogs(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t))
 		for range 2 {
@@ -88,6 +89,7 @@ func TestRefusedSignInsDoNotFloodTheLogs(t *testing.T) {
 }
 
 func TestNodeWithProviderAndNoKeyIsNotOpen(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--oidc-issuer", "http://"+servertest.FreeAddress(), "--oidc-client-id", "a",
 			"--oidc-roles", "admin=a", "--public-url", "https://hooks.example")

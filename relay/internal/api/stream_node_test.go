@@ -45,14 +45,20 @@ func TestStreamShapes(t *testing.T) {
 		}
 		n.Must(t, 200, "DELETE", "/api/webhooks/"+w.ID, "")
 		again := n.OpenStream(t, "", "Last-Event-ID: "+got[0].ID).Expect("attempt one")[0]
-		if again.Data["webhook_id"] != w.ID || again.Data["id"] != got[1].Data["id"] || again.ID != got[1].ID {
+		if again.Data["webhook_id"] != w.ID || again.Data["id"] != got[1].Data["id"] {
 			t.Errorf("after the webhook is gone: %v", again)
+		}
+
+		servertest.OnOneNode(t, servertest.OrderPerPartition)
+		if again.ID != got[1].ID {
+			t.Errorf("the message had the id %s, and now has %s", got[1].ID, again.ID)
 		}
 	})
 }
 
 // Streams support filters, and can be resumed by header or parameter, even after a restart.
 func TestStreamResumes(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OrderPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, func(*http.Request) int { return 200 })
@@ -87,6 +93,7 @@ func attempts(t testing.TB, n *servertest.Node, webhook string) (log []map[strin
 
 // Invalid requests are refused. Stopping the node ends the streams immediately.
 func TestStreamEdges(t *testing.T) {
+	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--max-streams", "2", "--drain-timeout", "1h")
 		for _, c := range []struct{ query, last, field string }{

@@ -132,6 +132,8 @@ func TestTryNowUsesUpNoAttemptAndLeavesNoRetryBehind(t *testing.T) {
 		rc.repaired.Store(true)
 		n.Try(t, w.ID)
 		rc.wantArrived(t, 1)
+
+		servertest.OnOneNode(t, servertest.WaitsForHours)
 		<-time.After(61 * time.Minute)
 		rc.wantArrived(t, 1)
 	})

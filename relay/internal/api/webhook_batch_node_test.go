@@ -133,6 +133,7 @@ func TestCustomersCanSetBatch(t *testing.T) {
 }
 
 func TestLogOfAnEventHasItsFailedBatch(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, func(r *http.Request) int {
 			return map[string]int{"1": 200, "2": 400}[r.Header.Get("X-Webhook-Batch-Size")]
@@ -155,6 +156,7 @@ func TestLogOfAnEventHasItsFailedBatch(t *testing.T) {
 }
 
 func TestLogShowsEachEventOfABatchAndATestIsAnArray(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, func(*http.Request) int { return 200 })
 		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"batch":{"max_events":2,"max_wait_ms":30000}`).ID

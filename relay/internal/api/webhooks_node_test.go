@@ -256,6 +256,9 @@ func TestIdempotentPublish(t *testing.T) {
 			t.Errorf("%v, then %v", first, again)
 		}
 		for _, other := range []string{`{"event":"order.updated","data":{},"id":"order-1"}`, strings.Replace(servertest.Order, "{", `{"id":"order-1","ordering_key":"ord_789",`, 1)} {
+			if strings.Contains(other, "ordering_key") {
+				servertest.OnOneNode(t, servertest.KnownPerNode)
+			}
 			if a := n.Must(t, 409, "POST", "/api/events", other); a.Body.Error.Code != "id_conflict" {
 				t.Errorf("conflict: %s", a.Raw)
 			}

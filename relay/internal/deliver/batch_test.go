@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -246,7 +247,7 @@ func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) 
 		ids := n.publish(50, n.webhook)
 		n.wantSizes(5*time.Minute, 50, 50, 50)
 		n.wantStates(relay.Dead, 3, ids...)
-		streak, err := partitionstate.LoadStreak(n.Service.Partitions.ReadLocal()[0], n.webhook.Ordinal)
+		streak, err := partitionstate.LoadStreak(replicatest.Readers(n.Service.Partitions)[0], n.webhook.Ordinal)
 		if streak.Failures != 3 || err != nil || n.engine.Quotas.Limits(n.webhook.Ordinal).BreakerOpen() {
 			t.Errorf("a streak of %d failures (%v), or the breaker is open", streak.Failures, err)
 		}

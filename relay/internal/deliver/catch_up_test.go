@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -90,7 +91,7 @@ func TestLaneReleasesTheCursorForTheRetention(t *testing.T) {
 func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
-		positions, err := partitionstate.LoadPositions(s.Service.Partitions.ReadLocal()[0], 0)
+		positions, err := partitionstate.LoadPositions(replicatest.Readers(s.Service.Partitions)[0], 0)
 		if err != nil || positions.Others != eventsBehind || len(positions.Behind) != 1 {
 			t.Errorf("the positions are %+v: %v", positions, err)
 		}
@@ -98,7 +99,7 @@ func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 		s.restart()
 		time.Sleep((eventsBehind + 5) * time.Second)
 		s.wantState(last, relay.Succeeded)
-		if left, err := partitionstate.SummarizePending(s.Service.Partitions.ReadLocal()[0], w.Ordinal); err != nil || left.Pending != 0 {
+		if left, err := partitionstate.SummarizePending(replicatest.Readers(s.Service.Partitions)[0], w.Ordinal); err != nil || left.Pending != 0 {
 			t.Errorf("%+v are left: %v", left, err)
 		}
 	})

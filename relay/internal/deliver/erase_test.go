@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -80,7 +81,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 	free.Paused = false
 	s.put(&free)
 	s.allSettled(events, func(*relay.Event, partitionstate.Delivery) bool { return false })
-	r := s.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(s.Service.Partitions)[0]
 	for sequence := uint64(1); sequence <= events; sequence++ {
 		e, err := partitionstate.LoadEvent(r, sequence)
 		if err != nil || (e.Data == nil) != erased[sequence] {
@@ -123,7 +124,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 // allSettled waits until all deliveries are final, except those for which waits returns true.
 func (t *testNode) allSettled(events uint64, waits func(*relay.Event, partitionstate.Delivery) bool) {
 	t.t.Helper()
-	r := t.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(t.Service.Partitions)[0]
 	next := uint64(1)
 	t.eventually(func() bool {
 		for ; next <= events; next++ {

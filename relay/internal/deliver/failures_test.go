@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -184,7 +185,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 		s.publish(n, webhook)
 		s.eventually(func() bool { return s.engine.Stats().Failed >= before+uint64(n) && still() })
 		s.eventually(func() bool {
-			row, err := partitionstate.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal)
+			row, err := partitionstate.LoadStreak(replicatest.Readers(s.Service.Partitions)[0], webhook.Ordinal)
 			return row.Failures == partitionstate.MaxStreakCount && err == nil
 		})
 		return !s.Registry.Webhook(webhook.Ordinal).AcceptsEvents()
@@ -219,7 +220,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 	healthy.Store(true) // first, because a waiting delivery is tried at once
 	s.Registry.Put(&on)
 	s.awaitState(s.publish(1, webhook)[0], relay.Succeeded)
-	if row, err := partitionstate.LoadStreak(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal); row != (partitionstate.FailureStreak{}) || err != nil {
+	if row, err := partitionstate.LoadStreak(replicatest.Readers(s.Service.Partitions)[0], webhook.Ordinal); row != (partitionstate.FailureStreak{}) || err != nil {
 		t.Errorf("a success leaves %+v, %v", row, err)
 	}
 }
@@ -227,7 +228,7 @@ func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
 // failures returns a webhook's dead letters.
 func (t *testNode) failures(w *relay.Webhook) (all []relay.Failure) {
 	t.t.Helper()
-	err := partitionstate.Failures(t.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, func(f *relay.Failure) bool {
+	err := partitionstate.Failures(replicatest.Readers(t.Service.Partitions)[0], w.Ordinal, 0, func(f *relay.Failure) bool {
 		all = append(all, *f)
 		return true
 	})

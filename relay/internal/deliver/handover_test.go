@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -53,7 +54,7 @@ func TestLeaderChangeDuringSlowAttempt(t *testing.T) {
 				time.Sleep(10 * time.Second) // leaders have moved to their preferred nodes
 				accept("evt_1")
 				time.Sleep(time.Second)
-				partition, _, err := find(s.nodes["n1"].Service.Partitions.ReadLocal(), "evt_1")
+				partition, _, err := find(replicatest.Readers(s.nodes["n1"].Service.Partitions), "evt_1")
 				if err != nil {
 					t.Fatal(err)
 				}

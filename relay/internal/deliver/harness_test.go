@@ -258,7 +258,7 @@ func (t *testNode) accept(events []partitionstate.NewEvent) {
 
 func (t *testNode) states(id string) []partitionstate.Delivery {
 	t.t.Helper()
-	r := t.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(t.Service.Partitions)[0]
 	found, err := partitionstate.FindEvents(r, 1, id)
 	if err != nil || len(found) != 1 {
 		t.t.Fatalf("%s: %v %v", id, found, err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -45,7 +46,7 @@ func TestEventReadBeforeItsEntryIsSentOnce(t *testing.T) {
 	rc := newReceiver(t, func(http.ResponseWriter, *http.Request, []byte, int) { asked <- struct{}{}; <-respond })
 	id := s.publish(1, s.subscribe(rc.URL, nil))[0]
 	<-asked
-	e, err := partitionstate.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
+	e, err := partitionstate.LoadEvent(replicatest.Readers(s.Service.Partitions)[0], 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -32,7 +33,7 @@ func TestDay(t *testing.T) {
 			for _, ordinal := range l.webhooks { // enable those that answered 410
 				l.change(ordinal, func(w *relay.Webhook) { w.DisabledReason = "" })
 			}
-			l.model.compare(l.Service.Partitions.ReadLocal()[0])
+			l.model.compare(replicatest.Readers(l.Service.Partitions)[0])
 		}
 		early, late := most(usage[3:9]), most(usage[len(usage)-6:])
 		t.Logf("at most %+v from hour 3 to 8, %+v in the last 6 hours", early, late)
@@ -58,7 +59,7 @@ type footprint struct {
 
 func (l *life) footprint() (f footprint) {
 	f.goroutines, f.disk = runtime.NumGoroutine()-l.engine.Stats().Workers, l.Node.DiskUsage()
-	r := l.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(l.Service.Partitions)[0]
 	found := map[uint64]bool{}
 	l.model.each(r, func(e *relay.Event, _ partitionstate.Delivery) { found[e.Sequence] = true })
 	f.events = len(found)

@@ -18,6 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -189,7 +190,7 @@ func (l *life) run() {
 	for range steps {
 		l.step()
 		l.settle()
-		l.model.compare(l.Service.Partitions.ReadLocal()[0])
+		l.model.compare(replicatest.Readers(l.Service.Partitions)[0])
 		if l.t.Failed() {
 			break
 		}
@@ -409,7 +410,7 @@ func (l *life) end() {
 			break
 		}
 	}
-	l.model.compare(l.Service.Partitions.ReadLocal()[0])
+	l.model.compare(replicatest.Readers(l.Service.Partitions)[0])
 	for _, left := range l.model.pending() {
 		l.t.Errorf("not final: %s", left)
 	}
@@ -444,7 +445,7 @@ func TestReplayedEventIsDeletedAfterRetention(t *testing.T) {
 		})
 		defer l.Close(t)
 		there := func() bool {
-			found, err := partitionstate.FindEvents(l.Service.Partitions.ReadLocal()[0], 1, "evt_1")
+			found, err := partitionstate.FindEvents(replicatest.Readers(l.Service.Partitions)[0], 1, "evt_1")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -488,7 +489,7 @@ func TestLongOutageDelaysNoDeletion(t *testing.T) {
 		}
 		time.Sleep(time.Second) // the round that deletes the last hour has only just begun
 
-		status, err := partitionstate.LoadStatus(l.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(replicatest.Readers(l.Service.Partitions)[0])
 		if err != nil {
 			t.Fatal(err)
 		}

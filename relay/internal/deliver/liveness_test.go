@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -203,7 +204,7 @@ func TestDeletedWebhookCancelsOnEveryNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Minute)
-		if pending, _, err := partitionstate.CountByWebhook(n.Partitions.ReadLocal()[first+away]); err != nil || pending[h.Ordinal] > 0 {
+		if pending, _, err := partitionstate.CountByWebhook(replicatest.Readers(n.Partitions)[first+away]); err != nil || pending[h.Ordinal] > 0 {
 			t.Errorf("%d deliveries are pending: %v", pending[h.Ordinal], err)
 		}
 	})

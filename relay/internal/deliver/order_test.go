@@ -14,6 +14,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -199,7 +200,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 	}
 	s.keyed(w, 0, 1, all...)
 	parked := func(sequence uint64) relay.State {
-		p, _, err := partitionstate.LoadDeliveryRow(s.Service.Partitions.ReadLocal()[0], sequence, w.Ordinal)
+		p, _, err := partitionstate.LoadDeliveryRow(replicatest.Readers(s.Service.Partitions)[0], sequence, w.Ordinal)
 		if err != nil {
 			t.Fatal(err)
 		}

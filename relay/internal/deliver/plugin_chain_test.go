@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
@@ -105,7 +106,7 @@ func (t *testNode) configure(w *relay.Webhook, config string, names ...string) u
 // log returns a webhook's attempts, oldest first, and their captured details.
 func (t *testNode) log(w *relay.Webhook) (all []relay.Attempt, details []*relay.AttemptDetails) {
 	t.t.Helper()
-	r := t.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(t.Service.Partitions)[0]
 	err := partitionstate.Attempts(r, w.Ordinal, 0, 0, func(a *relay.Attempt) bool {
 		all = append(all, *a)
 		return true
@@ -404,7 +405,7 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 			t.Errorf("attempt %d used revision %d, want %d", i, v.Revision, want[i])
 		}
 	}
-	ev, err := partitionstate.LoadEvent(s.Service.Partitions.ReadLocal()[0], 1)
+	ev, err := partitionstate.LoadEvent(replicatest.Readers(s.Service.Partitions)[0], 1)
 	if err != nil {
 		t.Fatal(err)
 	}

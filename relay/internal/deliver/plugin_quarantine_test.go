@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -39,7 +40,7 @@ func TestCrashingPluginIsQuarantined(t *testing.T) {
 	}
 	close(stopped)
 	s.eventually(func() bool {
-		waiting, err := partitionstate.ReadBacklog(s.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, 100)
+		waiting, err := partitionstate.ReadBacklog(replicatest.Readers(s.Service.Partitions)[0], w.Ordinal, 0, 100)
 		return err == nil && len(waiting) > 0 && s.engine.Stats().InFlight == 0
 	})
 	attempts, _ := s.log(w)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -75,7 +76,7 @@ func TestNothingIsLostDuringRestarts(t *testing.T) {
 	}
 	for i, webhook := range webhooks {
 		slots, err := partitionstate.Stats(
-			s.Service.Partitions.ReadLocal()[0],
+			replicatest.Readers(s.Service.Partitions)[0],
 			webhook.Ordinal,
 			time.Now().Add(-time.Hour).UnixMilli(),
 			time.Now().UnixMilli(),

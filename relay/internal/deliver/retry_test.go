@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -31,7 +32,7 @@ func TestFailedDeliveryIsRetriedAndCanBeReplayed(t *testing.T) {
 		t.Fatalf("replayed %d: %v", n, err)
 	}
 	s.awaitState(id, relay.Succeeded)
-	f, err := partitionstate.LoadFailure(s.Service.Partitions.ReadLocal()[0], webhook.Ordinal, failure)
+	f, err := partitionstate.LoadFailure(replicatest.Readers(s.Service.Partitions)[0], webhook.Ordinal, failure)
 	if err != nil || f.State != relay.Succeeded {
 		t.Errorf("failure: %+v %v", f, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -40,7 +41,7 @@ func TestHangingReceiverDelaysNoOther(t *testing.T) {
 		t.Errorf("%d requests to the other receiver", n)
 	}
 	s.eventually(func() bool {
-		st, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		st, err := partitionstate.LoadStatus(replicatest.Readers(s.Service.Partitions)[0])
 		return err == nil && st.Cursor == st.Sequence
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -18,7 +19,7 @@ func TestPausedWebhookKeepsDeliveries(t *testing.T) {
 	w := s.subscribe(rc.URL, func(w *relay.Webhook) { w.Paused = true })
 	ids := s.publish(1200, w)
 	s.eventually(func() bool {
-		waiting, err := partitionstate.ReadBacklog(s.Service.Partitions.ReadLocal()[0], w.Ordinal, 0, 2000)
+		waiting, err := partitionstate.ReadBacklog(replicatest.Readers(s.Service.Partitions)[0], w.Ordinal, 0, 2000)
 		return err == nil && len(waiting) == len(ids)
 	})
 	if _, n := rc.count(); n != 0 {
@@ -71,7 +72,7 @@ func TestDeletingAnOrderedWebhookCancelsWhatWaitsForARetry(t *testing.T) {
 		l.deleteWebhook(w.Ordinal)
 		time.Sleep(10 * time.Second)
 
-		left, err := partitionstate.SummarizePending(l.Service.Partitions.ReadLocal()[0], w.Ordinal)
+		left, err := partitionstate.SummarizePending(replicatest.Readers(l.Service.Partitions)[0], w.Ordinal)
 		if err != nil || left.Pending > 1 {
 			t.Errorf("%d deliveries are pending, want only the retry: %v", left.Pending, err)
 		}

@@ -142,7 +142,7 @@ func checkRestored(r *replicatest.Cluster, s *replicatest.Instance, want []strin
 		}
 	}
 	events, targets := 0, 0
-	for _, reader := range s.Service.Partitions.ReadLocal() {
+	for _, reader := range replicatest.Readers(s.Service.Partitions) {
 		status, err := partitionstate.LoadStatus(reader)
 		if err != nil {
 			r.Fatal(err)

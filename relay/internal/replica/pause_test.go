@@ -83,7 +83,7 @@ func TestPauseStopsTheRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 		dead := func() bool {
-			for _, reader := range n.Service.Partitions.ReadLocal() {
+			for _, reader := range replicatest.Readers(n.Service.Partitions) {
 				if any, err := partitionstate.HasFailures(reader, w.Ordinal); any || err != nil {
 					return true
 				}

@@ -8,13 +8,11 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
-const methodPluginCrashes uint8 = 60 // webhook -> []relay.PluginCrashes
-
 // CrashesElsewhere returns what the other nodes know about the crashes of a webhook's plugins. It leaves out nodes that
 // don't answer quickly, and those before format 10, which decide about a quarantine alone.
 func (s *Service) CrashesElsewhere(webhook uint32) (all []relay.PluginCrashes) {
 	request := strconv.AppendUint(nil, uint64(webhook), 10)
-	for _, node := range peer.AskOthers[[]relay.PluginCrashes](s.Metadata.Peers, methodPluginCrashes, request) {
+	for _, node := range peer.AskOthers[[]relay.PluginCrashes](s.Metadata.Peers, peer.MethodPluginCrashes, request) {
 		if node != nil {
 			all = append(all, *node...)
 		}
@@ -23,7 +21,7 @@ func (s *Service) CrashesElsewhere(webhook uint32) (all []relay.PluginCrashes) {
 }
 
 func (s *Service) servePluginCrashes(c Consumers) {
-	s.Metadata.Peers.Handle(methodPluginCrashes, func(_ context.Context, _ string, request []byte) ([]byte, error) {
+	s.Metadata.Peers.Handle(peer.MethodPluginCrashes, func(_ context.Context, _ string, request []byte) ([]byte, error) {
 		webhook, err := strconv.ParseUint(string(request), 10, 32)
 		if err != nil || c.PluginCrashes == nil {
 			return nil, err

@@ -136,7 +136,7 @@ func change(t *testing.T, s *replicatest.Instance, i int, sequence uint64) chang
 // checkAll checks that every acknowledged event exists once and has its acknowledged changes.
 func checkAll(t *testing.T, s *replicatest.Instance, acked map[string]changed) {
 	t.Helper()
-	r := s.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(s.Service.Partitions)[0]
 	for id, what := range acked {
 		found, err := partitionstate.FindEvents(r, 1, id)
 		if err != nil || len(found) != 1 {
@@ -156,7 +156,7 @@ func checkAll(t *testing.T, s *replicatest.Instance, acked map[string]changed) {
 // checkDelivered waits until the cursor has passed all events, then compares the counters with the events.
 func checkDelivered(t *testing.T, s *replicatest.Instance) {
 	t.Helper()
-	r := s.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(s.Service.Partitions)[0]
 	var status partitionstate.Status
 	replicatest.Eventually(t, func() bool {
 		var err error

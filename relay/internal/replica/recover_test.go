@@ -27,7 +27,9 @@ func TestRecoveryIncludesNewPartitions(t *testing.T) {
 			r.WaitActive(n, 6)
 		}
 		r.Publish(r.Nodes["n1"], "evt_1")
-		r.WaitFor("n3 has the event", func() bool { return replicatest.Count(r, r.Nodes["n3"].Service.Partitions.ReadLocal(), "evt_1") == 1 })
+		r.WaitFor("n3 has the event", func() bool {
+			return replicatest.Count(r, replicatest.Readers(r.Nodes["n3"].Service.Partitions), "evt_1") == 1
+		})
 		for _, name := range replicatest.NodeNames {
 			r.Kill(name)
 		}

@@ -168,7 +168,7 @@ func Batch(n int, more func(i int) string) string {
 // Metrics returns the text of /metrics.
 func (a API) Metrics(t testing.TB, headers ...string) string {
 	t.Helper()
-	OnOneNode(t, "each node has its own metrics")
+	OnOneNode(t, MetricsPerNode)
 	resp, text := send(t, http.DefaultClient, a.request(t, "GET", "/metrics", "", headers))
 	if resp.StatusCode != 200 {
 		t.Fatalf("%d %s", resp.StatusCode, text)

@@ -28,7 +28,7 @@ type Cluster struct {
 // StartCluster starts nodes that form a cluster, and waits until all are ready.
 func StartCluster(t testing.TB, size int, flags ...string) *Cluster {
 	t.Helper()
-	OnOneNode(t, "it starts its own cluster")
+	OnOneNode(t, OwnTopology)
 	return startCluster(t, size, flags)
 }
 

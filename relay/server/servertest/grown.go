@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -18,8 +19,27 @@ import (
 // the tests of one node also show where a cluster behaves differently.
 var grown = flag.Bool("grown", false, "run the tests of one node on five nodes that were three")
 
-// OnOneNode skips a test in a run with -grown. why names the difference, or says that the test is too expensive.
-func OnOneNode(t testing.TB, why string) {
+// Reason says why a test doesn't run on a grown cluster.
+type Reason string
+
+// These reasons are about the test.
+const (
+	OwnTopology   Reason = "it sets up its own nodes or partitions, or looks at their files"
+	WaitsForHours Reason = "an hour of five nodes takes minutes to simulate"
+)
+
+// These reasons are differences for users. Each has a row in the table of relay/docs/cluster.md.
+const (
+	OrderPerPartition Reason = "partitions have no common order"
+	BatchPerPartition Reason = "each partition fills its own batches"
+	LimitPerNode      Reason = "each node or partition has the whole limit"
+	MetricsPerNode    Reason = "each node has its own metrics"
+	KnownPerNode      Reason = "only the node that got a request remembers it"
+	NeedsMajority     Reason = "a node can store nothing after the others have stopped"
+)
+
+// OnOneNode skips the rest of a test in a run with -grown.
+func OnOneNode(t testing.TB, why Reason) {
 	t.Helper()
 	if *grown {
 		t.Skip("only on one node: " + why)
@@ -33,7 +53,7 @@ func startGrown(t testing.TB, flags []string) *Node {
 	t.Helper()
 	for _, own := range []string{"--join", "--node-id", "--cluster-addr", "--http-addr", "--inbound-addr"} {
 		if slices.Contains(flags, own) {
-			OnOneNode(t, "it sets "+own)
+			OnOneNode(t, OwnTopology)
 		}
 	}
 
@@ -90,7 +110,10 @@ func (c *Cluster) asOneNode() *Node {
 	}
 
 	var requests atomic.Int32
-	balancers.Store(address, func() string { return addresses[int(requests.Add(1))%len(addresses)] })
+	balancers.Store(address, func() string {
+		time.Sleep(time.Millisecond) // in virtual time, the events of successive requests would have the same time
+		return addresses[int(requests.Add(1))%len(addresses)]
+	})
 	return n
 }
 

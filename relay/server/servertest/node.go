@@ -46,7 +46,7 @@ func Start(t testing.TB, flags ...string) *Node {
 // StartOnDisk does the same as Start with the databases in a real directory, for tests that look at them.
 func StartOnDisk(t testing.TB, dir string, flags ...string) *Node {
 	t.Helper()
-	OnOneNode(t, "it looks at the files of a node")
+	OnOneNode(t, OwnTopology)
 	return newNode(t, dir, nil, flags).mustStart()
 }
 
@@ -165,7 +165,7 @@ func (n *Node) Failure() (err error) {
 // Disk returns a copy of the disk with the node's databases, as it is now.
 func (n *Node) Disk() *vfs.MemFS {
 	if n.cluster != nil {
-		OnOneNode(n.t, "it looks at the files of a node")
+		OnOneNode(n.t, OwnTopology)
 	}
 	return n.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
 }

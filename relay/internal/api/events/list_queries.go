@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -88,7 +89,7 @@ var listedLoader = query.DefineLoader("events.listed", func(s query.Source, key 
 	}
 
 	codes, err := lastCodes(s, key)
-	return listedEvent{e, codes}, len(e.Data), err
+	return listedEvent{e, codes}, eventtypes.SizeOf(e), err
 })
 
 func lastCodes(s query.Source, key listedKey) (map[uint32]int, error) {

@@ -156,7 +156,7 @@ func (h Handler) Put() error {
 
 		item := catalogue.TypeOf(t)
 		err := h.Meta.PutEventType(h.Audited(h.name(), audit.ChangesOf(was, audit.RecordOf(item))...), t)
-		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
+		if web.ShouldRepeat(err, try) {
 			continue
 		}
 		if err != nil {

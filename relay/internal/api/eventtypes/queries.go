@@ -25,8 +25,14 @@ var EventLoader = query.DefineLoader("events.data", func(s query.Source, sequenc
 	if e == nil {
 		return nil, 0, err
 	}
-	return e, len(e.Data), err
+	return e, SizeOf(e), err
 })
+
+// SizeOf returns about how many bytes an event takes between nodes.
+func SizeOf(e *relay.Event) int {
+	const targetBytes = 24
+	return len(e.Data) + targetBytes*len(e.Targets)
+}
 
 // Recent selects the newest events of a tenant for a preview.
 type Recent struct {

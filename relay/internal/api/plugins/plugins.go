@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
@@ -97,7 +98,13 @@ func newPluginStatsJSON(s relay.PluginStats) pluginStatsJSON {
 	return item
 }
 
-func (h Handler) newJSON(p *relay.Plugin) *pluginJSON {
+// toJSON returns a function that makes the JSON of plugin versions. It asks the other nodes once for all of them.
+func (h Handler) toJSON() func(*relay.Plugin) *pluginJSON {
+	facts := sync.OnceValue(func() *problems.Facts { return h.Problems.GatherFacts(h.Node.Registry.OfTenant(h.Tenant)) })
+	return func(p *relay.Plugin) *pluginJSON { return h.newJSON(p, facts) }
+}
+
+func (h Handler) newJSON(p *relay.Plugin, facts func() *problems.Facts) *pluginJSON {
 	s := &pluginJSON{
 		Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: web.OrEmpty(p.Exports),
 		UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
@@ -107,7 +114,7 @@ func (h Handler) newJSON(p *relay.Plugin) *pluginJSON {
 		s.Language, s.OldEngine = "javascript", p.Engine != h.Plugins.Engine()
 	}
 	users := h.Node.Registry.UsedBy(p.Store, p.Name, p.Version)
-	s.Failing = len(users) > 0 && h.failsForAny(p, users)
+	s.Failing = len(users) > 0 && failsForAny(p.Ref(), users, facts())
 	for _, w := range users {
 		s.UsedBy = append(s.UsedBy, w.ID)
 		for _, q := range w.Quarantined {
@@ -120,12 +127,7 @@ func (h Handler) newJSON(p *relay.Plugin) *pluginJSON {
 }
 
 // failsForAny reports whether a plugin version keeps failing for one of the webhooks.
-func (h Handler) failsForAny(p *relay.Plugin, webhooks []*relay.Webhook) bool {
-	ordinals := make([]uint32, len(webhooks))
-	for i, w := range webhooks {
-		ordinals[i] = w.Ordinal
-	}
-	facts, ref := h.Problems.GatherFacts(problems.SetOf(ordinals...)), p.Ref()
+func failsForAny(ref string, webhooks []*relay.Webhook, facts *problems.Facts) bool {
 	return slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool {
 		return slices.ContainsFunc(facts.ConditionsOf(w), func(c problems.Condition) bool { return c.Plugin == ref })
 	})
@@ -153,13 +155,13 @@ func (h Handler) Get() error {
 		return err
 	}
 	h.SetETag(web.PluginTag(p))
-	return h.Succeed(200, h.newJSON(p))
+	return h.Succeed(200, h.toJSON()(p))
 }
 
 // List lists the newest version of each plugin.
 func (h Handler) List() error {
 	read := func(after string, limit int) []*relay.Plugin { return h.Node.Registry.Plugins(h.Tenant, after, limit) }
-	return web.ListNamed(h.Request, read, func(p *relay.Plugin) string { return p.Name }, h.newJSON)
+	return web.ListNamed(h.Request, read, func(p *relay.Plugin) string { return p.Name }, h.toJSON())
 }
 
 // ListVersions lists the versions of a plugin, newest first, or only the version in the path.
@@ -173,7 +175,7 @@ func (h Handler) ListVersions() error {
 		all = []*relay.Plugin{p}
 	}
 	newestFirst := func(p *relay.Plugin) string { return fmt.Sprintf("%010d", 1<<31-p.Version) }
-	return web.ListSorted(h.Request, all, newestFirst, h.newJSON)
+	return web.ListSorted(h.Request, all, newestFirst, h.toJSON())
 }
 
 // Delete deletes one version or all versions of a plugin.

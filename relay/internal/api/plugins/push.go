@@ -78,7 +78,7 @@ func (h Handler) Push() error {
 	if p, err = h.Meta.PutPlugin(ctx, p, module); err != nil {
 		return err
 	}
-	s := h.newJSON(p)
+	s := h.toJSON()(p)
 	s.Trial, s.CompileMS = tried, new(web.Milliseconds(uploaded.Compile.Microseconds()))
 	var warnings []relay.Warning
 	if tried.Decision == relay.DecisionError {

@@ -104,7 +104,7 @@ func (h Handler) Update() error {
 		}
 		changes := audit.ChangesOf(audit.RecordOf(NewJSON(stored)), audit.RecordOf(NewJSON(&changed)))
 		now, err := h.Meta.PutSettings(h.Audited(h.Principal.Tenant.Name, changes...), h.Tenant, changed)
-		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
+		if web.ShouldRepeat(err, try) {
 			continue
 		}
 		if err != nil {

@@ -52,6 +52,7 @@ type feedPage struct {
 	Events  map[uint64]*relay.Event // by sequence, so that an event travels once for all its attempts
 	Reached partitionstate.FeedPosition
 	More    bool
+	Error   string // the page has no records, and the other partitions go on
 }
 
 // record is a record of the feed with the details of its attempt. Only feedPage.all sets its event.
@@ -78,6 +79,14 @@ func (p *feedPage) all(yield func(*record) bool) {
 
 // feedQuery returns nil if the replica has nothing new. It may also have less than the one that has answered before.
 var feedQuery = query.Define("feed", func(s query.Source, args *feedArgs) (*feedPage, error) {
+	page, err := readPage(s, args)
+	if _, replicaIsGone := relay.AsError(err); err == nil || replicaIsGone || args.To != nil {
+		return page, err
+	}
+	return &feedPage{Reached: args.After.of(s.Index()), Error: err.Error()}, nil
+})
+
+func readPage(s query.Source, args *feedArgs) (*feedPage, error) {
 	status, err := partitionstate.LoadStatus(s)
 	after := args.After.of(s.Index())
 	to := status.FeedEnd()
@@ -93,7 +102,12 @@ var feedQuery = query.Define("feed", func(s query.Source, args *feedArgs) (*feed
 		return nil, err
 	}
 
-	page := &feedPage{make([]record, len(steps)), map[uint64]*relay.Event{}, reached, reached != to}
+	page := &feedPage{
+		Records: make([]record, len(steps)),
+		Events:  map[uint64]*relay.Event{},
+		Reached: reached,
+		More:    reached != to,
+	}
 	for i, step := range steps {
 		r := &page.Records[i]
 		r.FeedPosition = step.FeedPosition
@@ -110,4 +124,4 @@ var feedQuery = query.Define("feed", func(s query.Source, args *feedArgs) (*feed
 		}
 	}
 	return page, nil
-})
+}

@@ -22,6 +22,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -123,7 +124,7 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 
 // history returns the messages of a stream that starts at the beginning.
 func (s *stack) history(q *relay.StreamRequest) (out []string) {
-	r := s.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(s.Service.Partitions)[0]
 	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		s.t.Fatal(err)
@@ -340,7 +341,7 @@ func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	})
 	defer s.close()
 	s.publish(1, "a", []string{"before"})
-	late = &behind{Reader: s.Service.Partitions.ReadLocal()[0]}
+	late = &behind{Reader: replicatest.Readers(s.Service.Partitions)[0]}
 	if _, err := partitionstate.LoadStatus(late); err != nil {
 		t.Fatal(err)
 	}
@@ -363,7 +364,7 @@ func TestPartitionWithoutALeaderDoesNotBlockOthers(t *testing.T) {
 	var s *stack
 	s = openStack(t, vfs.NewMem(), func(o *Options) {
 		o.Partitions = runFunc(func(ctx context.Context, q query.Runner, args any, scope query.Scope) (query.Results[any], error) {
-			here := s.Service.Partitions.ReadLocal()[0]
+			here := replicatest.Readers(s.Service.Partitions)[0]
 			if lost.Load() {
 				return webtest.Readers{here, nil}.Run(ctx, q, args, scope)
 			}

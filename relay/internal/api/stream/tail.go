@@ -27,6 +27,7 @@ func (h *Hub) tail() {
 	rest := time.NewTimer(0)
 	defer rest.Stop()
 	next, behind := 0, 0 // the next group to wake, and how many groups may have unread messages
+	remote := false
 	for {
 		if behind == 0 {
 			select {
@@ -41,18 +42,22 @@ func (h *Hub) tail() {
 		case <-h.ctx.Done():
 			return
 		}
-		read := h.readAll()
-		if read.filled {
-			behind = groups
+		if !remote || behind == groups { // other nodes are asked only once for all groups
+			read := h.readAll()
+			remote = read.remote
+			if read.filled {
+				behind = groups
+			}
 		}
 
 		most := min(time.Duration(h.streams.Open())*restPerStream, restAtMost)
-		if most < restTogether {
+		together := most < restTogether
+		if remote {
+			most = max(most, restIfRemote)
+		}
+		if together {
 			h.wakeAll()
 			behind = 0
-			if read.remote {
-				most = restIfRemote
-			}
 			rest.Reset(most)
 			continue
 		}
@@ -142,6 +147,9 @@ func (h *Hub) advance() (progress, error) {
 	for _, part := range pages.Parts {
 		if part.Value == nil {
 			continue
+		}
+		if text := part.Value.Error; text != "" {
+			h.opt.Logger.Error("failed to read new events for the streams", "error", text)
 		}
 
 		for r := range part.Value.all {

@@ -96,6 +96,10 @@ func (r *Request) AtVersion(ctx context.Context, version uint64) context.Context
 	return metastate.WithIfVersion(ctx, version)
 }
 
+// ShouldRepeat reports whether to apply a change again, because another has overtaken it. The changes of the metadata
+// leader's own node always win, so a change may have to wait for a whole burst.
+func ShouldRepeat(err error, tries int) bool { return metastate.IsOutdated(err) && tries < 200 }
+
 // asPrecondition replaces the error of a conditional request that another change has overtaken.
 func (r *Request) asPrecondition(err error) error {
 	if metastate.IsOutdated(err) && r.IsConditional() {

@@ -145,7 +145,7 @@ func (h Handler) change(apply func(w *relay.Webhook) error) (*relay.Webhook, err
 		changed.UpdatedAt = h.Node.Now().Unix()
 		ctx := h.Audited(w.ID, audit.ChangesOf(h.auditRecord(w), h.auditRecord(&changed))...)
 		stored, err := h.Meta.PutWebhook(ctx, &changed)
-		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeConflict && try < 10 {
+		if web.ShouldRepeat(err, try) {
 			continue
 		}
 		return stored, err

@@ -245,6 +245,9 @@ func (g *Group) Propose(ctx context.Context, c Command) (*metastate.Result, erro
 	r, err := peer.AtLeader(ctx, g.Peers, g, func() (*metastate.Result, error) { return g.commit(ctx, data) },
 		peer.MethodProposeMeta, func() []byte { return data }, peer.ReadJSON[metastate.Result])
 	if err == nil && r.Err != nil {
+		if metastate.IsOutdated(r.Err) {
+			_ = g.CatchUp(ctx) // otherwise the caller would repeat its change on the same version
+		}
 		return nil, r.Err
 	}
 	return r, err

@@ -106,6 +106,7 @@ func (r *Reporter) Run(ctx context.Context) {
 			r.recordDown(ctx)
 		case <-tick.C:
 			r.Refused.store(ctx)
+			r.Refused.earlyStores.Store(0)
 			r.recordDown(ctx)
 			if !r.Metadata.Leads() {
 				clear(r.begun)

@@ -17,9 +17,9 @@ import (
 // Refused counts refused events. A node collects them in memory and adds them to the metadata every few seconds, so a
 // flood of refusals causes no more writes than a trickle. Each tenant has one count for each of a fixed set of reasons.
 type Refused struct {
-	meta      *metadata.Group
-	writing   peer.Mutex  // keeps store from adding counts again that were just dismissed
-	collected atomic.Bool // a call of another node is storing; further calls must not queue up behind it
+	meta        *metadata.Group
+	writing     peer.Mutex   // keeps store from adding counts again that were just dismissed
+	earlyStores atomic.Int32 // that Collect has caused since the last regular one
 
 	mu       sync.Mutex
 	unstored refusedCounts
@@ -71,11 +71,13 @@ func (r *Refused) List(first, last uint32) ([]relay.RefusedEvents, error) {
 	return slices.Collect(maps.Values(all)), err
 }
 
+// maxEarlyStores keeps a flood of reads and refusals from becoming a flood of writes.
+const maxEarlyStores = 10
+
 // Serve starts to answer Collect of other nodes.
 func (r *Refused) Serve() {
 	r.meta.Peers.Handle(peer.MethodStoreRefused, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
-		if r.collected.CompareAndSwap(false, true) {
-			defer r.collected.Store(false)
+		if len(r.listUnstored()) > 0 && r.earlyStores.Add(1) <= maxEarlyStores {
 			r.store(context.WithoutCancel(ctx)) // a proposal that is given up may be stored twice
 		}
 		return nil, nil

@@ -100,7 +100,7 @@ func TestRequestWithTooManyDeliveriesIsRejected(t *testing.T) {
 	if _, err := s.Enqueue(context.Background(), events); peer.CodeOf(err) != relay.CodeTooLarge {
 		t.Errorf("got %v", err)
 	}
-	if st, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0]); err != nil || st.Sequence != 0 {
+	if st, err := partitionstate.LoadStatus(replicatest.Readers(s.Service.Partitions)[0]); err != nil || st.Sequence != 0 {
 		t.Errorf("%d events were accepted: %v", st.Sequence, err)
 	}
 }
@@ -200,7 +200,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 		if err := publish(1, "order.held", "evt_more"); peer.CodeOf(err) != relay.CodeOverloaded {
 			t.Errorf("after a restart: %v", err)
 		}
-		found, err := partitionstate.FindEvents(s.Service.Partitions.ReadLocal()[0], 1, "evt_0")
+		found, err := partitionstate.FindEvents(replicatest.Readers(s.Service.Partitions)[0], 1, "evt_0")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,7 @@ func TestAttemptsShareRowsFromFormat7(t *testing.T) {
 			r.WaitFor("all attempts are logged", func() bool {
 				logged := uint64(0)
 				rows = 0
-				for _, reader := range node.Partitions.ReadLocal() {
+				for _, reader := range replicatest.Readers(node.Partitions) {
 					status, err := partitionstate.LoadStatus(reader)
 					if err == nil {
 						err = reader.Scan([]byte("a"), []byte("b"), false, func(_, _ []byte) bool { rows++; return true })

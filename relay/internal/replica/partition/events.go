@@ -5,7 +5,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // Events reads committed events and their deliveries, and sends them again. It implements api.EventStore.
@@ -30,12 +29,4 @@ func (e *Events) HashedTo(tenant uint32, orderingKey, id string) (indexes []int)
 		}
 	}
 	return indexes
-}
-
-// ReadLocal returns readers of all partitions.
-func (p *Partitions) ReadLocal() (readers []state.Reader) {
-	for _, partition := range p.Started() {
-		readers = append(readers, partition.Reader())
-	}
-	return readers
 }

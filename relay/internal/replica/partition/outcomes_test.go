@@ -69,7 +69,7 @@ func TestCursorAdvancesWithoutOutcomes(t *testing.T) {
 		t.Fatal(err)
 	}
 	replicatest.Eventually(t, func() bool {
-		status, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(replicatest.Readers(s.Service.Partitions)[0])
 		return err == nil && status.Cursor == 2
 	})
 }

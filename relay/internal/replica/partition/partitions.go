@@ -61,8 +61,7 @@ type Partitions struct {
 	searchSlots chan struct{} // limits the text searches that run at the same time
 	wg          sync.WaitGroup
 
-	olderCounts   *peer.Cache[[]partitionCounts] // only used before format 10
-	servedQueries atomic.Int32                   // calls of other nodes in progress
+	olderCounts *peer.Cache[[]partitionCounts] // only used before format 10
 
 	erased atomic.Int64 // events, by all replicas on this node
 	purges sync.Map     // *purgeRun in progress, by *Partition
@@ -106,6 +105,7 @@ func (p *Partitions) Open(placed *relay.Placement) error {
 // Close stops the dispatchers and all proposals. The context must have ended.
 func (p *Partitions) Close() {
 	p.wg.Wait()
+	p.peers.WaitLongCalls()
 	closeAll(p.All())
 }
 

@@ -27,9 +27,6 @@ type queryReply struct {
 	Leader        string // "": unknown
 }
 
-// maxServedQueries leaves half of the calls that a node serves at once to publishing and deliveries.
-const maxServedQueries = 128
-
 // askNode sets the answers that a node gives for some partitions.
 func (r *queryRound) askNode(ctx context.Context, node string, targets []*queryTarget) {
 	replies, err := r.callNode(ctx, node, targets)
@@ -59,11 +56,11 @@ func (r *queryRound) askNode(ctx context.Context, node string, targets []*queryT
 
 func (r *queryRound) callNode(ctx context.Context, node string, targets []*queryTarget) ([]*queryReply, error) {
 	call := queryCall{Name: r.query.Name(), Args: r.encodedArgs, Wait: r.wait}
-	pingTimeout := frozenAfter
+	silence := frozenAfter
 	for _, t := range targets {
 		call.Partitions = append(call.Partitions, t.Index)
 		if len(t.unasked()) == 0 {
-			pingTimeout = peer.ReadTimeout // a slow answer is better than none
+			silence = peer.ReadTimeout // a slow answer is better than none
 		}
 	}
 
@@ -71,33 +68,28 @@ func (r *queryRound) callNode(ctx context.Context, node string, targets []*query
 	if err != nil {
 		return nil, err
 	}
-	response, err := r.partitions.peers.CallLong(ctx, node, peer.MethodQuery, request, pingTimeout)
+	response, err := r.partitions.peers.CallLong(ctx, node, peer.MethodQuery, request, silence)
 	if err != nil {
 		return nil, err
 	}
 	return query.Decode[[]*queryReply](response)
 }
 
-// updateLeaderHint makes the next call go to the leader that a node has named, or else to another node. reply may be nil.
+// updateLeaderHint chooses the node for the next call. reply is nil if node has not answered.
 func (t *queryTarget) updateLeaderHint(node string, reply *queryReply) {
 	replicas := t.Placement().Replicas
-	next := slices.Index(replicas, node) + 1
-	if reply != nil && slices.Contains(replicas, reply.Leader) {
+	next := max(0, slices.Index(replicas, node))
+	switch {
+	case reply == nil:
+		next++
+	case slices.Contains(replicas, reply.Leader) && !slices.Contains(t.asked, reply.Leader):
 		next = slices.Index(replicas, reply.Leader)
-		if slices.Contains(t.asked, reply.Leader) { // it is this node, or has just failed to answer
-			next = max(0, slices.Index(replicas, node))
-		}
 	}
 	t.leaderHint.Store(uint32(next))
 }
 
 // serveQuery answers a queryCall.
 func (p *Partitions) serveQuery(ctx context.Context, request []byte) ([]byte, error) {
-	defer p.servedQueries.Add(-1)
-	if p.servedQueries.Add(1) > maxServedQueries {
-		return nil, peer.ErrNoLeader
-	}
-
 	call, err := query.Decode[queryCall](request)
 	if err != nil {
 		return nil, err
@@ -124,8 +116,8 @@ func (p *Partitions) serveQuery(ctx context.Context, request []byte) ([]byte, er
 
 // reply is answerHere for another node.
 func (p *Partition) reply(ctx context.Context, q question) *queryReply {
-	// The previous step of the request may have run on a replica that applies entries sooner than its leader.
-	if q.wait == 0 && p.Leads() {
+	// The previous step of the request may have run on a replica that applies entries sooner than this one.
+	if _, hasLeader := p.Leader(); q.wait == 0 && hasLeader {
 		q.wait = peer.LeaderWait
 	}
 

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// frozenAfter is how long a node may leave a ping unanswered before the next replica is asked.
+	// frozenAfter is how long a node may be silent before the next replica is asked.
 	frozenAfter = time.Second
 	// askAgainAfter is the pause after all replicas of a partition were asked in vain.
 	askAgainAfter = 50 * time.Millisecond

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -69,6 +70,28 @@ func TestQueryReadsKeysOfNodesOfThePreviousRelease(t *testing.T) {
 			if got, err := countID.Complete(r.Context(), away.Service.Partitions, id); err != nil || sum(got) != 1 {
 				r.Errorf("%s: %+v, %v", id, got, err)
 			}
+		}
+	})
+}
+
+func TestSlowQueriesDelayNoOtherCalls(t *testing.T) {
+	t.Parallel()
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		away := r.NodeWithoutReplica().Service.Partitions
+		var slow sync.WaitGroup
+		defer slow.Wait()
+		for range 400 { // more than a node's slots for calls
+			slow.Go(func() {
+				if got, err := doWork.In(r.Context(), away, work{Time: time.Second}, onFirst); len(got.Parts) != 1 {
+					r.Errorf("a slow query: %+v, %v", got, err)
+				}
+			})
+			time.Sleep(time.Millisecond)
+		}
+
+		began := time.Now()
+		if _, err := countID.Complete(r.Context(), away, "evt_1"); err != nil || time.Since(began) > 50*time.Millisecond {
+			r.Errorf("a quick query took %v: %v", time.Since(began), err)
 		}
 	})
 }

@@ -23,6 +23,9 @@ func (p *Partition) answerByKeys(ctx context.Context, q question) *answer {
 		if closed, err := partitionstate.LoadClosed(reader); err == nil {
 			return p.answerFrom(ctx, q, reader, answer{stale: node != "", closed: closed != nil})
 		}
+		if node == "" {
+			p.ForgetLeader() // it may be frozen
+		}
 	}
 	return nil
 }

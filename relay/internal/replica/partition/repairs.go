@@ -46,7 +46,7 @@ func (e *Events) makeDue(ctx context.Context, webhook uint32) (int, error) {
 		byPartition[part.Partition] = part.Value.Sequences
 	}
 
-	_, err = e.inEachPartition(func(p *Partition) (_ int, err error) {
+	_, err = inEach(e.partitions.Started(), func(p *Partition) (_ int, err error) {
 		if slices.Contains(results.Missing, p.Index) {
 			return 0, peer.ErrNoLeader
 		}
@@ -85,7 +85,7 @@ var retriesQuery = query.Define("deliveries.retries", func(s query.Source, args 
 
 // Dismiss dismisses failures.
 func (e *Events) Dismiss(ctx context.Context, byPartition map[int][]partitionstate.DeliveryKey) error {
-	_, err := e.inEachPartition(func(p *Partition) (int, error) {
+	_, err := inEach(e.partitions.Started(), func(p *Partition) (int, error) {
 		for chunk := range slices.Chunk(byPartition[p.Index], replayChunk) {
 			c := partitionstate.Dismiss{Stamp: e.stamp(), Deliveries: chunk}
 			if _, err := p.ProposeAtLeader(ctx, c.Encode()); err != nil {
@@ -97,10 +97,9 @@ func (e *Events) Dismiss(ctx context.Context, byPartition map[int][]partitionsta
 	return err
 }
 
-// inEachPartition calls fn for all partitions at once, and returns the sum of the results and the first error. A
+// inEach calls fn for several partitions at once, and returns the sum of the results and the first error. A
 // partition that is unavailable doesn't stop the others.
-func (e *Events) inEachPartition(fn func(*Partition) (int, error)) (int, error) {
-	all := e.partitions.Started()
+func inEach(all []*Partition, fn func(*Partition) (int, error)) (int, error) {
 	counts := make([]int, len(all))
 	errs := make([]error, len(all))
 	var running sync.WaitGroup

@@ -67,8 +67,7 @@ const replayChunk = 500
 // asAccepted is set, those at the time when the event was accepted.
 func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string, asAccepted bool) (int, error) {
 	revision := e.opt.Registry.ReplayRevision(w.Ordinal, asAccepted)
-
-	return e.inEachPartition(func(p *Partition) (total int, _ error) {
+	replay := func(p *Partition) (total int, _ error) {
 		for chunk := range slices.Chunk(failures, replayChunk) {
 			c := partitionstate.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: chunk, Revision: revision}
 			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
@@ -78,7 +77,18 @@ func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string
 			total += replayed
 		}
 		return total, nil
-	})
+	}
+
+	// Older partition sets go first, because they may have earlier events of the same ordering keys.
+	total := 0
+	for all := e.partitions.Started(); len(all) > 0; all = all[all[0].setSize:] {
+		replayed, err := inEach(all[:all[0].setSize], replay)
+		total += replayed
+		if err != nil {
+			return total, err
+		}
+	}
+	return total, nil
 }
 
 // LogTest records the attempt of a test event.

@@ -31,7 +31,7 @@ func BenchmarkSearch(b *testing.B) {
 	s := replicatest.OpenService(b, vfs.Default)
 	defer s.Close(b)
 	fillSearch(b, s)
-	r := s.Service.Partitions.ReadLocal()[0]
+	r := replicatest.Readers(s.Service.Partitions)[0]
 	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
 		b.Fatal(err)
@@ -92,7 +92,7 @@ func fillSearch(b *testing.B, s *replicatest.Instance) {
 		}
 	}
 	replicatest.Eventually(b, func() bool {
-		status, err := partitionstate.LoadStatus(s.Service.Partitions.ReadLocal()[0])
+		status, err := partitionstate.LoadStatus(replicatest.Readers(s.Service.Partitions)[0])
 		return err == nil && status.Cursor == status.Sequence
 	})
 }

@@ -61,6 +61,8 @@ func (l localReader) Find(q *partitionstate.Search, before uint64) (*partitionst
 	slots := l.p.partitions.searchSlots
 	select {
 	case slots <- struct{}{}:
+	case <-l.p.ctx.Done():
+		return nil, peer.ErrNoLeader
 	case <-l.ctx.Done():
 		return nil, peer.ErrNoLeader
 	}

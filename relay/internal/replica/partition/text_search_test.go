@@ -91,7 +91,7 @@ func BenchmarkTextSearch(b *testing.B) {
 		}
 	}
 	accepting := time.Since(began)
-	reader := s.Service.Partitions.ReadLocal()[0]
+	reader := replicatest.Readers(s.Service.Partitions)[0]
 	text := fmt.Sprintf("ord_%08d", 3)
 	for _, c := range []struct{ n, bits int }{{0, 0}, {3, 1 << 16}, {6, 1 << 20}} {
 		name := "scan"

@@ -41,10 +41,10 @@ const (
 
 	MethodInboundRequests uint8 = 52 // ids of inbound endpoints -> their last requests
 
-	MethodQuery        uint8 = 53 // a query and partitions -> their results; a long call
-	MethodRest         uint8 = 54 // id of the rest of a long call's answer -> its next piece
-	MethodPing         uint8 = 55
-	MethodStoreRefused uint8 = 56 // add the node's counts of refused events to the metadata now
+	MethodQuery         uint8 = 53 // a query and partitions -> their results; a long call
+	MethodNextPiece     uint8 = 54 // id of a long call -> the next piece of its answer
+	MethodStoreRefused  uint8 = 55 // add the node's counts of refused events to the metadata now
+	MethodPluginCrashes uint8 = 56 // webhook -> []relay.PluginCrashes
 
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.

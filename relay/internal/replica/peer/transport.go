@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -29,7 +28,7 @@ type Transport struct {
 	members Members
 	logger  *slog.Logger
 	ctx     context.Context // ends when this node stops
-	rests   sync.Map        // the unsent bytes of long calls, by id
+	long    longCalls
 }
 
 // Members are the nodes of the cluster. metadata.Group implements it.
