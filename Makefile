@@ -1,6 +1,6 @@
 .DEFAULT_GOAL := help
 .PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
-	slow-load slow-upgrade slow-interop slow-kubernetes slow-seeds slow-race slow-browser race-all \
+	slow-load slow-upgrade slow-interop slow-kubernetes slow-seeds slow-grown slow-race slow-browser race-all \
 	full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
@@ -28,6 +28,9 @@ TEST = go test -vet=off -count=1 -timeout 30m
 test-files = go list -tags '$(1)' -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}' ./...
 tagged = $(sort $(shell { $(call test-files,); $(call test-files,$(1)); } | sort | uniq -u | cut -d' ' -f1))
 suite = $(TEST) -tags $(1) -run '^Test$(2)_' $(call tagged,$(1))
+
+# Runs the tests of one node on five nodes that were three.
+GROWN = $(TEST) ./relay/internal/api ./relay/server -grown
 
 # -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
@@ -98,6 +101,7 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, recei
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
 	$(call suite,e2e,E2E)
+	$(GROWN) -run 'List|Search|Stats|Stream|Dismiss|Preview|Reference|Concurrent|Login'
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
@@ -107,7 +111,7 @@ older = $(addprefix bin/edgerelay-,$(OLDER_RELEASES))
 
 # The parts run one after the other, because some need an idle machine. A failure doesn't stop the next part.
 slow: ## Run the checks that take long or need an idle machine; each part is also a target (needs Linux)
-	$(MAKE) --keep-going --jobs=1 slow-upgrade slow-load slow-interop slow-kubernetes slow-seeds slow-race \
+	$(MAKE) --keep-going --jobs=1 slow-upgrade slow-load slow-interop slow-kubernetes slow-seeds slow-grown slow-race \
 		slow-browser full-size vet-systems vulncheck
 
 slow-upgrade: bin/edgerelay-$(PREVIOUS_RELEASE) $(older)
@@ -138,6 +142,9 @@ slow-seeds:
 	$(TEST) -tags e2e ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
+
+slow-grown:
+	$(GROWN)
 
 # The packages that mostly simulate clusters take too long, so only make race-all has all their tests.
 simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/...)

@@ -19,6 +19,7 @@ jobs:
           - slow-interop
           - slow-kubernetes
           - slow-seeds
+          - slow-grown
           - slow-race
           - slow-browser
           - full-size

@@ -98,7 +98,7 @@ data-dir: /var/lib/edgerelay
 # such as 4096 with 2 GiB and 2 cores.
 #max-in-flight:
 
-# Maximum concurrent requests to one host.
+# Maximum concurrent requests of this node to one host.
 #max-in-flight-per-host: 512
 
 # How long to wait for requests in flight when the node stops.

@@ -157,7 +157,7 @@ func TestRoundTripsGrowNeitherWithRowsNorWithPartitions(t *testing.T) {
 		s.grow(9)
 		s.sell(t, 400)
 		for request, trips := range s.roundTrips(t, requests) {
-			limit := min(few[request]+1, 6) // a step is left out if no other node has rows for it
+			limit := min(few[request]+1, 5) // a step is left out if no other node has rows for it
 			switch path, _, _ := strings.Cut(request, "?"); {
 			case path == "/metrics":
 				limit = 0

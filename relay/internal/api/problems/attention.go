@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -50,8 +51,12 @@ func timeToSend(w *relay.Webhook, deliveries int) time.Duration {
 // Figures returns the figures of a tenant, or with partitionstate.AllTenants those of each tenant. Tenants that need
 // no attention have no entry. operator says whether the reader may see all tenants.
 func (s *Service) Figures(tenant uint32, operator bool) (map[uint32]relay.Attention, error) {
-	s.Refused.Collect()
-	return s.WithRefused(s.WebhookFigures(tenant), tenant, operator)
+	var collecting sync.WaitGroup
+	collecting.Go(s.Refused.Collect)
+	figures := s.WebhookFigures(tenant)
+	collecting.Wait()
+
+	return s.WithRefused(figures, tenant, operator)
 }
 
 // WebhookFigures is Figures without the refused events. It asks other nodes.

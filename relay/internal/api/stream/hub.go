@@ -57,9 +57,10 @@ type Hub struct {
 	streams        share.Gate
 	droppedStreams atomic.Int64 // streams that were ended because their client was too slow
 
-	// advancing is a lock that is held while other nodes are asked. It guards position, and is taken before mu.
-	advancing chan struct{}
-	position  cursor // how far the tail goroutine has read, for all tenants
+	// advancing is a lock that is held while other nodes are asked. It is taken before mu, and guards these fields.
+	advancing  chan struct{}
+	position   cursor // how far the tail goroutine has read, for all tenants
+	unfinished int    // partitions that had more to read then
 
 	mu        sync.Mutex
 	tenants   map[uint32]*ring // of the tenants that have streams

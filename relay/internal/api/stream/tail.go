@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
@@ -130,7 +131,9 @@ func (h *Hub) advance() (progress, error) {
 	h.advancing <- struct{}{}
 	defer func() { <-h.advancing }()
 
-	args := &feedArgs{After: h.position, Tenants: h.listeningTenants()}
+	// The partitions share the bytes of two pages, so that one round doesn't overrun a ring.
+	parts := cmp.Or(h.unfinished, len(h.position)) / 2
+	args := &feedArgs{After: h.position, Parts: parts, Tenants: h.listeningTenants()}
 	if len(args.Tenants) == 0 {
 		return progress{}, nil
 	}
@@ -143,7 +146,7 @@ func (h *Hub) advance() (progress, error) {
 	defer h.mu.Unlock()
 	h.position = h.position.extendTo(pages.Count)
 	rings := map[*ring]bool{}
-	more := false
+	h.unfinished = 0
 	for _, part := range pages.Parts {
 		if part.Value == nil {
 			continue
@@ -159,13 +162,15 @@ func (h *Hub) advance() (progress, error) {
 			}
 		}
 		h.position[part.Partition] = part.Value.Reached
-		more = more || part.Value.More
+		if part.Value.More {
+			h.unfinished++
+		}
 	}
 
 	for _, r := range h.tenants {
 		r.publish(h.position, rings[r])
 	}
-	return progress{len(rings) > 0, more, pages.Remote}, nil
+	return progress{len(rings) > 0, h.unfinished > 0, pages.Remote}, nil
 }
 
 // fill adds a record to its tenant's ring and returns the ring, or nil if the tenant has no streams.

@@ -161,6 +161,12 @@ func (o *otherClaim) abandoned() string {
 // redeem sends the refresh token to the provider, and ends the claim. It returns an access token only after the tokens
 // are stored. rotated is relay.Tokens.Refresh.
 func (s *Source) redeem(claim relay.RefreshClaim, rotated string) result {
+	login, _, _ := s.cache.logins.Load(claim.Tenant, claim.Login)
+	justRefused := login != nil && login.RefusedAt != 0 && !s.settings.afterRefusal
+	if justRefused && s.cache.logins.Release(claim, false) == nil {
+		return result{failure: needsLogin("")}
+	}
+
 	current := cmp.Or(rotated, s.settings.RefreshToken)
 	s.awaitsCluster.Store(false)
 	r := s.retrieve(current)

@@ -41,6 +41,10 @@ func (l Logins) Claim(claim relay.RefreshClaim, abandoned string) (holder string
 	if err != nil {
 		return "", err
 	}
+
+	if result.ClaimHolder == claim.Holder {
+		_ = l.Group.CatchUp(l.Group.ctx) // so that Load shows a refusal that the previous holder has got
+	}
 	return result.ClaimHolder, nil
 }
 

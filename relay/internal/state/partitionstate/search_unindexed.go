@@ -31,9 +31,10 @@ func (s *Search) NewestUnindexed(r state.Reader) (at int64, err error) {
 
 // unindexedThrough returns, for each type with references, the last sequence at which an event may be unindexed.
 func (c *searchCursor) unindexedThrough() (through map[string]uint64, err error) {
+	stored, err := StoredTypes(c.r, c.Store) // most tenants use few of the built-in types
 	through = map[string]uint64{}
-	for name, fields := range c.Reference.Fields {
-		if len(fields) > 0 && (c.Type == "" || c.Type == name) && strings.HasPrefix(name, c.TypePrefix) {
+	for _, name := range stored {
+		if len(c.Reference.Fields[name]) > 0 && (c.Type == "" || c.Type == name) && strings.HasPrefix(name, c.TypePrefix) {
 			through[name] = c.top
 		}
 	}

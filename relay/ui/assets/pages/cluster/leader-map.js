@@ -10,7 +10,7 @@ const groupsOf = c => [
 
 // Sizes in pixels: the column of names, a node's column with its gap, and the text beside a row.
 const wide = {names: 106, node: 132, gap: 12, note: 190, letters: 14};
-const phone = {names: 74, node: 80, gap: 6, note: 0, letters: 11};
+const narrow = {names: 80, node: 80, gap: 6, note: 0, letters: 11};
 
 const stateOf = g =>
   [
@@ -24,7 +24,7 @@ const stateOf = g =>
 export function LeaderMap({cluster}) {
   const {nodes} = cluster,
     groups = groupsOf(cluster),
-    size = matchMedia('(max-width: 760px)').matches ? phone : wide;
+    size = matchMedia('(max-width: 760px)').matches || nodes.length > 5 ? narrow : wide;
   const x = i => size.names + (i + 0.5) * size.node,
     y = i => 84 + i * 44,
     height = y(groups.length);
