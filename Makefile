@@ -29,9 +29,6 @@ test-files = go list -tags '$(1)' -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestG
 tagged = $(sort $(shell { $(call test-files,); $(call test-files,$(1)); } | sort | uniq -u | cut -d' ' -f1))
 suite = $(TEST) -tags $(1) -run '^Test$(2)_' $(call tagged,$(1))
 
-# Runs the tests of one node on five nodes that were three.
-GROWN = $(TEST) ./relay/internal/api ./relay/server -grown
-
 # -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 # atexit_sleep_ms: by default, each process waits for a second before it ends.
@@ -101,7 +98,7 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, recei
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
 	$(call suite,e2e,E2E)
-	$(GROWN) -run 'List|Search|Stats|Stream|Dismiss|Preview|Reference|Concurrent|Login'
+	$(TEST) ./relay/internal/api ./relay/server -run 'List|Search|Stream|Dismiss|Preview|Reference|Concurrent|Login' -grown
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
@@ -144,7 +141,7 @@ slow-seeds:
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 
 slow-grown:
-	$(GROWN)
+	$(TEST) ./relay/internal/api ./relay/server -grown
 
 # The packages that mostly simulate clusters take too long, so only make race-all has all their tests.
 simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/...)

@@ -172,3 +172,19 @@ func TestFiveCrashesInAnyPartitionsQuarantineAPlugin(t *testing.T) {
 		}
 	})
 }
+
+func TestOutageOfRefusalsOutlastsARestart(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		id := n.Subscribe(t, servertest.Respond(t, 422, ""), `,"auto_replay":true,"max_retries":1`).ID
+		const order = `{"event":"order.created","data":{},"ordering_key":"k"}`
+		for range 20 {
+			n.Must(t, 202, "POST", "/api/events", order)
+		}
+		awaitText(t, n, "/api/webhooks/"+id, `"failed_deliveries":20`)
+
+		n = n.Restart()
+		n.Must(t, 202, "POST", "/api/events", order)
+		awaitText(t, n, "/api/outages", `"automatic":1`)
+	})
+}

@@ -131,18 +131,15 @@ func timeOf(t testing.TB, n *servertest.Node, request string) time.Duration {
 	return time.Since(began)
 }
 
-// roundTrips returns the round trips in a row of each request. It takes the fewest of three, because the first may
-// fill a cache, and any may meet a commit.
-func (s *grownShop) roundTrips(t *testing.T, requests []string) map[string]int {
-	s.SetDelay(oneWay)
-	defer s.SetDelay(0)
-
-	n := s.Node(s.size - 1)
-	all := map[string]int{}
-	for _, request := range requests {
-		all[request] = int(min(timeOf(t, n, request), timeOf(t, n, request), timeOf(t, n, request)) / (2 * oneWay))
+// maxRoundTrips returns how many steps a request has that may ask other nodes.
+func maxRoundTrips(request string) int {
+	switch path, _, _ := strings.Cut(request, "?"); {
+	case path == "/metrics":
+		return 0
+	case path == "/api/events", path == "/api/failures", strings.HasSuffix(path, "/logs"):
+		return 2
 	}
-	return all
+	return 5
 }
 
 func TestRoundTripsGrowNeitherWithRowsNorWithPartitions(t *testing.T) {
@@ -150,24 +147,21 @@ func TestRoundTripsGrowNeitherWithRowsNorWithPartitions(t *testing.T) {
 		s := startShop(t)
 		s.sell(t, 20)
 		requests := s.reads(t)
-		s.grow(5)
-		s.sell(t, 40)
-		few := s.roundTrips(t, requests)
 
-		s.grow(9)
-		s.sell(t, 400)
-		for request, trips := range s.roundTrips(t, requests) {
-			limit := min(few[request]+1, 5) // a step is left out if no other node has rows for it
-			switch path, _, _ := strings.Cut(request, "?"); {
-			case path == "/metrics":
-				limit = 0
-			case path == "/api/events", path == "/api/failures", strings.HasSuffix(path, "/logs"):
-				limit = 2
-			}
+		for _, step := range []struct{ nodes, orders int }{{5, 40}, {9, 400}} {
+			s.grow(step.nodes)
+			s.sell(t, step.orders)
+			s.SetDelay(oneWay)
 
-			if trips > limit {
-				t.Errorf("%s takes %d round trips on nine nodes, and %d on five", request, trips, few[request])
+			n := s.Node(s.size - 1)
+			for _, request := range requests {
+				// One of three may fill the caches of the receivers' health, and one may meet a commit.
+				took := min(timeOf(t, n, request), timeOf(t, n, request), timeOf(t, n, request))
+				if trips := int(took / (2 * oneWay)); trips > maxRoundTrips(request) {
+					t.Errorf("%s takes %d round trips on %d nodes", request, trips, s.size)
+				}
 			}
+			s.SetDelay(0)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // While the receiver is down, a delivery that has used up its attempts is retried after minOutageWait to maxOutageWait.
@@ -29,7 +30,7 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *a
 
 	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
 	// is out of order too.
-	if result.Class.Has(relay.ClassRejected) && !streak.Long() {
+	if result.Class.Has(relay.ClassRejected) && !streak.Long() && !dl.lane.hasLongStreak() {
 		return false
 	}
 	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
@@ -38,6 +39,16 @@ func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *a
 	}
 	// If an event that was refused kept its ordering key, the key might never send one that succeeds.
 	return !result.RefusesEvent() && !dl.refusedRepeatedly(streak)
+}
+
+// hasLongStreak reports whether this partition alone has seen an outage. Unlike the breaker, it knows that after a
+// restart.
+func (l *lane) hasLongStreak() bool {
+	streak, err := partitionstate.LoadStreak(l.d.partition.Reader(), l.webhook)
+	if err != nil {
+		l.d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "error", err)
+	}
+	return streak.Failures >= partitionstate.MaxStreakCount
 }
 
 // A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after

@@ -85,7 +85,7 @@ func (d *Dispatcher) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.T
 		return
 	}
 
-	first, err := d.partition.FailingSince(w.Ordinal)
+	first, err := d.partition.FailingSince(w.Ordinal, latest)
 	if err != nil {
 		e.opt.Logger.Warn("failed to find out how long a webhook has been failing", "webhook", w.ID, "error", err)
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -185,7 +184,7 @@ type silentPredecessors struct {
 
 func (s silentPredecessors) HasPredecessors() bool { return true }
 
-func (s silentPredecessors) Predecessors() ([]state.Reader, error) {
+func (s silentPredecessors) PendingInPredecessors(map[uint32][]uint64) (map[uint32][]uint64, error) {
 	s.called <- struct{}{}
 	<-s.over
 	return nil, context.Canceled

@@ -156,7 +156,7 @@ func (h Handler) typesWithoutReferences(tenants []uint32) ([]string, error) {
 		references := h.Node.Types.References(tenant)
 		covered := func(name string) bool { return len(references[name]) > 0 || relay.Reserved(name) }
 
-		results, err := eventtypes.StoredQuery.Complete(context.Background(), h.Partitions, tenant)
+		results, err := eventtypes.StoredQuery.Complete(context.Background(), h.Node.Partitions, tenant)
 		if err != nil {
 			return nil, err
 		}

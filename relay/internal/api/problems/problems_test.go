@@ -19,8 +19,8 @@ func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
 		if len(all) != 1 {
 			t.Fatalf("%d problems", len(all))
 		}
-		if p, err := r.newJSON(nil, all[0]); err != nil || p.Since != since {
-			t.Errorf("since %v, %v, want %v", p.Since, err, since)
+		if p := r.newJSON(all[0], history{}); p.Since != since {
+			t.Errorf("since %v, want %v", p.Since, since)
 		}
 	}
 }

@@ -46,12 +46,10 @@ func (w *worker) replayOutages(ctx context.Context) error {
 
 	args := activityArgs{Outages: outages, Recent: w.jobs.stamp() - recoveryMaxWait.Milliseconds()}
 	results, err := activityQuery.In(ctx, w.jobs.partitions, args, query.Scope{})
-	if err != nil {
-		return err
-	}
+	incomplete := err != nil || len(results.Missing) > 0 // the own partition may still show that an outage is over
 
 	for i, o := range outages {
-		all := activity{Busy: len(results.Missing) > 0}
+		all := activity{Busy: incomplete}
 		for part := range results.Values {
 			all.add(part[i])
 		}

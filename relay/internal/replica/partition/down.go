@@ -54,8 +54,8 @@ type lastAttempt struct {
 	ReceiverUp bool
 }
 
-// lastAttempts returns the last attempts of webhooks in each partition that answers quickly. If a success is missed,
-// the first probe finds out.
+// lastAttempts returns the last attempts of webhooks in the local partitions, and in the others if all answer quickly.
+// If a success is missed, the first probe finds out.
 func (p *Partitions) lastAttempts(webhooks []uint32) (parts []map[uint32]lastAttempt) {
 	var elsewhere []int
 	for _, partition := range p.Started() {
@@ -97,7 +97,11 @@ func readLastAttempts(r state.Reader, webhooks []uint32) map[uint32]lastAttempt 
 
 // FailingSince implements partitionstate.Leader. It fails unless all partitions answer, because any of them may have
 // a success.
-func (w *outcomeWriter) FailingSince(webhook uint32) (int64, error) {
+func (w *outcomeWriter) FailingSince(webhook uint32, latest int64) (int64, error) {
+	if at, err := partitionstate.LastSuccess(w.Reader(), webhook); at > latest || err != nil {
+		return 0, err // most webhooks fail only now and then, and need no other node for that answer
+	}
+
 	ctx, cancel := context.WithTimeout(w.p.ctx, failingSinceTimeout)
 	defer cancel()
 

@@ -106,12 +106,8 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 			return src != nil
 		})
 		known := func() (known bool, err error) {
-			before, err := src.Predecessors()
-			if err != nil {
-				return false, err
-			}
-			pending, _, err := partitionstate.PendingOrderingGroups(before[old], w.Ordinal, []uint64{relay.OrderingGroup("k", true)})
-			return len(pending) == 1, err
+			pending, err := src.PendingInPredecessors(map[uint32][]uint64{w.Ordinal: {relay.OrderingGroup("k", true)}})
+			return len(pending[w.Ordinal]) > 0, err
 		}
 		r.WaitFor("nothing is pending in the old partition", func() bool {
 			known, err := known()

@@ -32,7 +32,8 @@ type Leader interface {
 	DownSince() (map[uint32]int64, error)
 	// FailingSince returns when a webhook first failed after its last success in any partition, in unix ms. It returns
 	// 0 if fewer than MaxStreakCount attempts have failed since. It may wait two seconds for other nodes.
-	FailingSince(webhook uint32) (int64, error)
+	// It may return 0 for a time after latest.
+	FailingSince(webhook uint32, latest int64) (int64, error)
 	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
 	// know it yet.
 	Deleted(webhook uint32) bool

@@ -130,8 +130,34 @@ func StreakAfter(r state.Reader, webhook uint32, success int64) (FailureStreak, 
 	err = eachBucketBetween(r, webhook, success, math.MaxInt64, func(b StatsBucket) {
 		part.Add(FailureStreak{Since: b.Start + StatsBucketMS, Failures: int(b.Counters[Counter{Kind: CountAttempts}])})
 	})
-	part.Failures = min(part.Failures, whole.Failures) // the statistics also count the failures of plugins and nodes
-	return part, err
+	if err != nil || part.Failures == 0 {
+		return part, err
+	}
+
+	// The statistics also count the failures of plugins, which must not disable a webhook.
+	part.Failures = min(part.Failures, whole.Failures)
+	for _, until := range []int64{part.Since, math.MaxInt64} {
+		if failed, err := pluginFailedBetween(r, webhook, success, until); failed || err != nil {
+			return FailureStreak{}, err
+		}
+	}
+	return part, nil
+}
+
+// pluginFailedBetween reports whether a plugin has failed one of the last attempts in about a time range (unix ms).
+func pluginFailedBetween(r state.Reader, webhook uint32, since, until int64) (failed bool, _ error) {
+	_, before, err := AttemptRange(r, 0, until)
+	if err != nil {
+		return false, err
+	}
+
+	read := 0
+	err = Attempts(r, webhook, 0, before, func(a *relay.Attempt) bool {
+		failed = !a.Test && a.StartedAt >= since && relay.ParseAttemptError(a.Error).InPlugin()
+		read++
+		return !failed && read < maxAttemptsToSuccess
+	})
+	return failed, err
 }
 
 // eachBucketBetween calls fn for a webhook's statistics buckets that start in [from, to] (unix ms), oldest first.

@@ -110,3 +110,20 @@ func TestNodeFaultsStartNoStreakOnceAllNodesKnowThem(t *testing.T) {
 		}
 	}
 }
+
+func TestPluginFailuresDoNotContinueAnOldStreak(t *testing.T) {
+	r := newRig(t)
+	r.accept(r.event("a", 3))
+	r.record(0, r.outcome(1, 3, relay.Dead, 1))
+	success := r.stamp + 1
+
+	r.stamp += 10 * StatsBucketMS
+	inPlugin := r.outcome(1, 3, relay.Dead, 1)
+	inPlugin.StartedAt = r.stamp
+	inPlugin.Error = relay.AttemptError{Code: relay.AttemptPlugin, Plugin: "cents@1", Detail: "trapped"}.String()
+	r.record(0, inPlugin)
+
+	if got, err := StreakAfter(r.rows, 3, success); err != nil || got.Failures != 0 {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
