@@ -98,7 +98,7 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, recei
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
 	$(call suite,e2e,E2E)
-	$(TEST) ./relay/internal/api ./relay/server -run 'List|Search|Stream|Dismiss|Preview|Reference|Concurrent|Login' -grown
+	$(TEST) ./relay/internal/api ./relay/server -run 'List|Text|Stream|Dismiss|Preview|Reference|Concurrent|Login' -grown
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install

@@ -91,6 +91,7 @@ func TestWebhookFailsUntilADeliverySucceedsInAnyPartition(t *testing.T) {
 }
 
 func TestPluginThatFailsEveryCallIsAProblemUntilItIsRemoved(t *testing.T) {
+	servertest.OnOneNode(t, servertest.DelayedState)
 	servertest.Run(t, func(t *testing.T) {
 		n, url := servertest.Start(t), servertest.Respond(t, 200, "")
 		n.Pushed(t, "probe", "probe")

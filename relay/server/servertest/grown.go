@@ -35,6 +35,7 @@ const (
 	LimitPerNode      Reason = "each node or partition has the whole limit"
 	MetricsPerNode    Reason = "each node has its own metrics"
 	KnownPerNode      Reason = "only the node that got a request remembers it"
+	DelayedState      Reason = "other nodes see the state of a webhook up to a second later"
 	NeedsMajority     Reason = "a node can store nothing after the others have stopped"
 )
 

@@ -15,13 +15,14 @@ import (
 // countsWait is shorter than query.FullWait, so that webhooks can be managed quickly while a partition has no leader.
 const countsWait = peer.LeaderWait / 2
 
-var countsQuery = query.Define("counts", func(s query.Source, set relay.WebhookSet) (map[uint32]relay.DeliveryCounts, error) {
-	p := Of(s)
-	if !p.IsLocal() {
-		return maps.Collect(relay.Among(set, p.countsOfLeader().Webhooks)), nil
-	}
-	return p.Counts.Of(set), nil
-})
+var countsQuery = query.Define("counts",
+	func(s query.Source, set relay.WebhookSet) (map[uint32]relay.DeliveryCounts, error) {
+		p := Of(s)
+		if !p.IsLocal() {
+			return maps.Collect(relay.Among(set, p.countsOfLeader().Webhooks)), nil
+		}
+		return p.Counts.Of(set), nil
+	})
 
 // DeliveryCounts counts the unfinished and the failed deliveries of some webhooks. It has no webhook without any.
 func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
@@ -87,18 +88,19 @@ var streaksQuery = query.Define("counts.streaks", func(s query.Source, set relay
 	return part, nil
 })
 
-var succeededAtQuery = query.Define("counts.succeeded_at", func(s query.Source, webhooks []uint32) (map[uint32]int64, error) {
-	p := Of(s)
-	if !p.IsLocal() {
-		return p.countsOfLeader().SucceededAt, nil
-	}
+var succeededAtQuery = query.Define("counts.succeeded_at",
+	func(s query.Source, webhooks []uint32) (map[uint32]int64, error) {
+		p := Of(s)
+		if !p.IsLocal() {
+			return p.countsOfLeader().SucceededAt, nil
+		}
 
-	all := map[uint32]int64{}
-	for _, webhook := range webhooks {
-		all[webhook] = p.Counts.SucceededAt(s, webhook)
-	}
-	return all, nil
-})
+		all := map[uint32]int64{}
+		for _, webhook := range webhooks {
+			all[webhook] = p.Counts.SucceededAt(s, webhook)
+		}
+		return all, nil
+	})
 
 // Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
 // cost nothing, unless they are in also.

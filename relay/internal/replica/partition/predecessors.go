@@ -17,19 +17,20 @@ func predecessors(p *Partition) []*Partition {
 // orderingGroups has ordering groups by webhook.
 type orderingGroups = map[uint32][]uint64
 
-var pendingGroupsQuery = query.Define("deliveries.ordered", func(s query.Source, asked orderingGroups) (orderingGroups, error) {
-	pending := orderingGroups{}
-	for webhook, groups := range asked {
-		found, any, err := partitionstate.PendingOrderingGroups(s, webhook, groups)
-		if err != nil {
-			return nil, err
+var pendingGroupsQuery = query.Define("deliveries.ordered",
+	func(s query.Source, asked orderingGroups) (orderingGroups, error) {
+		pending := orderingGroups{}
+		for webhook, groups := range asked {
+			found, any, err := partitionstate.PendingOrderingGroups(s, webhook, groups)
+			if err != nil {
+				return nil, err
+			}
+			if any {
+				pending[webhook] = found
+			}
 		}
-		if any {
-			pending[webhook] = found
-		}
-	}
-	return pending, nil
-})
+		return pending, nil
+	})
 
 // PendingInPredecessors implements partitionstate.Leader. A delivery that is sent again here may have to wait for one
 // that was sent again there, which a lagging replica would not know.

@@ -45,13 +45,13 @@ func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica().Service.Partitions
 
+		if _, err := doWork.In(r.Context(), away, work{Bytes: -7}, onFirst); !strings.Contains(fmt.Sprint(err), "on node") {
+			r.Errorf("a query that panics on another node returns %v", err)
+		}
+
 		got, err := doWork.In(r.Context(), away, work{8 * time.Second, 7 << 20}, onFirst)
 		if err != nil || len(got.Parts) != 1 || !bytes.Equal(got.Parts[0].Value, bytes.Repeat([]byte("abcdefg"), 1<<20)) {
 			r.Errorf("%d results with %+v: %v", len(got.Parts), got.Coverage, err)
-		}
-
-		if _, err := doWork.In(r.Context(), away, work{Bytes: -7}, onFirst); !strings.Contains(fmt.Sprint(err), "on node") {
-			r.Errorf("a query that panics on another node returns %v", err)
 		}
 	})
 }
