@@ -78,12 +78,16 @@ func (c *Cluster) Grow(size int) {
 	Eventually(c.t, "more partitions", func() bool {
 		return c.Node(0).Ask(c.t, "POST", "/api/cluster/partitions", change, c.adminHeaders()...).Body.Success
 	})
+
+	quietSince := time.Now()
 	Eventually(c.t, "the new partitions to settle", func() bool {
 		var now client.Cluster
 		c.Node(0).Must(c.t, 200, "GET", "/api/cluster", "", c.adminHeaders()...).Into(c.t, &now)
-		return len(now.Partitions) >= 2*size && !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool {
-			return p.Moving || len(p.Replicas) != 3 || p.Leader != p.Replicas[0]
-		})
+		moves := func(p client.Partition) bool { return p.Moving || len(p.Replicas) != 3 || p.Leader != p.Replicas[0] }
+		if len(now.Partitions) < 2*size || slices.ContainsFunc(now.Partitions, moves) {
+			quietSince = time.Now()
+		}
+		return time.Since(quietSince) > 3*time.Second // as in API.Settled
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -38,18 +39,22 @@ var doWork = query.Define("test.work", func(_ query.Source, w work) ([]byte, err
 	return bytes.Repeat([]byte("abcdefg"), w.Bytes/7), nil
 })
 
-var onFirst = query.Scope{Partitions: []int{0}, Wait: query.FullWait}
+// onActive selects the partition that Cluster.NodeWithoutReplica lacks.
+func onActive(p *partition.Partitions) query.Scope {
+	return query.Scope{Partitions: []int{p.Active()[0].Index}, Wait: query.FullWait}
+}
 
 func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica().Service.Partitions
 
-		if _, err := doWork.In(r.Context(), away, work{Bytes: -7}, onFirst); !strings.Contains(fmt.Sprint(err), "on node") {
+		_, err := doWork.In(r.Context(), away, work{Bytes: -7}, onActive(away))
+		if !strings.Contains(fmt.Sprint(err), "on node") {
 			r.Errorf("a query that panics on another node returns %v", err)
 		}
 
-		got, err := doWork.In(r.Context(), away, work{8 * time.Second, 7 << 20}, onFirst)
+		got, err := doWork.In(r.Context(), away, work{8 * time.Second, 7 << 20}, onActive(away))
 		if err != nil || len(got.Parts) != 1 || !bytes.Equal(got.Parts[0].Value, bytes.Repeat([]byte("abcdefg"), 1<<20)) {
 			r.Errorf("%d results with %+v: %v", len(got.Parts), got.Coverage, err)
 		}
@@ -82,7 +87,7 @@ func TestSlowQueriesDelayNoOtherCalls(t *testing.T) {
 		defer slow.Wait()
 		for range 400 { // more than a node's slots for calls
 			slow.Go(func() {
-				if got, err := doWork.In(r.Context(), away, work{Time: time.Second}, onFirst); len(got.Parts) != 1 {
+				if got, err := doWork.In(r.Context(), away, work{Time: time.Second}, onActive(away)); len(got.Parts) != 1 || !got.Remote {
 					r.Errorf("a slow query: %+v, %v", got, err)
 				}
 			})
