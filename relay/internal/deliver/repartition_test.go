@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -212,4 +213,42 @@ func TestStopDoesNotWaitForPredecessors(t *testing.T) {
 			close(before.over)
 		}
 	})
+}
+
+// busyPredecessors has pending deliveries of all ordering keys, and counts how often it is asked.
+type busyPredecessors struct {
+	partitionstate.Leader
+	calls *atomic.Int32
+}
+
+func (busyPredecessors) HasPredecessors() bool { return true }
+
+func (b busyPredecessors) PendingInPredecessors(groups map[uint32][]uint64) (map[uint32][]uint64, error) {
+	b.calls.Add(1)
+	return groups, nil
+}
+
+func TestWaitingKeysRarelyAskOlderPartitions(t *testing.T) {
+	t.Parallel()
+	for _, paused := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			l, w := keyedLife(t, func(w *relay.Webhook) {
+				w.Ordered = true
+				w.Paused = paused
+			})
+			defer l.Close(t)
+
+			var calls atomic.Int32
+			l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return busyPredecessors{p, &calls} }
+			l.stop()
+			for i := range 5 {
+				l.keyed(w, i, i+1, fmt.Sprint("k", i))
+			}
+
+			time.Sleep(time.Minute)
+			if n := calls.Load(); n > 80 || paused != (n == 0) {
+				t.Errorf("paused %t: %d calls in a minute", paused, n)
+			}
+		})
+	}
 }
