@@ -37,7 +37,7 @@ type Scope struct {
 // FullWait is the Scope.Wait that outlasts the election of a leader.
 const FullWait = 5 * time.Second
 
-// Results has what the partitions have returned. A partition that was dropped is neither in Parts nor in Missing.
+// Results has the results of the partitions. Parts and Missing leave out dropped partitions.
 type Results[R any] struct {
 	Parts []Part[R] // ascending by partition
 	Coverage

@@ -26,7 +26,7 @@ func (s *Streak) down() bool {
 	return since.Failing()
 }
 
-// Long reports whether so many attempts have failed that the cause is probably not in their events.
+// Long reports whether at least FailingAttempts have failed. The receiver is then the likely cause.
 func (s *Streak) Long() bool { return s.Failures >= FailingAttempts }
 
 // maxTransit is how much later a time may seem after it was sent to another node and back. Nodes exchange ages.

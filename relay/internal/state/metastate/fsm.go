@@ -69,7 +69,7 @@ type Result struct {
 
 	Refreshed   []*relay.Webhook `json:"-"`          // webhooks in which only the login has changed
 	ClaimHolder string           `json:",omitempty"` // see ClaimRefresh
-	Urgent      bool             `json:"-"`          // followers are told of the commit at once
+	Urgent      bool             `json:"-"`          // the leader sends the commit index at once
 
 	Checkpoint uint64      `json:"-"` // the id of a Checkpoint
 	Comparison *Comparison `json:"-"`
