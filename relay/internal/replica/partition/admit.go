@@ -48,7 +48,7 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 
 // findReordered corrects the conflicts that are duplicates with their keys in another order.
 func (p *Partition) findReordered(events []partitionstate.NewEvent, accepted []partitionstate.Accepted) ([]partitionstate.Accepted, error) {
-	if !slices.ContainsFunc(accepted, func(a partitionstate.Accepted) bool { return a.Conflict }) {
+	if !slices.ContainsFunc(accepted, isConflict) {
 		return accepted, nil
 	}
 	accepted, err := partitionstate.FindReordered(p.localReader(), events, accepted)

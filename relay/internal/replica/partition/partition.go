@@ -50,11 +50,12 @@ type Partition struct {
 	released   atomic.Bool    // the local replica was released, and its state is being deleted
 	leaderHint atomic.Uint32  // position of the probable leader in Placement().Replicas; used without a local replica
 
-	fsm         partitionstate.FSM
-	sharedCalls *sharedCalls  // forwards events to the leader
-	queue       *publishQueue // admitted events until they are committed; nil: no local replica
-	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
-	resultChans sync.Pool     // of chan publishResult, empty
+	fsm           partitionstate.FSM
+	sharedCalls   *sharedCalls  // forwards events to the leader
+	sharedLookups *sharedCalls  // asks other nodes for ids, once the partition is closed
+	queue         *publishQueue // admitted events until they are committed; nil: no local replica
+	triedTotals   bool          // commit has tried to start the totals; only commitLoop uses it
+	resultChans   sync.Pool     // of chan publishResult, empty
 
 	leading  leading
 	outcomes outcomes
@@ -80,6 +81,7 @@ func (p *Partitions) newPartition(id Identity) *Partition {
 		Fatal:       p.opt.Fatal,
 	})
 	partition.sharedCalls = newSharedCalls(partition.callLeader)
+	partition.sharedLookups = newSharedCalls(partition.askReplicas)
 	partition.leading = leading{p: partition, mu: peer.NewMutex()}
 	partition.outcomes = outcomes{p: partition, building: peer.NewMutex(), sending: peer.NewMutex()}
 	return partition
@@ -194,6 +196,18 @@ func (p *Partition) Leader() (node string, ok bool) {
 		return "", false // the partition was dropped
 	}
 	return replicas[int(p.leaderHint.Load())%len(replicas)], true
+}
+
+// otherReplicas returns the other nodes with a replica, the probable leader first.
+func (p *Partition) otherReplicas() (nodes []string) {
+	replicas := p.Placement().Replicas
+	first := int(p.leaderHint.Load())
+	for i := range replicas {
+		if node := replicas[(first+i)%len(replicas)]; node != p.peers.Self() {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
 }
 
 // ForgetLeader makes Leader guess another node.

@@ -110,17 +110,9 @@ func (r *queryRound) nextCalls(ctx context.Context) (calls []func(), err error) 
 	return calls, err
 }
 
-// unasked returns the other nodes with a replica that were not asked yet, the probable leader first.
-func (t *queryTarget) unasked() (nodes []string) {
-	replicas := t.Placement().Replicas
-	first := int(t.leaderHint.Load())
-	for i := range replicas {
-		node := replicas[(first+i)%len(replicas)]
-		if node != t.peers.Self() && !slices.Contains(t.asked, node) {
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
+// unasked returns the otherReplicas that were not asked yet.
+func (t *queryTarget) unasked() []string {
+	return slices.DeleteFunc(t.otherReplicas(), func(node string) bool { return slices.Contains(t.asked, node) })
 }
 
 // runAll runs functions at the same time. The first runs on the caller's goroutine, whose stack has already grown.

@@ -17,12 +17,18 @@ func (p *Publisher) route(ctx context.Context, events []partitionstate.NewEvent)
 	if len(active) == 0 {
 		return nil, peer.ErrNoLeader
 	}
-	oldestSet, activeSet := p.partitions.All()[0].Set, active[0].Set
+	activeSet := active[0].Set
+
 	onlyGeneratedID := len(events) == 1 && events[0].GeneratedID
-	olderSetMayKnowID := oldestSet < activeSet && !onlyGeneratedID
+	if p.partitions.All()[0].Set < activeSet && !onlyGeneratedID {
+		if done, left := p.askClosedSets(ctx, events, activeSet); len(done) > 0 {
+			return p.routeAcrossSets(ctx, done, left, activeSet, len(events))
+		}
+	}
+
 	maySpanPartitions := len(events) > 1 && len(active) > 1
-	if olderSetMayKnowID || maySpanPartitions || countFitting(events) < len(events) {
-		return p.routeAcrossSets(ctx, nil, allEvents(events), oldestSet, len(events))
+	if maySpanPartitions || countFitting(events) < len(events) {
+		return p.routeAcrossSets(ctx, nil, allEvents(events), activeSet, len(events))
 	}
 	accepted, err := active[partitionIndex(&events[0], len(active))].forward(ctx, events)
 	if len(events) > 1 && refusedIDs(err) != nil {
@@ -76,9 +82,8 @@ func (s *subBatch) add(n partitionstate.NewEvent, position int) {
 	s.events, s.positions = append(s.events, n), append(s.positions, position)
 }
 
-// routeAcrossSets routes the remaining events of a request through one partition set after the other, starting with
-// number set. Older sets are closed: they only answer for events that they already have, and the others move on to the
-// next set. The same happens to events that reach a set which is closed in the meantime. n is the number of events in
+// routeAcrossSets routes the remaining events of a request to the partitions of a set. If the set is closed in the
+// meantime, it answers for the events that it has, and the others move on to the next set. n is the number of events in
 // the request, and done has the results so far.
 func (p *Publisher) routeAcrossSets(
 	ctx context.Context, done []subBatch, left subBatch, set uint32, n int,
@@ -91,23 +96,14 @@ func (p *Publisher) routeAcrossSets(
 			done = append(done, left)
 			break
 		}
+
 		parts := make([]subBatch, len(partitions))
-		old, next := partitions[0].Set < p.meta.Members.Placement().PartitionSet, subBatch{}
-		// An old set cannot have a generated id. But the events of an ordering key stay together, to keep their order.
-		askedKeys := map[string]bool{}
-		for i := 0; old && i < len(left.events); i++ {
-			if n := &left.events[i]; !n.GeneratedID && n.Event.OrderingKey != "" {
-				askedKeys[n.Event.OrderingKey] = true
-			}
-		}
-		for i := range left.events {
-			if n := &left.events[i]; old && n.GeneratedID && !askedKeys[n.Event.OrderingKey] {
-				next.add(*n, left.positions[i])
-			} else {
-				parts[partitionIndex(n, len(partitions))].add(*n, left.positions[i])
-			}
+		for i, n := range left.events {
+			parts[partitionIndex(&n, len(partitions))].add(n, left.positions[i])
 		}
 		parts = forwardParts(ctx, partitions, parts)
+
+		var next subBatch
 		for i := range parts {
 			parts[i].moveToNextSet(&next)
 		}

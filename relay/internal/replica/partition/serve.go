@@ -56,6 +56,7 @@ func (p *Partitions) Serve() {
 		}
 		return nil, partition.purge(ctx, args)
 	})
+	p.Handle(peer.MethodFindIDs, serveFindIDs)
 	p.peers.HandleLong(peer.MethodQuery, p.serveQuery)
 	p.peers.Handle(peer.MethodDeliveryCounts, p.serveDeliveryCounts)
 }
