@@ -38,6 +38,8 @@ type Placement struct {
 	NodesAtPlacement int                  `json:"nodes,omitempty"`   // cluster size that the newest set is placed for; 0: not known
 	// Replicas is how many replicas each partition should have; 0: DefaultReplicas.
 	Replicas int `json:"replicas,omitempty" since:"8"`
+	// ChosenPartitions is the number of open partitions that an operator has set; 0: none.
+	ChosenPartitions int `json:"chosen_partitions,omitempty" since:"10,gateway"`
 }
 
 // A partition has DefaultReplicas or MaxReplicas replicas, or one per node in a smaller cluster.
@@ -87,6 +89,11 @@ func (p *Placement) ClosedCount() (n int) {
 	return n
 }
 
+// Open returns the partitions of the active set.
+func (p *Placement) Open() []PartitionPlacement {
+	return p.Partitions[p.ClosedCount():p.StartedCount()]
+}
+
 // ValidNodeID reports whether s can be a node's name: 1 to 64 of A-Z a-z 0-9 . _ -.
 func ValidNodeID(s string) bool { return matchesAlphabet(s, 64, "._-") }
 
@@ -106,6 +113,8 @@ type NodeStatus struct {
 	// ConnectionError is why the asking node has no connection to this one, or "".
 	ConnectionError string       `json:"-"`
 	Certificates    Certificates `json:"certificates,omitzero"`
+	// NearLimit means that the node's data is close to --retention-bytes.
+	NearLimit bool `json:"near_limit,omitempty"`
 	// CatchingUp means that the node may not know all partitions yet, so Groups and Leaderless may be incomplete.
 	CatchingUp bool `json:"catching_up,omitempty"`
 	// Leaderless has the node's replicas of partitions, running or not, that have no contact with a leader.

@@ -76,9 +76,9 @@ func TestE2E_ClusterKill(t *testing.T) {
 	t.Logf("%d events acknowledged, %d deliveries came twice around %d kills", acknowledged.Load(), seen.doubled(), *killRounds+3)
 }
 
-// Three nodes are under load. A fourth node joins, and is killed while its first partition is copied to it, as is the
-// leader of that partition. Then one node is removed, and another loses its disk and returns with the same id. No
-// acknowledged event is lost.
+// Three nodes are under load. A fourth node replaces one, and is killed while its first partition is copied to it, as is
+// the leader of that partition. Then another node loses its disk and returns with the same id. No acknowledged event is
+// lost.
 func TestE2E_ClusterMembers(t *testing.T) {
 	t.Parallel()
 	seed := testseed.New(t)
@@ -114,6 +114,10 @@ func TestE2E_ClusterMembers(t *testing.T) {
 	more()
 
 	r.add()
+	follow(0, 2)
+	servertest.Eventually(t, "the removal to begin", func() bool {
+		return apiOf(r.at(0)).Ask(t, "DELETE", "/api/cluster/nodes/node-2", "").Body.Success
+	})
 	victims := []int{3}
 	if p := r.comes(0, "node-4"); rng.IntN(2) == 0 && p.Leader != "node-1" {
 		victims = append(victims, r.Index(p.Leader))
@@ -123,8 +127,6 @@ func TestE2E_ClusterMembers(t *testing.T) {
 	}
 	r.again(victims...)
 	follow(0, 2, 3)
-	r.settled(0, "node-1", "node-2", "node-3", "node-4")
-	more()
 
 	command(t, r.at(0).URL, "cluster", "remove", "node-9").Want(t, 1, "no such node")
 	remove := func(node string) (said clitest.Result) {
@@ -153,7 +155,7 @@ func TestE2E_ClusterMembers(t *testing.T) {
 	r.settled(0, "node-1", "node-3", "node-4")
 	servertest.Eventually(t, "the new store has all that the lost one had", func() bool {
 		c := r.cluster(0)
-		return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Status != "ready" || n.Voters != 4 })
+		return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Status != "ready" || n.Voters != len(c.Partitions)+1 })
 	})
 	close(stop)
 	publishing.Wait()

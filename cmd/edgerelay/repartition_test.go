@@ -213,7 +213,7 @@ func TestLoad_RepartitionUnderLoad(t *testing.T) {
 	more()
 	ear.listen(r.at(1))
 	partitions(1, "6").Want(t, 0, "6 new partitions", "closed", "open")
-	partitions(2, "6").Want(t, 0, "nothing to do")
+	partitions(2, "6").Want(t, 0, "there are already 6")
 	command(t, r.at(2).URL, "cluster", "partitions", "65").Want(t, 1, "64")
 	more()
 	first := len(listed)

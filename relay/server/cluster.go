@@ -37,8 +37,8 @@ type clusterFlags struct {
 
 const defaultClusterAddr = "127.0.0.1:7070"
 
-// repartitionDelay is how long after the last join the number of partitions is increased if it is too low. Nodes
-// that join together cause one change, because the previous partitions remain for the whole retention time.
+// repartitionDelay is how long after a change of the nodes a new partition set starts. Twice this time must leave a new
+// node its share within a minute.
 const repartitionDelay = 20 * time.Second
 
 func (c *clusterFlags) mistakes() []flagMistake {

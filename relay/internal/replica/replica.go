@@ -62,8 +62,7 @@ type Options struct {
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
 	// replicas. 0 means never.
 	ReplaceDeadAfter time.Duration
-	// AutoRepartitionAfter is how long there may be too few partitions for the nodes before more are created. 0 means
-	// never.
+	// AutoRepartitionAfter is how long after a change of the nodes a new partition set starts. 0 means never.
 	AutoRepartitionAfter time.Duration
 	FreeDisk             func() (free, total uint64, err error)
 	PublicURL            string // address of the admin UI, or ""

@@ -63,7 +63,7 @@ func startGrown(t testing.TB, flags []string) *Node {
 	return c.asOneNode()
 }
 
-// Grow adds nodes until the cluster has a size, and waits until it has two open partitions for each.
+// Grow adds nodes until the cluster has a size, and waits until it has an open partition for each.
 func (c *Cluster) Grow(size int) {
 	c.t.Helper()
 	nodes := make([]*Node, size)
@@ -74,7 +74,7 @@ func (c *Cluster) Grow(size int) {
 	}
 	c.start(nodes)
 
-	change := fmt.Sprintf(`{"partitions":%d}`, 2*size)
+	change := fmt.Sprintf(`{"partitions":%d}`, size)
 	Eventually(c.t, "more partitions", func() bool {
 		return c.Node(0).Ask(c.t, "POST", "/api/cluster/partitions", change, c.adminHeaders()...).Body.Success
 	})
@@ -84,7 +84,7 @@ func (c *Cluster) Grow(size int) {
 		var now client.Cluster
 		c.Node(0).Must(c.t, 200, "GET", "/api/cluster", "", c.adminHeaders()...).Into(c.t, &now)
 		moves := func(p client.Partition) bool { return p.Moving || len(p.Replicas) != 3 || p.Leader != p.Replicas[0] }
-		if len(now.Partitions) < 2*size || slices.ContainsFunc(now.Partitions, moves) {
+		if len(now.Partitions) < size || slices.ContainsFunc(now.Partitions, moves) {
 			quietSince = time.Now()
 		}
 		return time.Since(quietSince) > 3*time.Second // as in API.Settled

@@ -177,7 +177,7 @@ func (c *clusterPartitionsCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	if open == c.N {
-		fmt.Fprintf(s.Err, "there are already %d partitions: nothing to do\n", open)
+		fmt.Fprintf(s.Err, "there are already %d partitions. The number now stays if nodes leave\n", open)
 	} else {
 		fmt.Fprintf(s.Err, "%d new partitions accept events now. The %d old ones finish their deliveries and are deleted after the retention period\n", c.N, open)
 	}

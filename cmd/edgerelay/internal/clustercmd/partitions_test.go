@@ -18,7 +18,7 @@ func TestPartitions(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", event)
 		rc.Wait(t, 1)
 		clitest.Run(t, n.URL, "cluster", "partitions", "3").Want(t, 0, "3 new partitions accept events now. The 1 old", "closed", "open")
-		clitest.Run(t, n.URL, "cluster", "partitions", "3").Want(t, 0, "nothing to do")
+		clitest.Run(t, n.URL, "cluster", "partitions", "3").Want(t, 0, "there are already 3")
 		clitest.Run(t, n.URL, "cluster", "partitions", "65").Want(t, 1, "64")
 		for range 2 {
 			var again struct {

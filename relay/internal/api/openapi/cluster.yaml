@@ -140,7 +140,7 @@ paths:
       summary: Change the number of partitions
       description: |
         Creates new partitions for all events that are published from then on, and responds when they are in use. Publishing continues in the meantime. The old partitions become `closed`: they finish their deliveries and retries, and are deleted after the retention.
-        Does nothing if the cluster already has this number of partitions, so it is safe to repeat. When nodes join and there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
+        Creates none if the cluster already has this number, so it is safe to repeat. By itself, a cluster keeps one partition for each node. After this request, it never goes below the given number.
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [partitions], additionalProperties: false, properties: {partitions: {type: integer, minimum: 1, maximum: 64, description: The new number of partitions. A multiple of the number of nodes gives each node the same work.}}}, example: {partitions: 8}}}

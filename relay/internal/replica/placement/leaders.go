@@ -25,6 +25,11 @@ func PlaceNew(nodes []Node, replicas, n int) [][]string {
 		return nil
 	}
 	p := newPlan(nodes, make([][]string, n), make([]uint64, n))
+	for id, node := range p.nodes {
+		node.SetAside = false // another node leads in its place until it is fit again
+		p.nodes[id] = node
+	}
+
 	p.assignReplicas(replicas)
 	p.assignLeaders()
 	return p.replicas

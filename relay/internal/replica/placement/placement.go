@@ -4,7 +4,8 @@
 // It guarantees:
 //
 //   - A partition has the wanted number of replicas, or one per node in a smaller cluster, spread evenly over zones.
-//   - No node holds two replicas more than another, unless zones or health require it.
+//   - No node holds two replicas more than another, unless zones or health require it. NextNeededStep doesn't
+//     balance.
 //   - No more replicas move than necessary.
 //   - A step changes one replica of one partition, and adds the new one before it removes the old one.
 //
@@ -25,11 +26,15 @@ type Node struct {
 	Healthy bool
 	// LowDisk is true if the node's disk is nearly full. It gets a replica only if no other node can take it.
 	LowDisk bool
+	// NearLimit is true if the node may soon have to delete data early.
+	NearLimit bool
 	// SetAside is true if the node may not lead. No leadership moves to it.
 	SetAside bool
 	// Leaving is true if the node's replicas must move to other nodes.
 	Leaving bool
 }
+
+func (n Node) lacksSpace() bool { return n.LowDisk || n.NearLimit }
 
 // NextStep returns the next step from the current placement towards the best one. now lists the nodes of each
 // partition, the preferred leader first. load has the work of each partition in the last minute. The step changes one
@@ -38,7 +43,17 @@ type Node struct {
 // ok is false if every replica is where it should be. Leaders do not change then, because an operator may have moved
 // them.
 func NextStep(nodes []Node, replicas int, now [][]string, load []uint64) (next [][]string, ok bool) {
+	return newPlan(nodes, now, load).nextStep(replicas, now)
+}
+
+// NextNeededStep is like NextStep, but copies a replica only for safety, or away from a node that lacks space.
+func NextNeededStep(nodes []Node, replicas int, now [][]string, load []uint64) (next [][]string, ok bool) {
 	p := newPlan(nodes, now, load)
+	p.onlyForSpace = true
+	return p.nextStep(replicas, now)
+}
+
+func (p *plan) nextStep(replicas int, now [][]string) (next [][]string, ok bool) {
 	p.assignReplicas(replicas)
 	at := -1
 	for i := range now {
@@ -90,7 +105,8 @@ type plan struct {
 	replicaCount map[string]int  // by node
 	replicas     [][]string
 	load         []uint64
-	meanLoad     int // plus negligibleLoad; see weight
+	meanLoad     int  // plus negligibleLoad; see weight
+	onlyForSpace bool // evenOut moves only from nodes that lack space to nodes that have some
 }
 
 func newPlan(nodes []Node, now [][]string, load []uint64) *plan {
@@ -227,6 +243,10 @@ func (p *plan) evenOut() bool {
 	for _, a := range p.nodeIDs {
 		for _, b := range p.nodeIDs {
 			if !p.nodes[b].Healthy || p.nodes[b].LowDisk || p.replicaCount[a]-p.replicaCount[b] <= most {
+				continue
+			}
+			freesSpace := p.nodes[a].lacksSpace() && !p.nodes[b].lacksSpace()
+			if p.onlyForSpace && !freesSpace {
 				continue
 			}
 			if i := p.movablePartition(a, b); i >= 0 {

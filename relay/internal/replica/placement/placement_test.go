@@ -359,3 +359,45 @@ func TestPartitionWithOneReplicaGrowsFirst(t *testing.T) {
 		t.Errorf("the next step is %s", spell(next))
 	}
 }
+
+func TestEachNodeLeadsOneOfAsManyNewPartitions(t *testing.T) {
+	rng := rand.New(rand.NewPCG(testseed.New(t), 0))
+	for range 500 {
+		zones := 1 + rng.IntN(6)
+		all := make([]Node, 1+rng.IntN(12))
+		for i := range all {
+			all[i] = Node{ID: string(rune('a' + i)), Zone: fmt.Sprint(rng.IntN(zones)), Healthy: true, SetAside: i == 4}
+		}
+
+		replicas := 3 + 2*rng.IntN(2)
+		at := PlaceNew(all, replicas, len(all))
+		leaders := map[string]bool{}
+		for _, nodes := range at {
+			leaders[nodes[0]] = true
+		}
+		if _, moves := NextStep(all, replicas, at, make([]uint64, len(at))); moves || len(leaders) != len(all) {
+			t.Fatalf("%s on %+v; moves: %v", spell(at), all, moves)
+		}
+	}
+}
+
+func TestOnlySafetyAndSpaceNeedACopy(t *testing.T) {
+	for _, c := range []struct {
+		nodes, nearLimit string
+		want             bool
+	}{
+		{"a b c d", "", false},
+		{"a b c d", "a", true},
+		{"a b c d", "ad", false},
+		{"a b -c d", "", true},
+		{"a/1 b/1 c/2 d/3", "", true},
+	} {
+		all := nodes(c.nodes)
+		for i := range all {
+			all[i].NearLimit = strings.Contains(c.nearLimit, all[i].ID)
+		}
+		if next, ok := NextNeededStep(all, 3, places("abc bca cab"), make([]uint64, 3)); ok != c.want {
+			t.Errorf("%+v: %s", c, spell(next))
+		}
+	}
+}

@@ -9,7 +9,7 @@ import (
 
 // PlaceNextSet is for the tests.
 func (c *Cluster) PlaceNextSet(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement, n int) error {
-	return c.placeNextSet(ctx, nodes, placed, n)
+	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error { return c.placeNextSet(p, c.placementNodes(nodes), n) })
 }
 
 // DeleteDeparted takes a metadata leader's step that deletes the rows of nodes. The leader saw node leave at the given

@@ -26,8 +26,7 @@ type Options struct {
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
 	// replicas. 0 means never.
 	ReplaceDeadAfter time.Duration
-	// AutoRepartitionAfter is how long there may be too few partitions for the nodes before more are created. 0 means
-	// never.
+	// AutoRepartitionAfter is how long after a change of the nodes a new partition set starts. 0 means never.
 	AutoRepartitionAfter time.Duration
 	// Fatal receives the reason why this node cannot continue.
 	Fatal func(error)

@@ -31,11 +31,7 @@ type Reconciler struct {
 	unreachableSince map[string]time.Time
 	// readIndexes has the read index at the previous membership step of each partition that needs another one.
 	readIndexes map[cluster.GroupID]uint64
-	// shortage records the node count and the time when partitions became too few.
-	shortage struct {
-		nodes int
-		since time.Time
-	}
+	setDelay    setDelay
 }
 
 // run opens and releases local replicas as the placement says. On the metadata leader it also adapts the
@@ -58,6 +54,7 @@ func (r *Reconciler) run() {
 		case !r.Metadata.Leads():
 			clear(r.departedAt) // the new metadata leader measures these times itself
 			clear(r.unreachableSince)
+			r.setDelay = setDelay{}
 			r.offsets.check(nil, r.Logger)
 		case changes || n%planEvery == 0 || len(r.Partitions.All()) > len(r.Partitions.Started()):
 			// While a new set is waiting, every round plans, because the current partitions may be closed already.
@@ -100,6 +97,7 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	if nextSetReady(nodes, placed) {
 		// This comes first, because partitions may be closed already, and nothing accepts their events until the next
 		// set is active.
+		r.setDelay = setDelay{}
 		return true, r.activateNextSet(ctx, placed)
 	}
 	candidates := r.placementNodes(nodes)
@@ -110,14 +108,14 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 		return true, r.finishRepair(ctx, nodes, placed)
 	}
 	// This comes before the moves, which take as long as their data needs. New partitions have none.
-	if r.needsMorePartitions(nodes, placed) {
-		wanted := max(len(nodes)*partitionsPerNode, placed.StartedCount()-placed.ClosedCount())
-		return true, r.placeNextSet(ctx, nodes, placed, min(wanted, maxPartitions))
+	closing, err := r.followNodes(ctx, nodes, placed)
+	if err != nil {
+		return true, err
 	}
 	if countMoving(nodes, placed, candidates) >= maxConcurrentMoves {
 		return true, nil
 	}
-	if next := nextPlacement(nodes, candidates, placed); next != nil {
+	if next := nextPlacement(nodes, candidates, placed, closing); next != nil {
 		return true, r.updatePlacement(ctx, placed, func(p *relay.Placement) error {
 			p.Partitions = next
 			return nil
@@ -126,9 +124,6 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	if placed.StartedCount() < len(placed.Partitions) {
 		return true, nil
 	}
-	if haveJoined(nodes, placed) && hasEnoughPartitions(nodes, placed) { // they have their share; later moves are not theirs
-		return true, r.updatePlacement(ctx, placed, func(p *relay.Placement) error { p.NodesAtPlacement = len(nodes); return nil })
-	}
 	leaving := slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return n.Node.Leaving })
 	if err := r.deleteDeparted(ctx, nodes); err != nil {
 		return leaving, err
@@ -136,16 +131,30 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 	return leaving, r.dropDrained(ctx, nodes, placed)
 }
 
-// nextPlacement returns the next placement, or nil if the current one stays.
-func nextPlacement(nodes []relay.NodeStatus, candidates []placement.Node, placed *relay.Placement) []relay.PartitionPlacement {
-	all := &relay.Placement{Partitions: slices.Clone(placed.Partitions)}
-	for _, set := range partitionSets(all) {
-		if next, ok := placement.NextStep(candidates, placed.WantedReplicas(), replicaLists(set), loads(nodes, set)); ok {
-			for i := range set {
-				set[i].Replicas = next[i]
-			}
-			return all.Partitions
+// nextPlacement returns the next placement, or nil if the current one stays. Copies that are needed come first, from
+// the newest set to the oldest. Only the open set is balanced, unless it is closing.
+func nextPlacement(
+	nodes []relay.NodeStatus, candidates []placement.Node, placed *relay.Placement, closing bool,
+) []relay.PartitionPlacement {
+	next := *placed
+	next.Partitions = slices.Clone(placed.Partitions)
+	with := func(set []relay.PartitionPlacement, replicas [][]string) []relay.PartitionPlacement {
+		for i := range set {
+			set[i].Replicas = replicas[i]
 		}
+		return next.Partitions
+	}
+
+	wanted := placed.WantedReplicas()
+	for _, set := range slices.Backward(partitionSets(&next)) {
+		if replicas, ok := placement.NextNeededStep(candidates, wanted, replicaLists(set), loads(nodes, set)); ok {
+			return with(set, replicas)
+		}
+	}
+
+	open := next.Open()
+	if replicas, ok := placement.NextStep(candidates, wanted, replicaLists(open), loads(nodes, open)); ok && !closing {
+		return with(open, replicas)
 	}
 	return nil
 }
@@ -182,12 +191,13 @@ func loads(nodes []relay.NodeStatus, partitions []relay.PartitionPlacement) []ui
 func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node) {
 	for _, n := range nodes {
 		all = append(all, placement.Node{
-			ID:       n.Node.ID,
-			Zone:     n.Node.Zone,
-			Healthy:  n.Reachable && n.Ready,
-			LowDisk:  n.LowDisk,
-			SetAside: isAvoided(&n),
-			Leaving:  n.Node.Leaving,
+			ID:        n.Node.ID,
+			Zone:      n.Node.Zone,
+			Healthy:   n.Reachable && n.Ready,
+			LowDisk:   n.LowDisk,
+			NearLimit: n.NearLimit,
+			SetAside:  isAvoided(&n),
+			Leaving:   n.Node.Leaving,
 		})
 	}
 	for _, id := range metadata.NodesOf(c.Metadata.Raft()) {

@@ -21,10 +21,6 @@ import (
 // (activateNextSet).
 
 const (
-	// partitionsPerNode is how many partitions a node gets when there are too few. There are too few if ten nodes would
-	// have fewer than minPerTenNodes.
-	partitionsPerNode = 2
-	minPerTenNodes    = 13
 	// maxPartitions limits the partitions of a set. maxAllPartitions limits those of all sets, because calls between
 	// nodes identify a partition by one byte.
 	maxPartitions    = 64
@@ -40,33 +36,25 @@ func (r *Reconciler) closeIfOld(ctx context.Context, p *partition.Partition) err
 	return err
 }
 
-// Repartition starts a new set of n partitions and returns once it accepts all events. A repeated call waits for the
-// same set.
+// Repartition sets the number of open partitions, and returns once that many accept all events. A repeated call waits
+// for the same set.
 func (c *Cluster) Repartition(ctx context.Context, n int) error {
 	if n < 1 || n > maxPartitions {
 		return relay.Invalid("partitions", "must be a whole number from 1 to 64")
 	}
-	nodes, placed := c.ClusterStatus(ctx)
-	if placed == nil || len(c.Partitions.All()) == 0 {
-		return peer.ErrNoLeader
+
+	var set uint32
+	err := c.repeatOnConflict(ctx, func() (err error) {
+		set, err = c.choosePartitions(ctx, n)
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	started := placed.StartedCount()
-	switch next := len(placed.Partitions) - started; {
-	case next == 0 && started-placed.ClosedCount() == n:
-		return nil
-	case next == 0:
-		if err := c.placeNextSet(ctx, nodes, placed, n); err != nil {
-			return err
-		}
-	case next != n:
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "the number of partitions is already being changed; wait until GET /api/cluster shows no partition with the state coming",
-		}
-	}
+
 	ctx, cancel := context.WithTimeout(ctx, partition.TransferTimeout)
 	defer cancel()
-	for c.Metadata.Members.Placement().PartitionSet == placed.PartitionSet {
+	for c.Metadata.Members.Placement().PartitionSet < set {
 		select {
 		case <-time.After(reconcileEvery / 4):
 		case <-ctx.Done():
@@ -80,23 +68,56 @@ func (c *Cluster) Repartition(ctx context.Context, n int) error {
 	return nil
 }
 
-// placeNextSet places the partitions of the next set. It refuses if fewer nodes are ready than should hold each
-// partition, because the loss of one more node could then make partitions unavailable.
-func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement, n int) error {
-	remaining, ready := 0, 0
-	for _, node := range c.placementNodes(nodes) {
-		if !node.Leaving {
-			remaining++
-			if node.Healthy {
+// choosePartitions records an operator's number of partitions. It returns the set that has them, and places it if
+// necessary.
+func (c *Cluster) choosePartitions(ctx context.Context, n int) (set uint32, err error) {
+	nodes, placed := c.ClusterStatus(ctx)
+	candidates := c.placementNodes(nodes)
+
+	err = c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
+		p.ChosenPartitions = n
+		p.NodesAtPlacement, _ = countStaying(candidates)
+		set = p.PartitionSet + 1
+
+		switch next := len(p.Partitions) - p.StartedCount(); {
+		case next == 0 && len(p.Open()) == n:
+			set = p.PartitionSet
+		case next == 0:
+			return c.placeNextSet(p, candidates, n)
+		case next != n:
+			return &relay.Error{
+				Code: relay.CodeConflict,
+				Message: "the number of partitions is already being changed; " +
+					"wait until GET /api/cluster shows no partition with the state coming",
+			}
+		}
+		return nil
+	})
+	return set, err
+}
+
+// countStaying returns how many nodes are not leaving, and how many of these are ready.
+func countStaying(candidates []placement.Node) (staying, ready int) {
+	for _, n := range candidates {
+		if !n.Leaving {
+			staying++
+			if n.Healthy {
 				ready++
 			}
 		}
 	}
-	if ready < min(remaining, placed.WantedReplicas()) {
+	return staying, ready
+}
+
+// checkNextSet returns an error if a set of n partitions can't be placed. With fewer ready nodes than replicas, the
+// loss of one more node could make partitions unavailable.
+func checkNextSet(placed *relay.Placement, candidates []placement.Node, n int) error {
+	staying, ready := countStaying(candidates)
+	if replicas := min(staying, placed.WantedReplicas()); ready < replicas {
 		return &relay.Error{
 			Code: relay.CodeConflict,
 			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; "+
-				"wait for the other nodes, or remove them", ready, remaining, min(remaining, placed.WantedReplicas())),
+				"wait for the other nodes, or remove them", ready, staying, replicas),
 		}
 	}
 	if len(placed.Partitions)+n > maxAllPartitions {
@@ -105,26 +126,40 @@ func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, pl
 			Message: "too many old partitions still hold events; wait until these are past their retention",
 		}
 	}
-	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
-		last := p.Partitions[len(p.Partitions)-1].Group
-		spread := placement.PlaceNew(c.placementNodes(nodes), p.WantedReplicas(), n)
-		if spread == nil {
+	return nil
+}
+
+// placeNextSet adds a set of n partitions to a placement.
+func (c *Cluster) placeNextSet(p *relay.Placement, candidates []placement.Node, n int) error {
+	if err := checkNextSet(p, candidates, n); err != nil {
+		return err
+	}
+	spread := placement.PlaceNew(candidates, p.WantedReplicas(), n)
+	if spread == nil {
+		return peer.ErrNoLeader
+	}
+
+	last := p.Partitions[len(p.Partitions)-1].Group
+	for i, replicas := range spread {
+		voters, ok := c.servers(c.Metadata.Raft().Members(), replicas)
+		if !ok {
 			return peer.ErrNoLeader
 		}
-		for i, replicas := range spread {
-			voters, ok := c.servers(c.Metadata.Raft().Members(), replicas)
-			if !ok {
-				return peer.ErrNoLeader
-			}
-			p.Partitions = append(p.Partitions, relay.PartitionPlacement{
-				Group:    last + 1 + uint32(i),
-				Replicas: replicas,
-				Epoch:    p.PartitionSet + 1,
-				Voters:   voters,
-			})
-		}
-		p.NodesAtPlacement = len(nodes)
-		return nil
+		p.Partitions = append(p.Partitions, relay.PartitionPlacement{
+			Group:    last + 1 + uint32(i),
+			Replicas: replicas,
+			Epoch:    p.PartitionSet + 1,
+			Voters:   voters,
+		})
+	}
+	p.NodesAtPlacement, _ = countStaying(candidates)
+	return nil
+}
+
+// allLed reports whether every partition has a leader.
+func allLed(nodes []relay.NodeStatus, placed *relay.Placement) bool {
+	return !slices.ContainsFunc(placed.Partitions, func(p relay.PartitionPlacement) bool {
+		return !anyGroup(nodes, p.Group, func(g *relay.GroupStatus) bool { return g.Leader })
 	})
 }
 
@@ -132,12 +167,7 @@ func (c *Cluster) placeNextSet(ctx context.Context, nodes []relay.NodeStatus, pl
 // that accepts events has opened its replicas of the new ones.
 func nextSetReady(nodes []relay.NodeStatus, placed *relay.Placement) bool {
 	next := placed.Partitions[placed.StartedCount():]
-	for _, p := range placed.Partitions {
-		if !anyGroup(nodes, p.Group, func(g *relay.GroupStatus) bool { return g.Leader }) {
-			return false
-		}
-	}
-	return len(next) > 0 && !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
+	return len(next) > 0 && allLed(nodes, placed) && !slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
 		return n.Ready && slices.ContainsFunc(next, func(p relay.PartitionPlacement) bool {
 			return slices.Contains(p.Replicas, n.Node.ID) && !slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == p.Group })
 		})
@@ -168,49 +198,6 @@ func (r *Reconciler) activateNextSet(ctx context.Context, placed *relay.Placemen
 	}
 	r.Logger.Info("new partition set is active", "partition_set", placed.PartitionSet+1, "partitions", len(placed.Partitions)-placed.StartedCount())
 	return nil
-}
-
-// needsMorePartitions reports whether nodes that joined since the last set was placed need a new one. They do if there
-// are too few partitions for each, or if a node still waits for the data of the first partition that it will lead. If
-// no node has joined, an operator may have chosen the number.
-func (r *Reconciler) needsMorePartitions(nodes []relay.NodeStatus, placed *relay.Placement) bool {
-	n, nextIsPlaced := len(nodes), len(placed.Partitions) > placed.StartedCount()
-	enough := hasEnoughPartitions(nodes, placed) && !waitsForShare(nodes, placed)
-	if r.AutoRepartitionAfter == 0 || !haveJoined(nodes, placed) || nextIsPlaced || enough {
-		r.shortage.nodes = 0
-		return false
-	}
-	if r.shortage.nodes != n { // more nodes may be joining
-		r.shortage.nodes, r.shortage.since = n, time.Now()
-	}
-	if time.Since(r.shortage.since) < r.AutoRepartitionAfter || r.Metadata.CheckLease() != nil {
-		return false
-	}
-	r.shortage.nodes = 0
-	return true
-}
-
-// haveJoined reports whether there are more nodes than the partitions were placed for, and all of them are ready.
-func haveJoined(nodes []relay.NodeStatus, placed *relay.Placement) bool {
-	return len(nodes) > max(placed.NodesAtPlacement, 1) &&
-		!slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool { return !n.Ready || n.Node.Leaving })
-}
-
-func hasEnoughPartitions(nodes []relay.NodeStatus, placed *relay.Placement) bool {
-	active := placed.StartedCount() - placed.ClosedCount()
-	return active*10 >= len(nodes)*minPerTenNodes || active >= maxPartitions
-}
-
-// waitsForShare reports whether partitions are moving while some node leads no active one.
-func waitsForShare(nodes []relay.NodeStatus, placed *relay.Placement) bool {
-	moving := slices.ContainsFunc(placed.Partitions, func(p relay.PartitionPlacement) bool {
-		return !membersMatch(nodes, &p, placed.Version)
-	})
-	first := placed.Partitions[placed.ClosedCount()].Group
-	return moving && slices.ContainsFunc(nodes, func(n relay.NodeStatus) bool {
-		return !isAvoided(&n) &&
-			!slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group >= first && g.Leader })
-	})
 }
 
 // dropDrained removes the oldest partition set from the placement when it has no data left. No job may be running,

@@ -130,47 +130,88 @@ func TestRepartitionContinuesAfterLeaderDeaths(t *testing.T) {
 	})
 }
 
-// When nodes have joined, there are too few partitions, and more are created. That waits until no other node joins, and
-// respects a number that an operator has set.
-func TestNewNodesGetMorePartitions(t *testing.T) {
+func followingNodes(o *replica.Options) {
+	o.Partitions = 3
+	o.AutoRepartitionAfter = 10 * time.Second
+	o.ReplaceDeadAfter = 0
+}
+
+func addAndWaitForShare(r *replicatest.Cluster, name string) {
+	r.Helper()
+	n := r.AddNode(name)
+	r.WaitFor(name+" leads an open partition", func() bool {
+		return slices.ContainsFunc(n.Service.Partitions.Active(), (*partition.Partition).Leads)
+	})
+}
+
+func removeAndWait(r *replicatest.Cluster, name string) {
+	r.Helper()
+	n := r.Nodes["n1"].Service
+	r.WaitFor(name+" is leaving", func() bool { return n.Cluster.RemoveNode(r.Context(), name, false) == nil })
+	r.WaitFor(name+" has left", func() bool { return n.Metadata.Members.Node(name) == nil })
+	r.Kill(name)
+}
+
+func TestPartitionsFollowTheNodesUpAndDown(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
-	replicatest.WithOptions(t, func(o *replica.Options) { o.AutoRepartitionAfter = 30 * time.Second }, func(r *replicatest.Cluster) {
-		r.AddNode("n4")
-		r.Placed()
-		time.Sleep(15 * time.Second)
-		if n := len(r.Nodes["n1"].Service.Partitions.Active()); n != 4 {
-			r.Errorf("%d partitions right after the node joined", n)
-		}
-		r.WaitActive(r.Nodes["n4"], 8)
-		r.WaitFor("each node leads two partitions", func() bool {
-			led := map[string]int{}
-			for partition := range r.Nodes["n1"].Service.Partitions.Active() {
-				led[r.Nodes["n1"].Service.Quotas.Leader(4+partition)]++
+	replicatest.WithOptions(t, followingNodes, func(r *replicatest.Cluster) {
+		n := r.Nodes["n1"]
+		r.Publish(n, "evt_1") // keeps the closed sets
+
+		for _, name := range []string{"n4", "n5"} {
+			addAndWaitForShare(r, name)
+			r.WaitActive(n, 4)
+			all := r.Placed()
+			if closed := all[:len(all)-4]; slices.Contains(slices.Concat(closed...), name) {
+				r.Errorf("closed partitions were copied to %s: %v", name, closed)
 			}
-			return len(led) == 4 && led["n4"] == 2
-		})
-		if err := r.Nodes["n1"].Service.Cluster.Repartition(r.Context(), 3); err != nil {
-			r.Fatal(err)
+
+			removeAndWait(r, name)
+			r.WaitActive(n, 3)
 		}
-		time.Sleep(2 * time.Minute)
-		if n := len(r.Nodes["n1"].Service.Partitions.Active()); n != 3 {
-			r.Errorf("%d partitions although an operator wanted 3", n)
+
+		r.Kill("n3")
+		<-time.After(25 * time.Second)
+		r.Restart("n3")
+		<-time.After(25 * time.Second)
+		if set := n.Service.Metadata.Members.Placement().PartitionSet; set != 4 {
+			r.Errorf("four changes and a restart have started %d sets", set)
 		}
 	})
 }
 
-func TestFoundersKeepTheirPartitions(t *testing.T) {
+func TestChosenPartitionsStayWhenANodeLeaves(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
-	options := func(o *replica.Options) { o.Partitions, o.AutoRepartitionAfter = 3, 30*time.Second }
-	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
-		time.Sleep(2 * time.Minute)
-		if n := len(r.Nodes["n1"].Service.Partitions.All()); n != 3 {
-			r.Errorf("%d partitions although no node has joined", n)
+	replicatest.WithOptions(t, followingNodes, func(r *replicatest.Cluster) {
+		n := r.Nodes["n1"].Service
+		addAndWaitForShare(r, "n4")
+		if err := n.Cluster.Repartition(r.Context(), 4); err != nil {
+			r.Fatal(err)
 		}
-		r.AddNode("n4")
-		r.WaitActive(r.Nodes["n4"], 8)
+
+		removeAndWait(r, "n4")
+		<-time.After(25 * time.Second)
+		if open := len(n.Partitions.Active()); open != 4 {
+			r.Errorf("%d partitions although an operator has chosen 4", open)
+		}
+	})
+}
+
+func TestClosedPartitionsLeaveANodeThatLacksSpace(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	replicatest.WithOptions(t, followingNodes, func(r *replicatest.Cluster) {
+		r.Publish(r.Nodes["n1"], "evt_1")
+		addAndWaitForShare(r, "n4")
+
+		r.Nodes["n2"].DiskFull.Store(true)
+		r.WaitFor("a closed partition has moved from n2 to n4", func() bool {
+			return slices.ContainsFunc(r.Nodes["n4"].Service.Partitions.InSet(0), func(p *partition.Partition) bool {
+				return p.IsLocal() && !slices.Contains(p.Placement().Replicas, "n2")
+			})
+		})
 	})
 }
 

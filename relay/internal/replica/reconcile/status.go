@@ -98,6 +98,7 @@ func (s *Status) status() *relay.NodeStatus {
 		Ready:       s.Ready() == nil,
 		FreeBytes:   free,
 		LowDisk:     s.Disk.IsLow(),
+		NearLimit:   s.nearLimit(),
 		Groups:      []relay.GroupStatus{statusOf(s.Metadata.Raft())},
 		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
 		WithoutJoin: s.WithoutJoin,
@@ -146,6 +147,14 @@ func (s *Status) status() *relay.NodeStatus {
 	}
 	own.Now, own.Clock = s.Clock.Machine().UnixMilli(), s.clockState().String()
 	return own
+}
+
+// nearLimitPercent is below the size at which retention deletes early, so that replicas can move away first.
+const nearLimitPercent = 70
+
+func (s *Status) nearLimit() bool {
+	self := s.Metadata.Members.Node(s.Self.ID)
+	return self != nil && self.Retention != nil && s.Node.DiskUsage() > self.Retention.Bytes/100*nearLimitPercent
 }
 
 // isLed reports whether the local replica of a partition leads, or this node is connected to its leader.
