@@ -50,7 +50,7 @@ func openLogStore(s *logStore) (*logStore, error) {
 	if it.First() {
 		s.first = binary.BigEndian.Uint64(it.Key()[5:])
 	}
-	if it.Last() {
+	if it.Error() == nil && it.Last() { // a seek clears the error of the previous one
 		s.last = binary.BigEndian.Uint64(it.Key()[5:])
 	}
 	return s, it.Close()
