@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -28,14 +29,12 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 	if err != nil {
 		return "", 0, err
 	}
-	options := n.stateOptions()
-	options.EnsureDefaults()
-	if err := n.recheckDamagedTable(ctx, options); err != nil {
+	if err := n.recheckDamagedTable(ctx); err != nil {
 		return "", 0, err
 	}
 
 	for _, path := range slices.Backward(slices.Sorted(maps.Keys(used))) {
-		name := n.opt.FS.PathBase(n.opt.FS.PathDir(path)) + "/" + n.opt.FS.PathBase(path)
+		name := n.tableName(path)
 		if from != "" && name > from {
 			continue
 		}
@@ -43,7 +42,10 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 			return name, read, nil
 		}
 
-		size, err := checkTable(ctx, options, path)
+		size, err := n.checkTable(ctx, path)
+		if err != nil { // one failed read is not worth an alert
+			size, err = n.checkTable(ctx, path)
+		}
 		read += size
 		if err == nil || n.isObsolete(path) {
 			continue
@@ -56,6 +58,12 @@ func (n *Node) CheckTables(ctx context.Context, from string, limit int64) (next 
 	return "", read, nil
 }
 
+// tableName returns the path of a table within the data directory.
+func (n *Node) tableName(path string) string {
+	fs := n.opt.FS
+	return fs.PathBase(fs.PathDir(path)) + "/" + fs.PathBase(path)
+}
+
 // recallDamagedTable reports the table that CheckTables has found damaged, in this run or before, if it is still in use.
 func (n *Node) recallDamagedTable() error {
 	name, found, err := tables.Get(n.log, tables.NodeKey('t'))
@@ -66,14 +74,17 @@ func (n *Node) recallDamagedTable() error {
 }
 
 // recheckDamagedTable ends the report of a table that is no longer in use, or that could not be read only for a time.
-func (n *Node) recheckDamagedTable(ctx context.Context, options *pebble.Options) error {
+func (n *Node) recheckDamagedTable(ctx context.Context) error {
+	n.recheckingTable.Lock()
+	defer n.recheckingTable.Unlock()
+
 	name, found, err := tables.Get(n.log, tables.NodeKey('t'))
 	if !found {
 		return err
 	}
 
 	path := n.opt.FS.PathJoin(n.opt.Dir, string(name))
-	if _, err := checkTable(ctx, options, path); err != nil && !n.isObsolete(path) {
+	if _, err := n.checkTable(ctx, path); err != nil && !n.isObsolete(path) {
 		return fmt.Errorf("check %s: %w", path, err)
 	}
 
@@ -91,6 +102,53 @@ func (n *Node) DamagedTable() error {
 	return nil
 }
 
+// ConfirmDamage returns the error of DamagedTable if further reads of the table fail too. That takes up to 30 s. If a
+// read succeeds, the report ends.
+func (n *Node) ConfirmDamage(ctx context.Context) error {
+	if n.DamagedTable() == nil || !keepsFailing(ctx, func() error { return n.recheckDamagedTable(ctx) }) {
+		return nil
+	}
+	return n.DamagedTable()
+}
+
+// IsTableDamaged reports whether several reads of a stopped node's table fail. That takes up to 30 s, and the result is
+// false if ctx ends first. The name is that of a TableError.
+func IsTableDamaged(ctx context.Context, opt Options, name string) bool {
+	setDefaults(&opt)
+	n := &Node{opt: opt}
+
+	return keepsFailing(ctx, func() error {
+		_, err := n.checkTable(ctx, opt.FS.PathJoin(opt.Dir, name))
+		return err
+	})
+}
+
+// keepsFailing reads a table with growing pauses, and reports whether every read shows damage.
+func keepsFailing(ctx context.Context, read func() error) bool {
+	began := time.Now()
+	for pause := 2 * time.Second; ; pause *= 2 {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return false
+		}
+
+		err := read()
+		if !meansDamagedTable(err) {
+			return false
+		}
+
+		// Wrong content rarely becomes right again, but a network disk fails all reads while it reconnects.
+		patience := 5 * time.Second
+		if errors.Is(err, syscall.EIO) {
+			patience = 30 * time.Second
+		}
+		if time.Since(began) >= patience {
+			return true
+		}
+	}
+}
+
 // isObsolete reports whether a compaction has replaced a table. Its file may be truncated or deleted at any time.
 func (n *Node) isObsolete(path string) bool {
 	used, err := n.tablesInUse()
@@ -104,7 +162,10 @@ func meansDamagedTable(err error) bool {
 		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-func checkTable(ctx context.Context, options *pebble.Options, path string) (size int64, err error) {
+func (n *Node) checkTable(ctx context.Context, path string) (size int64, err error) {
+	options := n.stateOptions()
+	options.EnsureDefaults()
+
 	file, err := options.FS.Open(path, vfs.SequentialReadsOption)
 	if err != nil {
 		return 0, err

@@ -191,7 +191,8 @@ func TestDamagedFileIsFatal(t *testing.T) {
 	}
 	select {
 	case err := <-fatal:
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), ".sst") {
+		var table *TableError
+		if !errors.Is(err, ErrDamaged) || !errors.As(err, &table) || !strings.HasPrefix(table.Name, "state/") {
 			t.Error(err)
 		}
 	default:

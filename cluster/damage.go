@@ -17,15 +17,27 @@ import (
 // ErrDamaged is part of every error which means that the databases don't contain what was written to them.
 var ErrDamaged = errors.New("the data of this node is damaged")
 
-// asDamage adds ErrDamaged to an error of pebble.Open, unless the cause is not in the files. Pebble doesn't mark all
-// damage as corruption, for example a table that is cut or missing.
+// TableError is an ErrDamaged that one read of a table has caused. IsTableDamaged reads the table again.
+type TableError struct {
+	Name string // the path within the data directory
+	Err  error
+}
+
+func (e *TableError) Error() string { return fmt.Sprintf("%v: %s: %v", ErrDamaged, e.Name, e.Err) }
+
+// Unwrap returns ErrDamaged and the error of the read.
+func (e *TableError) Unwrap() []error { return []error{ErrDamaged, e.Err} }
+
+// asDamage adds ErrDamaged to an error of Pebble, unless the cause is not in the files. Pebble doesn't mark all
+// damage as corruption, for example a table that is cut or missing. And it marks a failed read as corruption if a
+// compaction was merging rows.
 func asDamage(err error) error {
 	var errno syscall.Errno
 	fromSystem := errors.As(err, &errno) && !errors.Is(errno, os.ErrNotExist)
 	isLocked := strings.Contains(err.Error(), "lock held")
 	isNewer := strings.Contains(err.Error(), "format major version")
 
-	if !pebble.IsCorruptionError(err) && (fromSystem || isLocked || isNewer) {
+	if fromSystem || !pebble.IsCorruptionError(err) && (isLocked || isNewer) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrDamaged, err)

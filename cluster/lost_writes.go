@@ -159,7 +159,8 @@ func (n *Node) watchDisks() {
 			return
 		}
 
-		if err := errors.Join(n.progress.sync(), n.witness.collect(), n.resolveDoubts()); err != nil {
+		err := errors.Join(n.progress.sync(), n.witness.collect(), n.witness.recordAddress(), n.resolveDoubts())
+		if err != nil {
 			n.opt.Fatal(err)
 			return
 		}

@@ -123,6 +123,8 @@ type Node struct {
 	withdrawn atomic.Bool
 	watching  sync.WaitGroup // watchDisks
 
+	recheckingTable sync.Mutex // keeps a slow recheckDamagedTable from ending the report of another table
+
 	mu            sync.Mutex
 	incidents     []Incident
 	groups        []*Group

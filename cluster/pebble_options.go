@@ -90,7 +90,7 @@ func (n *Node) pebbleOptions() *pebble.Options {
 		EventListener: &pebble.EventListener{
 			BackgroundError: n.handleBackgroundError,
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				n.opt.Fatal(fmt.Errorf("%w: %s: %w", ErrDamaged, i.Path, i.Details))
+				n.opt.Fatal(&TableError{Name: n.tableName(i.Path), Err: i.Details})
 			},
 		},
 	}

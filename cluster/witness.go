@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -16,9 +14,6 @@ import (
 
 // A data directory cannot tell that it is a copy. So nodes are each other's witnesses: they remember how far the other
 // disks have come, and compare that and their histories in every handshake, before any raft message.
-
-// ErrClone ends a node if another process runs with a copy of the same data directory, and was there first.
-var ErrClone = errors.New("another process runs as this node, with a copy of the same data directory")
 
 // diskMark says how far a disk had come.
 type diskMark struct {
@@ -42,6 +37,8 @@ type testimony struct {
 type witness struct {
 	node    *Node
 	started chan struct{} // closed when the node has its mesh, which listens from its creation
+
+	addressRecorded bool // in this run; only watchDisks uses it
 
 	mu      sync.Mutex
 	seen    map[string]diskMark // by node; stored under 'p'
@@ -112,7 +109,7 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 
 	// A process that works with a majority stays, even if one node has met the other process first.
 	if t.Original != "" && !slices.ContainsFunc(n.progress.groupIDs(), n.isLed) {
-		return n.withdraw(fmt.Errorf("%w: node %s is connected to it at %s", ErrClone, from.Node, t.Original))
+		return n.yieldTo(t.Original, from.Node)
 	}
 	if err := w.checkClone(from); err != nil {
 		return err
@@ -135,36 +132,6 @@ func (w *witness) Check(from mux.Peer, content []byte) error {
 	return nil
 }
 
-func isRival(known Status, p mux.Peer) bool {
-	return known.Connected && known.Server == p.Server && known.Run != p.Run
-}
-
-// checkClone returns an error if another process with the same disk id is connected.
-func (w *witness) checkClone(from mux.Peer) error {
-	n := w.node
-	known := n.Peers()[from.Node]
-	if !isRival(known, from) {
-		return nil
-	}
-	refusal := fmt.Errorf("node %s is still connected to another process of node %s", n.opt.NodeID, from.Node)
-
-	// After a restart, the connection to the previous process may not have ended yet. Only an answer proves a clone.
-	if mark, err := n.askMark(from.Node); err != nil || mark.Run != known.Run {
-		if isRival(n.Peers()[from.Node], from) {
-			return refusal
-		}
-		return nil
-	}
-
-	w.mu.Lock()
-	w.clones[from.Node] = from.Run
-	w.mu.Unlock()
-
-	n.report(IncidentClone, from.Node, fmt.Sprintf("a copy of %s was started at %s and refused, because %s runs at %s",
-		from.Node, from.Address, from.Node, known.Address))
-	return refusal
-}
-
 // compareHistories returns an error if the two nodes have applied different entries. They stay apart, so that neither
 // overwrites the other. A node ends when the other side has a majority without it.
 func (w *witness) compareHistories(from mux.Peer, t *testimony) (refusal error) {
@@ -174,7 +141,7 @@ func (w *witness) compareHistories(from mux.Peer, t *testimony) (refusal error) 
 			continue
 		}
 		if slices.Contains(t.Led, id) && !n.isLed(id) {
-			return n.withdraw(conflictWith(from.Node, id))
+			return n.withdraw(conflictWith(from.Node+" at "+from.Address, id))
 		}
 
 		refusal = n.reportConflict(from.Node)

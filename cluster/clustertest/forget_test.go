@@ -327,28 +327,56 @@ func wantKept(c *Cluster) {
 	c.WaitConverged()
 }
 
+// runClone runs a copy of n3 that calls n1, and returns the reason why it has ended.
+func runClone(c *Cluster, disk *vfs.MemFS, advertise string) error {
+	ended := make(chan error, 1)
+	host := c.Net.Host("clone")
+	clone, err := cluster.Open(cluster.Options{
+		Dir: "data", FS: disk, Merge: sum, Listener: host.Listen("clone"), Advertise: advertise, Dial: host.Dial,
+		Fatal: func(err error) { ended <- err },
+	})
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	defer clone.Close()
+
+	clone.SetPeers(map[string]string{"n1": "n1"})
+	select {
+	case err := <-ended:
+		return err
+	case <-time.After(3 * time.Second):
+		return nil
+	}
+}
+
+func TestRefusedCloneDoesNotVoteUntilItHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	withThreeNodes(t, 1, func(c *Cluster) {
+		unseen := ackWithoutN2(c)
+		c.Restart("n1")
+		c.Restart("n3")
+		c.Propose(0, 2)
+		if err := runClone(c, unseen, "n3"); !errors.Is(err, cluster.ErrClone) || errors.Is(err, cluster.ErrDisplaced) {
+			c.T.Fatalf("a clone with the same settings ends with %v", err)
+		}
+
+		c.Crash("n1", 100)
+		c.Crash("n3", 100)
+		c.SetDisk("n3", unseen)
+		c.Restart("n2")
+		c.Restart("n3")
+		wantNoLeader(c)
+	})
+}
+
 func TestCloneIsRefused(t *testing.T) {
 	t.Parallel()
 	withThreeNodes(t, 1, func(c *Cluster) {
 		c.Propose(0, 1)
 		time.Sleep(3 * time.Second)
 
-		ended := make(chan error, 1)
-		host := c.Net.Host("clone")
-		clone, err := cluster.Open(cluster.Options{
-			Dir: "data", FS: c.CopyDisk("n3"), Merge: sum, Listener: host.Listen("clone"), Advertise: "clone", Dial: host.Dial,
-			Fatal: func(err error) { ended <- err },
-		})
-		if err != nil {
-			c.T.Fatal(err)
-		}
-		defer clone.Close()
-
-		clone.SetPeers(map[string]string{"n1": "n1"})
-		time.Sleep(3 * time.Second)
-
-		if len(ended) == 0 || !errors.Is(<-ended, cluster.ErrClone) {
-			c.T.Error("the clone still runs")
+		if err := runClone(c, c.CopyDisk("n3"), "clone"); !errors.Is(err, cluster.ErrClone) {
+			c.T.Errorf("the clone ends with %v", err)
 		}
 		witness := c.Process("n1")
 		if address := witness.Peers()["n3"].Address; address != "n3" {

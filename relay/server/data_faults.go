@@ -5,21 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
-	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
 )
 
-// A node whose data must not be used records that and stops. At its next start it replaces damaged data by a copy from
-// the other nodes. The other faults need an operator.
+// A node whose data must not be used records that and stops. Its next start checks the fault again: see
+// resolve_fault.go.
 
 const seeDamagedData = "See /docs/damaged-data"
+
+// errConfirmed marks damage that needs no further check.
+var errConfirmed = errors.New("repeated reads have failed")
 
 // onStorageError implements cluster.Options.Fatal.
 func (n *Node) onStorageError(err error) {
@@ -42,8 +42,15 @@ func (n *Node) restartIfDamaged(err error) error {
 		return err
 	}
 
+	dir := n.config.dir()
+	if !dir.HasRecord() {
+		// A single node has no other copy, and finds this damage before it accepts events. So every start may try.
+		dir.ForgetDismissed()
+		return n.explain(n.recordFault(err))
+	}
+
 	fault := n.recordFault(err)
-	if saved, _ := n.config.dir().ReadFault(); saved == nil || !n.config.dir().HasRecord() {
+	if saved, _ := dir.ReadFault(); saved == nil {
 		return n.explain(fault)
 	}
 	return fmt.Errorf("%w: %w", err, ErrRestart)
@@ -58,10 +65,19 @@ func (n *Node) recordFault(err error) *datadir.Fault {
 	switch {
 	case errors.Is(err, cluster.ErrDamaged):
 		fault.Kind = relay.ProblemDamage
+		fault.Confirmed = errors.Is(err, errConfirmed) || n.config.dir().RepeatsDismissed(fault, time.Now())
+
+		var table *cluster.TableError
+		if errors.As(err, &table) {
+			fault.Table = table.Name
+		}
 	case errors.Is(err, cluster.ErrConflict):
 		fault.Kind = relay.ProblemConflict
 	case errors.Is(err, cluster.ErrClone):
 		fault.Kind = relay.ProblemClone
+		if errors.Is(err, cluster.ErrDisplaced) {
+			fault.ResumeAt = n.self.Address
+		}
 	default:
 		return nil
 	}
@@ -86,10 +102,15 @@ func (n *Node) explain(f *datadir.Fault) error {
 
 	var advice string
 	switch {
+	case n.mayResume(f):
+		advice = "Keep this data directory. If the other process is the copy, stop it and start this node again"
 	case f.Kind == relay.ProblemClone:
-		advice = "To add a node, start it with an empty data directory and a --node-id of its own"
+		advice = "This directory stays refused after that process has ended. If this is the real node, keep its data, " +
+			"stop the other process, and delete only " + dir.FaultPath() + ". " +
+			"To add a node, start it with a new data directory and a --node-id of its own"
 	case f.Kind == relay.ProblemConflict:
-		advice = conflictAdvice
+		advice = conflictAdvice + ". If the other node belongs to a copy of the cluster, " +
+			"stop that copy instead, and delete only " + dir.FaultPath()
 	case !dir.HasRecord():
 		advice = "Restore " + forOnlyCopy
 	case record != nil && len(record.Members) == 1: // others may have joined it since
@@ -97,13 +118,17 @@ func (n *Node) explain(f *datadir.Fault) error {
 	default:
 		advice = forMember
 	}
+
+	if f.Kind == relay.ProblemDamage && !f.Confirmed {
+		advice = "The next start checks the data again, and keeps it if it is intact. If it is not: " + advice
+	}
 	return fmt.Errorf("%s. %s. %s", f.Reason, advice, seeDamagedData)
 }
 
 const conflictAdvice = "Keep the data directory of the node that has stopped: move it aside, and start that node " +
 	"with an empty one. To deliver the events in it, use edgerelay cluster recover --alone"
 
-// watchDamage ends the node if a check has found damage that it can live with, as soon as the others don't need it.
+// watchDamage ends the node if checks keep finding damage that it can live with, as soon as the others don't need it.
 func (n *Node) watchDamage(context.Context) error {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var watching sync.WaitGroup
@@ -118,86 +143,15 @@ func (n *Node) watchDamage(context.Context) error {
 				return
 			}
 
-			damage := n.cluster.DamagedTable()
+			damage := n.cluster.ConfirmDamage(ctx)
 			if damage == nil || len(n.knownPeers(ctx, n.joined.record)) == 0 { // it could not join again
 				continue
 			}
 			if n.cluster.CheckRoomForCopy() == nil && n.replicas.Cluster.CanReplace(ctx, n.self.ID) == nil {
 				n.replicas.Leaders.TransferAll(ctx)
-				n.fail(damage)
+				n.fail(fmt.Errorf("%w: %w", damage, errConfirmed))
 			}
 		}
 	})
 	return nil
-}
-
-// replaceDamagedData returns when the data directory has no recorded fault. It sets damaged data aside as soon as the
-// other nodes can do without it, and lets the new databases have the node's name.
-func (n *Node) replaceDamagedData(ctx context.Context, options *cluster.Options) error {
-	dir := n.config.dir()
-	fault, err := dir.ReadFault()
-	if fault == nil {
-		return err
-	}
-	record, err := dir.ReadRecord()
-	if err != nil {
-		return err
-	}
-
-	if fault.Kind != relay.ProblemDamage || record == nil || len(n.knownPeers(ctx, record)) == 0 {
-		return n.explain(fault)
-	}
-	if fault.Node != "" {
-		options.NodeID = fault.Node
-	}
-
-	began := time.Now()
-	const logEvery = 10 // attempts
-	for attempt := 0; ; attempt++ {
-		var aside string
-		err := askToReplace(ctx, options, n.knownPeers(ctx, record), record.Cluster)
-		if err == nil {
-			aside, err = dir.SetAside(n.machine.Disk, began)
-		}
-		if err == nil {
-			n.log.Warn("set damaged data aside: copying it from the other nodes", "damage", fault.Reason, "aside", aside)
-			return nil
-		}
-
-		if attempt%logEvery == 0 {
-			n.log.Error("staying out of the cluster until the damaged data can be replaced. Keep the data directory. "+
-				seeDamagedData, "damage", fault.Reason, "error", err)
-		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// askToReplace returns nil if some node confirms that the cluster works without this node's data.
-func askToReplace(ctx context.Context, options *cluster.Options, addresses []string, clusterID string) (refusals error) {
-	for _, address := range addresses {
-		asking, cancel := context.WithTimeout(ctx, 3*time.Second)
-		err := cluster.CallWithoutData(asking, *options, clusterID, address, peer.MethodCanReplace)
-		cancel()
-
-		if err == nil {
-			return nil
-		}
-		refusals = errors.Join(refusals, err)
-	}
-	return refusals
-}
-
-// knownPeers returns the addresses of the other nodes by --join and by the cluster record.
-func (n *Node) knownPeers(ctx context.Context, record *bootstrap.Record) []string {
-	addresses := n.config.peers(ctx)
-	for _, address := range record.Addresses() {
-		addresses = append(addresses, address)
-	}
-
-	slices.Sort(addresses)
-	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == "" || a == n.self.Address })
 }

@@ -3,6 +3,7 @@ package server_test
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -32,8 +33,10 @@ func TestDamagedMemberCopiesItsDataWhenTheOthersHaveAMajority(t *testing.T) {
 		clustertest.HarmNewest(t, disk, string(dir)+"/state", ".sst", clustertest.Cut)
 		l.Node(2).SetDisk(disk)
 
-		if err := l.RestartToEnd(2); !errors.Is(err, server.ErrRestart) {
-			t.Fatalf("the damaged node ends with %v", err)
+		for range 2 {
+			if err := l.RestartToEnd(2); !errors.Is(err, server.ErrRestart) {
+				t.Fatalf("the damaged node ends with %v", err)
+			}
 		}
 		if err := l.RestartToEnd(2); err == nil || len(dir.ListAside()) > 0 {
 			t.Fatalf("the node has given up its data although the others have no majority: %v", err)
@@ -108,5 +111,48 @@ func TestEventsThatTheClusterHasLostAreDeliveredFromTheHealthyDisk(t *testing.T)
 		l.Node(0).Recover((*datadir.Survivor).Detach)
 		l.Restart(0)
 		l.deliverAll(0)
+	})
+}
+
+func TestMemberKeepsDataThatIsIntactAtItsNextStart(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		l := startLedger(t, 3, 3)
+		l.Node(2).Stop()
+		dir := datadir.Dir(l.Node(2).Dir)
+		intact := l.Node(2).Disk()
+
+		clustertest.HarmNewest(t, l.Node(2).LiveDisk(), string(dir)+"/state", ".sst", clustertest.Lose)
+		if err := l.RestartToEnd(2); !errors.Is(err, server.ErrRestart) {
+			t.Fatalf("the damaged node ends with %v", err)
+		}
+
+		l.Node(2).SetDisk(intact)
+		l.Restart(2)
+		if len(dir.ListAside()) > 0 || l.reports(2, "damage") {
+			t.Error("the node has given up intact data")
+		}
+	})
+}
+
+func TestSingleNodeStartsWhenItsTableIsBack(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		dir := t.TempDir()
+		servertest.StartOnDisk(t, dir).Stop()
+		tables, _ := filepath.Glob(dir + "/state/*.sst")
+		table := slices.Max(tables)
+
+		if err := os.Rename(table, dir+"/away"); err != nil {
+			t.Fatal(err)
+		}
+		for range 3 {
+			if err := servertest.Refusal(t, dir); !strings.Contains(err.Error(), "damaged") {
+				t.Fatal(err)
+			}
+		}
+
+		if err := os.Rename(dir+"/away", table); err != nil {
+			t.Fatal(err)
+		}
+		servertest.StartOnDisk(t, dir)
 	})
 }

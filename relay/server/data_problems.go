@@ -40,7 +40,8 @@ func (n *Node) incidentProblems() (all []relay.NodeProblem) {
 			lasts = true
 		case cluster.IncidentClone:
 			problem.Kind = relay.ProblemClone
-			problem.Advice = "Delete the data directory of the copy" + reportedForAnHour
+			problem.Advice = "Either one may be the real node. Stop the one that should not run, " +
+				"and keep both data directories until the node is ready at the right address" + reportedForAnHour
 		case cluster.IncidentConflict:
 			problem.Kind = relay.ProblemConflict
 			problem.Advice = conflictAdvice

@@ -134,7 +134,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 	if dial := n.machine.Dial; dial != nil {
 		options.Dial = func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) }
 	}
-	if err = n.replaceDamagedData(ctx, &options); err == nil {
+	if err = n.resolveFault(ctx, &options); err == nil {
 		n.cluster, err = cluster.Open(options)
 	}
 	if err != nil {

@@ -62,7 +62,7 @@ type Node struct {
 	fail     context.CancelCauseFunc
 	undo     []func() // for each step of Start
 
-	name        atomic.Value // string: self.ID once the databases are open, for their goroutines
+	name        atomic.Value // string: self.ID once it is known, for the goroutines of the databases
 	savingFault sync.Once
 
 	adminKey, joinToken string
@@ -126,6 +126,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.startReplicas,
 		n.watchStrangers,
 		n.watchDamage,
+		n.serveAbsence,
 		n.serveAPI,
 		n.serveInbound,
 		n.announceAttention,

@@ -36,6 +36,7 @@ const NodeGroup GroupID = 1<<32 - 1
 //	'k' group -> how far its deleted keys were compacted
 //	't'       -> a damaged table
 //	'p'       -> how far the other nodes' disks have come
+//	'a'       -> the address at which this node last worked with a majority
 //
 // The state database contains the state machine's keys, and the applied index under NUL.
 func GroupKey(g GroupID, kind byte, rest ...byte) []byte {

@@ -19,11 +19,19 @@ type Fault struct {
 	Kind   relay.NodeProblemKind `json:"kind"` // damage, conflict or clone
 	Node   string                `json:"node"`
 	Reason string                `json:"reason"`
+
+	// Table is the file in which damage was found, if that is known.
+	Table string `json:"table,omitempty"`
+	// Confirmed means that damage was found more than once.
+	Confirmed bool `json:"confirmed,omitempty"`
+	// ResumeAt is the address at which a refused process may start again when the other one has ended, if there is one.
+	ResumeAt string `json:"resume_at,omitempty"`
 }
 
 const (
-	faultName   = "fault.json"
-	asidePrefix = "damaged-"
+	faultName     = "fault.json"
+	dismissedName = "dismissed-fault.json"
+	asidePrefix   = "damaged-"
 )
 
 // FaultPath returns the path of the file that keeps the node from starting.
@@ -63,6 +71,42 @@ func (d Dir) ClearFault() error {
 	return nil
 }
 
+// dismissal is the last damage in spite of which the node has started.
+type dismissal struct {
+	Reason string    `json:"reason"`
+	At     time.Time `json:"at"`
+}
+
+func (d Dir) dismissalPath() string { return filepath.Join(string(d), dismissedName) }
+
+// DismissFault is ClearFault for damage that may be found again: see RepeatsDismissed.
+func (d Dir) DismissFault(f *Fault, now time.Time) error {
+	b, err := json.Marshal(dismissal{Reason: f.Reason, At: now})
+	if err != nil {
+		return err
+	}
+	if err := syncedfile.Write(d.dismissalPath(), b); err != nil {
+		return err
+	}
+	return d.ClearFault()
+}
+
+// RepeatsDismissed reports whether a fault equals the last dismissed one, or follows it within an hour. Widespread
+// damage may show in another place each time.
+func (d Dir) RepeatsDismissed(f *Fault, now time.Time) bool {
+	var last dismissal
+	b, err := os.ReadFile(d.dismissalPath())
+	if err != nil || json.Unmarshal(b, &last) != nil {
+		return false
+	}
+	return f.Reason == last.Reason || now.Sub(last.At) < time.Hour
+}
+
+// ForgetDismissed makes the next damage count as the first.
+func (d Dir) ForgetDismissed() {
+	_ = os.Remove(d.dismissalPath()) // it rarely exists
+}
+
 // SetAside moves damaged databases and their fault into a new subdirectory, and returns its path. That is a complete
 // data directory. If disk is not nil, it holds the databases.
 func (d Dir) SetAside(disk cluster.FS, now time.Time) (string, error) {
@@ -84,6 +128,8 @@ func (d Dir) SetAside(disk cluster.FS, now time.Time) (string, error) {
 			return "", err
 		}
 	}
+
+	d.ForgetDismissed()
 	return aside, d.ClearFault()
 }
 

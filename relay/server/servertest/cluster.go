@@ -3,6 +3,7 @@ package servertest
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -102,6 +103,22 @@ func (n *Node) LiveDisk() *vfs.MemFS { return n.disk }
 
 // SetDisk replaces the databases of a node that was stopped or killed.
 func (n *Node) SetDisk(disk *vfs.MemFS) { n.disk = disk }
+
+// Copy returns a cluster whose only node has a copy of this node's directory and another address. It is not started.
+func (n *Node) Copy() *Cluster {
+	n.t.Helper()
+	dir := n.t.TempDir()
+	disk := vfs.NewCrashableMem()
+	_, err := vfs.Clone(n.Disk(), disk, n.Dir, dir, vfs.CloneSync)
+	if err := errors.Join(err, os.CopyFS(dir, os.DirFS(n.Dir)), os.Chmod(dir+"/secret.key", 0o600)); err != nil {
+		n.t.Fatal(err)
+	}
+
+	flags := append(slices.Clip(n.flags), "--data-dir", dir, "--cluster-addr", FreeAddress())
+	c := &Cluster{t: n.t, nodes: make([]atomic.Pointer[Node], 1)}
+	c.nodes[0].Store(newNode(n.t, dir, disk, flags))
+	return c
+}
 
 // Recover does what `edgerelay cluster recover --yes` does with a node that was stopped or killed.
 func (n *Node) Recover(options ...func(*datadir.Survivor)) {

@@ -39,6 +39,8 @@ const (
 	MethodFindReference  uint8 = 50 // MethodFindText with a reference, which older nodes would ignore
 	MethodPurgePending   uint8 = 51 // partition -> whether the purge is still running
 
+	MethodCheckAbsent uint8 = 66 // node -> fails if it is connected; empty: checks the caller on all members
+
 	MethodInboundRequests uint8 = 52 // ids of inbound endpoints -> their last requests
 
 	MethodQuery         uint8 = 53 // a query and partitions -> their results; a long call
