@@ -154,11 +154,10 @@ func pendingTransfers(c *client.Cluster) (all []string) {
 
 type clusterPartitionsCmd struct {
 	Remote cli.Connection `embed:""`
-	N      int            `arg:"" help:"New number of partitions: best a multiple of the number of nodes."`
+	N      int            `arg:"" help:"New number of partitions: best a multiple of the number of nodes. It stays when nodes leave."`
 }
 
-// Run changes the number of partitions, and waits until the new partitions accept events. If the number is the same,
-// Run changes nothing.
+// Run changes the number of partitions, and waits until the new partitions accept events.
 func (c *clusterPartitionsCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.N < 1 {
 		return userinput.Mistake("the number of partitions must be 1 or more")
@@ -177,7 +176,7 @@ func (c *clusterPartitionsCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	if open == c.N {
-		fmt.Fprintf(s.Err, "there are already %d partitions. The number now stays if nodes leave\n", open)
+		fmt.Fprintf(s.Err, "there are already %d partitions\n", open)
 	} else {
 		fmt.Fprintf(s.Err, "%d new partitions accept events now. The %d old ones finish their deliveries and are deleted after the retention period\n", c.N, open)
 	}

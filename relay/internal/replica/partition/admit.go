@@ -16,6 +16,9 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if p.closed.Load() {
 		return p.lookupDuplicates(events)
 	}
+	if p.Set < p.meta.Members.Placement().PartitionSet {
+		return nil, peer.ErrNoLeader // a repair has created it again, and it is about to be closed
+	}
 	if err := p.checkDisk(); err != nil {
 		return nil, err
 	}

@@ -95,7 +95,13 @@ func separateNew(events []partitionstate.NewEvent, answers iter.Seq[*subBatch]) 
 // findIDs returns the results of publishing events to a closed partition. It sends their data only after a conflict,
 // which may be a duplicate with its keys in another order, or if no replica has answered for the ids.
 func (p *Partition) findIDs(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
-	if !p.IsClosed() && p.meta.FormatActive(state.Format10) {
+	if p.IsClosed() {
+		if accepted, err := p.lookupDuplicates(events); err == nil {
+			return accepted, nil
+		}
+	}
+
+	if p.meta.FormatActive(state.Format10) {
 		accepted, err := p.sharedLookups.call(ctx, onlyIDs(events)) // ends in askReplicas
 		if err == nil && !slices.ContainsFunc(accepted, isConflict) {
 			return accepted, nil

@@ -180,12 +180,15 @@ func (p *plan) drop(i int, node string) {
 }
 
 // bestNode returns the best node for another replica of a partition, or "". It prefers nodes with enough disk space,
-// then zones with few replicas of it, then nodes with few replicas.
+// then zones with few replicas of it, then nodes that are not near their limit, then nodes with few replicas.
 func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 	rank := func(id string) int {
 		r := p.replicaCount[id]
 		if p.nodes[id].LowDisk {
 			r += 1 << 24
+		}
+		if p.nodes[id].NearLimit {
+			r += 1 << 16
 		}
 		return r + p.inZone(i, p.nodes[id].Zone)<<20
 	}

@@ -38,36 +38,57 @@ func chosenPartitions(placed *relay.Placement) int {
 	return placed.ChosenPartitions
 }
 
-// nextSetSize returns the size of the set that should replace the open one. It returns 0 if the open set suits the
-// nodes, or if no other can be placed.
-func nextSetSize(nodes []relay.NodeStatus, candidates []placement.Node, placed *relay.Placement) int {
+// setNeed says when a new set should replace the open one.
+type setNeed int
+
+const (
+	noSet setNeed = iota
+	// setLater is for a set that would only be smaller, while the cluster has not reached its final size. Nodes are
+	// removed one after the other, and a restored node is about to be joined.
+	setLater
+	setNow
+)
+
+// needsSet returns whether the nodes need a new set, and its size.
+func needsSet(nodes []relay.NodeStatus, candidates []placement.Node, placed *relay.Placement) (setNeed, int) {
 	staying, _ := countStaying(candidates)
 	wanted := wantedPartitions(placed, staying)
 	open := placed.Open()
 
-	holdsNothing := func(n placement.Node) bool {
-		holds := func(p relay.PartitionPlacement) bool { return slices.Contains(p.Replicas, n.ID) }
-		return n.Healthy && !n.Leaving && !n.LowDisk && !slices.ContainsFunc(open, holds)
+	holdsNothing := func(n relay.NodeStatus) bool {
+		holds := func(p relay.PartitionPlacement) bool { return votesIn(&n, p.Group) }
+		return n.Ready && !n.Node.Leaving && !n.LowDisk && !slices.ContainsFunc(open, holds)
 	}
 	lacksReplica := func(p relay.PartitionPlacement) bool {
-		return countLasting(nodes, &p) < min(staying, placed.WantedReplicas())
+		return countComplete(nodes, &p) < min(staying, placed.WantedReplicas())
 	}
+	hasIdleNode := wanted >= staying && slices.ContainsFunc(nodes, holdsNothing)
 
-	hasIdleNode := wanted >= staying && slices.ContainsFunc(candidates, holdsNothing)
-	suits := wanted == len(open) && !hasIdleNode && !slices.ContainsFunc(open, lacksReplica)
-	if suits || checkNextSet(placed, candidates, wanted) != nil {
-		return 0
+	switch {
+	case wanted > len(open), hasIdleNode, slices.ContainsFunc(open, lacksReplica):
+		return setNow, wanted
+	case wanted == len(open):
+		return noSet, 0
+	case staying < len(candidates), staying < relay.DefaultReplicas:
+		return setLater, 0
 	}
-	return wanted
+	return setNow, wanted
 }
 
-// countLasting returns how many replicas of a partition are complete and stay. The replica of a node that is not ready
-// counts, because a restart must not cause a new set.
-func countLasting(nodes []relay.NodeStatus, p *relay.PartitionPlacement) (count int) {
+func votesIn(n *relay.NodeStatus, group uint32) bool {
+	return slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == group && g.Voter })
+}
+
+// countComplete returns how many replicas of a partition are complete. A node that is not ready counts until it is
+// removed, because a restart must not cause a new set.
+func countComplete(nodes []relay.NodeStatus, p *relay.PartitionPlacement) (count int) {
+	for _, n := range nodes {
+		if n.Ready && votesIn(&n, p.Group) {
+			count++
+		}
+	}
 	for _, id := range p.Replicas {
-		n := statusIn(nodes, id)
-		votes := slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == p.Group && g.Voter })
-		if !n.Node.Leaving && (votes || !n.Ready) {
+		if n := statusIn(nodes, id); !n.Ready && !n.Node.Leaving {
 			count++
 		}
 	}
@@ -80,6 +101,7 @@ type setDelay struct {
 	staying, ready int
 	changedAt      time.Time // when one of the two numbers last changed
 	neededAt       time.Time
+	warned         bool // that no set can be placed
 }
 
 // hasPassed reports whether the nodes have been the same for a delay, or have kept changing for twice as long.
@@ -95,13 +117,23 @@ func (d *setDelay) hasPassed(candidates []placement.Node, delay time.Duration) b
 func (r *Reconciler) followNodes(ctx context.Context, nodes []relay.NodeStatus, placed *relay.Placement) (bool, error) {
 	candidates := r.placementNodes(nodes)
 	nextIsPlaced := len(placed.Partitions) > placed.StartedCount()
-	size := nextSetSize(nodes, candidates, placed)
-	if nextIsPlaced || size == 0 || r.AutoRepartitionAfter == 0 {
+	need, size := needsSet(nodes, candidates, placed)
+	if r.AutoRepartitionAfter == 0 {
+		need = noSet
+	}
+	if nextIsPlaced || need != setNow {
 		r.setDelay = setDelay{}
-		return nextIsPlaced, nil
+		return nextIsPlaced || need == setLater, nil
 	}
 
 	due := r.setDelay.hasPassed(candidates, r.AutoRepartitionAfter)
+	if err := checkNextSet(placed, candidates, size); due && err != nil {
+		if !r.setDelay.warned {
+			r.Logger.Warn("cannot start new partitions for the changed nodes: moving the open ones instead", "error", err)
+		}
+		r.setDelay.warned = true
+		return false, nil
+	}
 	if !due || !allLed(nodes, placed) || r.Metadata.CheckLease() != nil {
 		return true, nil
 	}

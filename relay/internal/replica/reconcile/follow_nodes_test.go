@@ -53,8 +53,9 @@ func TestWhichChangesNeedANewSet(t *testing.T) {
 		{"a node is down", four, "a b c d!", 4, 0, 0},
 		{"a node joins", three, "a b c d", 3, 0, 4},
 		{"a node joins while another is down", three, "a b c! d", 3, 0, 4},
-		{"too few nodes are ready", three, "a b! c! d", 3, 0, 0},
-		{"a node leaves", four, "a b c d-", 4, 0, 3},
+		{"a restored node is alone", "a a a", "a", 3, 0, 0},
+		{"a node is leaving", four, "a b c d-", 4, 0, 0},
+		{"a node has left", three + " abc", "a b c", 4, 0, 3},
 		{"a machine is replaced", "abd bca cab", "a b c- d+", 3, 0, 3},
 		{"a disk is replaced", three, "a b c+", 3, 0, 3},
 		{"nodes join after a restore", "ab ac a", "a b c", 3, 0, 3},
@@ -68,7 +69,7 @@ func TestWhichChangesNeedANewSet(t *testing.T) {
 		placed := placementOf(c.forNodes, three, c.open)
 		placed.ChosenPartitions = c.chosen
 		nodes, candidates := nodesOf(c.nodes, placed)
-		if got := nextSetSize(nodes, candidates, placed); got != c.want {
+		if _, got := needsSet(nodes, candidates, placed); got != c.want {
 			t.Errorf("%s: a set of %d, want %d", c.name, got, c.want)
 		}
 	}
