@@ -12,11 +12,16 @@ import (
 	"hash"
 	"io"
 	"strings"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // magic begins a backup file. Its digit is the version of the format. Frames follow: 4 bytes with the length, big
 // endian, then that many bytes. The first frame is the header as JSON. Each section is a series of frames that ends
 // with an empty one. The last frame has the number of bytes before it (8 bytes, big endian) and their SHA-256.
+//
+// Compression changes only the content of the sections' frames. So the commands of all releases can download a
+// compressed backup and check its sum. Header.Format keeps them from restoring it.
 const magic = "edgerelay backup 1\n"
 
 // Header describes a backup.
@@ -32,6 +37,18 @@ type Header struct {
 	// KeysChecked means that the cluster had all these keys. Older releases also list keys that no node had.
 	KeysChecked bool       `json:"keys_checked,omitempty"`
 	Unreadable  Unreadable `json:"unreadable,omitzero"`
+	// Compressed means that each frame of a section is a Zstandard frame.
+	Compressed bool `json:"compressed,omitempty"`
+	// NoEvents means that the backup has only the metadata group.
+	NoEvents bool `json:"no_events,omitempty"`
+}
+
+// Extension returns the end of the file name of a full backup, or of one without events.
+func Extension(noEvents bool) string {
+	if noEvents {
+		return ".no-events.backup"
+	}
+	return ".backup"
 }
 
 // Unreadable describes the webhooks with secrets whose key is missing.
@@ -65,14 +82,21 @@ func Write(to io.Writer, h *Header, sections []io.Reader) error {
 	if err != nil {
 		return err
 	}
+	if h.Compressed {
+		if w.encoder, err = newEncoder(); err != nil {
+			return err
+		}
+	}
+
 	w.write([]byte(magic))
 	w.frame(head)
+
 	buf := make([]byte, chunkSize)
 	for _, s := range sections {
 		for err = nil; err == nil && w.err == nil; {
 			var n int
 			if n, err = io.ReadFull(s, buf); n > 0 {
-				w.frame(buf[:n])
+				w.chunk(buf[:n])
 			}
 		}
 		// Only ReadFull's own errors end a section. A wrapped ErrUnexpectedEOF is a lost connection to another node.
@@ -91,6 +115,9 @@ type writer struct {
 	sum   hash.Hash
 	count uint64
 	err   error
+
+	encoder    *zstd.Encoder // nil if the backup is not compressed
+	compressed []byte        // reused for each chunk
 }
 
 func (w *writer) frame(b []byte) {
@@ -121,6 +148,9 @@ type Reader struct {
 	from   io.Reader
 	sum    hash.Hash
 	count  uint64
+
+	decoder      *zstd.Decoder // nil if the backup is not compressed
+	decompressed []byte        // reused for each chunk
 }
 
 // NewReader reads the header. Nothing in the backup is verified until EachSection has returned without an error.
@@ -146,6 +176,13 @@ func NewReader(from io.Reader) (*Reader, error) {
 	if err := json.Unmarshal(head, &r.Header); err != nil || len(r.Header.Groups) == 0 {
 		return nil, errDamaged
 	}
+
+	if r.Header.Compressed {
+		if r.decoder, err = newDecoder(); err != nil {
+			return nil, err
+		}
+		r.decompressed = make([]byte, 0, maxFrame)
+	}
 	return r, nil
 }
 
@@ -156,7 +193,8 @@ func foreignIf(is bool, err error) error {
 	return err
 }
 
-// EachSection calls fn with the section of each group. Then it verifies that the backup is complete and unchanged.
+// EachSection calls fn with the decompressed section of each group. Then it verifies that the backup is complete and
+// unchanged.
 func (r *Reader) EachSection(fn func(g Group, section io.Reader) error) error {
 	for _, g := range r.Header.Groups {
 		s := &section{r: r}
@@ -229,7 +267,7 @@ func (s *section) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 		var err error
-		if s.rest, err = s.r.frame(); err != nil {
+		if s.rest, err = s.r.chunk(); err != nil {
 			return 0, err
 		}
 		s.ended = len(s.rest) == 0

@@ -16,14 +16,17 @@ import (
 
 var header = Header{Cluster: "c", Time: 7, Version: "v1", Format: 2, KeyID: "0a0b0c0d", Groups: []Group{{0, 3}, {1, 0}, {2, 1 << 40}}}
 
-func made(t *testing.T, sections ...[]byte) []byte {
+func made(t testing.TB, compressed bool, sections ...[]byte) []byte {
 	t.Helper()
+	h := header
+	h.Compressed = compressed
+
 	var b bytes.Buffer
 	var readers []io.Reader
 	for _, s := range sections {
 		readers = append(readers, iotest.OneByteReader(bytes.NewReader(s)))
 	}
-	if err := Write(&b, &header, readers); err != nil {
+	if err := Write(&b, &h, readers); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -31,7 +34,7 @@ func made(t *testing.T, sections ...[]byte) []byte {
 
 func TestBackupReadsAsItWasWritten(t *testing.T) {
 	sections := [][]byte{[]byte("webhooks"), nil, bytes.Repeat([]byte("events"), 100_000)}
-	r, err := NewReader(iotest.HalfReader(bytes.NewReader(made(t, sections...))))
+	r, err := NewReader(iotest.HalfReader(bytes.NewReader(made(t, true, sections...))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,9 +59,14 @@ func TestBackupReadsAsItWasWritten(t *testing.T) {
 
 // The test truncates the file at every position, changes every byte, and appends a byte.
 func TestDamagedBackupIsRefused(t *testing.T) {
+	for _, compressed := range []bool{false, true} {
+		checkDamageIsNoticed(t, made(t, compressed, []byte("webhooks"), nil, bytes.Repeat([]byte("events"), 20)))
+	}
+}
+
+func checkDamageIsNoticed(t *testing.T, whole []byte) {
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
-	whole := made(t, []byte("webhooks"), nil, []byte("events"))
 	if _, err := Verify(bytes.NewReader(whole)); err != nil {
 		t.Fatal(err)
 	}
