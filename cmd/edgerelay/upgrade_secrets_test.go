@@ -68,9 +68,13 @@ func leavePlainSecrets(t testing.TB, api servertest.API) *plainSecrets {
 	return s
 }
 
+func (s *plainSecrets) tokens() []string {
+	return []string{s.url, s.tokenURL, s.oldConfig, s.newConfig, s.deleted}
+}
+
 // readable returns the files below a path that have a token.
 func (s *plainSecrets) readable(path string) (files []string) {
-	for _, token := range []string{s.url, s.tokenURL, s.oldConfig, s.newConfig, s.deleted} {
+	for _, token := range s.tokens() {
 		files = append(files, clustertest.FilesWith(vfs.Default, path, token)...)
 	}
 	return files
@@ -79,11 +83,13 @@ func (s *plainSecrets) readable(path string) (files []string) {
 // check waits until no file below dir has a token. A new backup must have none, and deliveries must have theirs.
 func (s *plainSecrets) check(t *testing.T, n *child.Process, dir string) {
 	servertest.Eventually(t, "no file to have a token", func() bool { return len(s.readable(dir)) == 0 })
-	backup := filepath.Join(t.TempDir(), "new.backup")
-	command(t, n.URL, "cluster", "backup", "--out", backup).Want(t, 0)
-	if len(s.readable(backup)) > 0 {
-		t.Error("a new backup has a token")
+	backup := []byte(apiOf(n).BackupContent(t, `"name":"secrets"`))
+	for _, token := range s.tokens() {
+		if clustertest.Reveals(backup, token) {
+			t.Error("a new backup has a token")
+		}
 	}
+
 	s.repaired.Store(true)
 	apiOf(n).Must(t, 200, "PATCH", s.path, `{"paused":false}`)
 	for _, config := range []string{s.oldConfig, s.newConfig} {

@@ -66,7 +66,7 @@ func TestClusterHasOneAccessToken(t *testing.T) {
 		deliver("shortly before the expiry", 4)
 		time.Sleep(3 * time.Second)
 
-		_, backup := n.Fetch(t, "GET", "/api/cluster/backup", "")
+		backup := n.BackupContent(t, p.url+"/token")
 		files := clustertest.FilesWith(n.Disk(), n.Dir, "the-newest-t0ken")
 		if len(files) > 0 || clustertest.Reveals([]byte(backup+n.Log()), "the-newest-t0ken") {
 			t.Errorf("a token is readable in the backup, the log or %v", files)

@@ -120,7 +120,7 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 			servertest.Eventually(t, "a failure", func() bool { return len(n.Must(t, 200, "GET", path+"/replay", "", admin).IDs(t)) == 1 })
 		}
 		n.Must(t, 200, "PATCH", paths[0], `{"plugins":[]}`, admin)
-		_, backup := n.Fetch(t, "GET", "/api/cluster/backup", "", admin)
+		backup := n.BackupContent(t, "ord_789", admin)
 		n.Must(t, 200, "DELETE", paths[1], "", admin)
 
 		disk, secrets, stored := n.Disk(), 0, 0

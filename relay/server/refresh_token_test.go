@@ -67,7 +67,7 @@ func TestRefreshTokenSurvivesRestartsAndNewLeaders(t *testing.T) {
 		round(0)
 
 		n := c.Node(0)
-		_, backup := n.Fetch(t, "GET", "/api/cluster/backup", "")
+		backup := n.BackupContent(t, p.URL)
 		for _, secret := range p.Stats().Secrets {
 			files := clustertest.FilesWith(n.Disk(), n.Dir, secret)
 			if len(files) > 0 || clustertest.Reveals([]byte(backup+n.Log()), secret) {
