@@ -71,6 +71,17 @@ func (r *Restorer) ServerID() string { return r.node.ServerID() }
 // RequireFormat does the same as Node.RequireFormat.
 func (r *Restorer) RequireFormat(format int) error { return r.node.RequireFormat(format) }
 
+// ReadReplayed does the same as Node.ReadReplayed, for a group that is restored already.
+func (r *Restorer) ReadReplayed(id GroupID, apply func(b *Batch, e Entry) error, read func(View) error) error {
+	return r.node.ReadReplayed(id, apply, read)
+}
+
+// Append adds commands to the log of a group. A group that was not restored starts empty, with this node as its only
+// voter.
+func (r *Restorer) Append(id GroupID, commands ...[]byte) error {
+	return r.node.ForceSingleVoter("", []GroupID{id}, map[GroupID][][]byte{id: commands})
+}
+
 // Group restores a group's state, with this node as its only voter. The commands are applied when the node starts.
 func (r *Restorer) Group(id GroupID, stream io.Reader, commands ...[]byte) error {
 	g := &Group{id: id, node: r.node}

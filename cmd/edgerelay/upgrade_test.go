@@ -109,7 +109,7 @@ func TestUpgrade_RollingUpgrade(t *testing.T) {
 	command(t, r.at(0).URL, "cluster", "verify").Want(t, 0, "node-1, node-2, node-3")
 }
 
-// formatOf returns the newest command format that a node's program knows.
+// formatOf returns the format of a node's backups. If all nodes run one program, it is that program's newest format.
 func formatOf(t *testing.T, n *child.Process) int {
 	_, content := apiOf(n).Fetch(t, "GET", "/api/cluster/backup", "")
 	header, err := backup.Verify(strings.NewReader(content))

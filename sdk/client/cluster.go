@@ -230,7 +230,17 @@ func (c *Client) UndrainNode(ctx context.Context, id string) (*Cluster, error) {
 // Backup returns a backup of the whole cluster, for "edgerelay cluster restore". The backup ends with a checksum. The
 // caller must close the reader. It has no timeout except that of ctx. It needs an admin key.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
-	k := call{method: http.MethodGet, path: "/api/cluster/backup"}
+	return c.backup(ctx, nil)
+}
+
+// BackupWithoutEvents is like Backup, but leaves out events and their deliveries. Don't call ConfirmBackup for it.
+// Servers up to 0.4.0 refuse it with an Error whose Field is no_events.
+func (c *Client) BackupWithoutEvents(ctx context.Context) (io.ReadCloser, error) {
+	return c.backup(ctx, url.Values{"no_events": {"true"}})
+}
+
+func (c *Client) backup(ctx context.Context, query url.Values) (io.ReadCloser, error) {
+	k := call{method: http.MethodGet, path: "/api/cluster/backup", query: query}
 	for r := c.newRetrier(); ; {
 		k.server = r.server()
 		req, err := c.request(ctx, k)

@@ -35,6 +35,13 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`POST /api/cluster/nodes/node-3/undrain `: func(ctx context.Context, c *Client) error {
 			return second(c.UndrainNode(ctx, "node-3"))
 		},
+		`GET /api/cluster/backup?no_events=true `: func(ctx context.Context, c *Client) error {
+			b, err := c.BackupWithoutEvents(ctx)
+			if err != nil {
+				return err
+			}
+			return b.Close()
+		},
 		`GET /api/cluster/backup `: func(ctx context.Context, c *Client) error {
 			b, err := c.Backup(ctx)
 			if err != nil {

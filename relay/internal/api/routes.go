@@ -117,7 +117,7 @@ func routes(opt *Options, s *resources) []route {
 		{method: "GET", path: "/api/cluster", handler: on(s.cluster, cluster.Handler.Get),
 			role: admin, monitor: true, allowStale: true},
 		{method: "GET", path: "/api/cluster/backup", handler: on(s.cluster, cluster.Handler.Backup),
-			role: admin, audit: "cluster.backup"},
+			role: admin, query: []string{"no_events"}, audit: "cluster.backup"},
 		{method: "POST", path: "/api/cluster/confirm-backup", handler: on(s.cluster, cluster.Handler.ConfirmBackup),
 			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.confirm_backup"},
 		{method: "POST", path: "/api/cluster/verify", handler: on(s.cluster, cluster.Handler.Verify),

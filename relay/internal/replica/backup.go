@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -20,41 +21,44 @@ import (
 const backupTries = 5
 
 // Backup opens a copy of the whole cluster with everything that was acknowledged before the call. It returns a function
-// that writes the copy and must be called once. A node makes one backup at a time. The error is a *relay.Error.
+// that writes the copy and must be called once. A node makes one full backup at a time. The error is a *relay.Error.
 func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error) {
-	if !s.backingUp.CompareAndSwap(false, true) {
+	return s.openBackup(ctx, &s.backingUp, s.export)
+}
+
+// BackupWithoutEvents is like Backup, but copies only the metadata group. It works during a full backup, and while
+// partitions are unavailable.
+func (s *Service) BackupWithoutEvents(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error) {
+	return s.openBackup(ctx, &s.backingUpMetadata, s.exportMetadata)
+}
+
+// openBackup opens a backup of the groups that export returns. running is set until the backup has ended.
+func (s *Service) openBackup(
+	ctx context.Context, running *atomic.Bool, export func(context.Context) ([]*cluster.Export, error),
+) (h *backup.Header, write func(io.Writer) error, err error) {
+	if !running.CompareAndSwap(false, true) {
 		return nil, nil, &relay.Error{
 			Code:       relay.CodeOverloaded,
 			Message:    "a backup is already running on this node; wait for it, or use another node",
 			RetryAfter: 60,
 		}
 	}
-	exports, err := s.export(ctx)
-	if err != nil {
-		s.backingUp.Store(false)
-		return nil, nil, err
+
+	exports, err := export(ctx)
+	if err == nil {
+		h, err = s.backupHeader(exports)
 	}
-	keys, unreadable, err := s.backupKeys(exports[0].State)
 	if err != nil {
 		closeExports(exports)
-		s.backingUp.Store(false)
+		running.Store(false)
 		return nil, nil, err
 	}
 
-	h = &backup.Header{
-		Cluster:     s.opt.Node.ClusterID(),
-		Time:        s.opt.Clock.Now().Unix(),
-		Version:     s.opt.Self.Version,
-		Format:      state.Format,
-		KeyID:       keys[0],
-		OtherKeyIDs: keys[1:],
-		KeysChecked: true,
-		Unreadable:  summarize(unreadable),
-	}
 	sections := make([]io.Reader, len(exports))
 	for i, e := range exports {
-		h.Groups, sections[i] = append(h.Groups, backup.Group{ID: uint32(e.Group), Applied: e.Applied}), e
+		sections[i] = e
 	}
+
 	written, released := make(chan struct{}), make(chan struct{})
 	s.wg.Go(func() {
 		// Close must not wait for a slow client. It releases the exports instead, because a closed replica cannot be
@@ -64,7 +68,7 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		case <-s.ctx.Done():
 		}
 		closeExports(exports)
-		s.backingUp.Store(false)
+		running.Store(false)
 		close(released)
 	})
 	return h, func(w io.Writer) error {
@@ -76,6 +80,42 @@ func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.W
 		}
 		return nil
 	}, nil
+}
+
+// backupHeader describes a backup of the exports, of which the first is the metadata group.
+func (s *Service) backupHeader(exports []*cluster.Export) (*backup.Header, error) {
+	keys, unreadable, err := s.backupKeys(exports[0].State)
+	if err != nil {
+		return nil, err
+	}
+	used, err := metastate.UsedFormat(exports[0].State)
+	if err != nil {
+		return nil, err
+	}
+
+	// While the cluster can still go back to the previous release, that release must be able to restore a full backup.
+	format := max(used, state.NeighbourFormat)
+	noEvents := len(exports) == 1
+	if noEvents { // older releases would restore a cluster whose partitions never start
+		format = max(format, state.Format10)
+	}
+
+	h := &backup.Header{
+		Cluster:     s.opt.Node.ClusterID(),
+		Time:        s.opt.Clock.Now().Unix(),
+		Version:     s.opt.Self.Version,
+		Format:      format,
+		KeyID:       keys[0],
+		OtherKeyIDs: keys[1:],
+		KeysChecked: true,
+		Unreadable:  summarize(unreadable),
+		Compressed:  format >= state.Format10,
+		NoEvents:    noEvents,
+	}
+	for _, e := range exports {
+		h.Groups = append(h.Groups, backup.Group{ID: uint32(e.Group), Applied: e.Applied})
+	}
+	return h, nil
 }
 
 // backupKeys returns the ids of the keys that a restore requires, at least one, and the webhooks that need others. Keys
@@ -138,6 +178,19 @@ func (s *Service) export(ctx context.Context) ([]*cluster.Export, error) {
 		Message:    "webhooks, plugins or jobs changed too often during the backup",
 		RetryAfter: 5,
 	}
+}
+
+// exportMetadata opens a copy of the metadata group alone, with every change that was acknowledged before.
+func (s *Service) exportMetadata(ctx context.Context) ([]*cluster.Export, error) {
+	if err := s.Metadata.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	if s.Metadata.Members.Placement() == nil { // a restore needs the number of partitions
+		return nil, peer.ErrNoLeader
+	}
+
+	e, err := s.Metadata.Raft().Export()
+	return []*cluster.Export{e}, err
 }
 
 func (s *Service) exportPartitions(ctx context.Context, exports *[]*cluster.Export) error {

@@ -228,7 +228,7 @@ func TestBackupWaitsForALoadingPlugin(t *testing.T) {
 	})
 }
 
-// A node makes one backup at a time, and ends it when it closes.
+// A node makes one full backup at a time, and ends it when it closes.
 func TestNodeMakesOneBackupAtATime(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
@@ -240,6 +240,13 @@ func TestNodeMakesOneBackupAtATime(t *testing.T) {
 		}
 		if _, _, err := n.Service.Backup(r.Context()); peer.CodeOf(err) != relay.CodeOverloaded {
 			t.Errorf("a second backup at the same time: %v", err)
+		}
+		_, writeSmall, err := n.Service.BackupWithoutEvents(r.Context())
+		if err == nil {
+			err = writeSmall(io.Discard)
+		}
+		if err != nil {
+			t.Errorf("a backup without events at the same time: %v", err)
 		}
 		if err := write(refusing{}); !errors.Is(err, errGone) {
 			t.Errorf("after the client has left: %v", err)
@@ -260,3 +267,22 @@ var errGone = errors.New("the client is gone")
 type refusing struct{}
 
 func (refusing) Write([]byte) (int, error) { return 0, errGone }
+
+// The previous release must be able to restore a full backup of a mixed cluster, and must refuse one without events.
+func TestBackupDuringARollingUpgrade(t *testing.T) {
+	t.Parallel()
+	replicatest.WithThreeNodesOf(t, state.Format9, func(r *replicatest.Cluster) {
+		full, err := backup.Verify(bytes.NewReader(backupOf(r, "n1")))
+		if err != nil || full.Format != state.Format9 || full.Compressed {
+			r.Errorf("a full backup: %+v, %v", full, err)
+		}
+
+		small, write, err := r.Nodes["n1"].Service.BackupWithoutEvents(r.Context())
+		if err == nil {
+			err = write(io.Discard)
+		}
+		if err != nil || small.Format != state.Format10 {
+			r.Errorf("a backup without events: %+v, %v", small, err)
+		}
+	})
+}

@@ -120,10 +120,12 @@ type Service struct {
 	consumers Consumers
 	nodes     *reconcile.Node
 	keyGuard  *keyrotation.Guard
-	backingUp atomic.Bool
 	ctx       context.Context // ends with Close
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
+
+	backingUp         atomic.Bool // a full backup is in progress
+	backingUpMetadata atomic.Bool // a backup without events is in progress
 }
 
 // New connects the parts. Nothing runs before Start.

@@ -59,10 +59,18 @@ func Restore(
 	if err != nil {
 		return err
 	}
+
+	partitions := len(in.Header.Groups) - 1
+	if in.Header.NoEvents {
+		if partitions, err = startWithoutEvents(to, opt.NodeID, in.Header.Time*1000); err != nil {
+			return err
+		}
+	}
+
 	if err = to.RequireFormat(max(in.Header.Format, state.Format9)); err != nil {
 		return err
 	}
-	f := singleNodeRecord(opt.NodeID, to.ServerID(), len(in.Header.Groups)-1)
+	f := singleNodeRecord(opt.NodeID, to.ServerID(), partitions)
 	if err = keep(f); err != nil {
 		return err
 	}

@@ -13,15 +13,17 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 type clusterBackupCmd struct {
 	Remote cli.Connection `embed:""`
 	Out    string         `placeholder:"FILE" xor:"target" help:"File or pipe to write, or - for standard output."`
 	Dir    string         `placeholder:"DIR" xor:"target" help:"Directory to write a new file to. Older backups in it are deleted: see --keep."`
-	Keep   *int           `placeholder:"N" help:"Number of backups to keep in --dir (7)."`
+	Keep   *int           `placeholder:"N" help:"Number of backups to keep in --dir (7). Full backups and those without events are counted separately."`
 	Verify string         `placeholder:"FILE" xor:"target" help:"Only check this backup, or - for standard input. Needs no node. Exit code 1 unless it is complete and unchanged."`
 
+	NoEvents  bool   `help:"Leave out events and their deliveries. Such a backup is small enough to make every few minutes, and doesn't count as a full backup."`
 	SecretKey string `type:"existingfile" placeholder:"FILE" help:"With --verify: also check this copy of secret.key."`
 }
 
@@ -32,6 +34,8 @@ func (c *clusterBackupCmd) Validate() error {
 		return errors.New("one of --out FILE, --dir DIR and --verify FILE is required")
 	case c.SecretKey != "" && c.Verify == "":
 		return errors.New("--secret-key needs --verify")
+	case c.NoEvents && c.Verify != "":
+		return errors.New("--no-events needs --out or --dir; --verify checks both kinds of backup without it")
 	case c.Keep != nil && c.Dir == "":
 		return errors.New("--keep needs --dir")
 	case c.Keep != nil && *c.Keep < 1:
@@ -64,7 +68,7 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 
 	var older []string
 	if c.Dir != "" { // listed first, so that two runs never delete each other's backups
-		older = backupDir(c.Dir).newestFirst(backupNames)
+		older = c.dir().newestFirst("")
 	}
 
 	h, size, err := c.download(ctx, s, to, where)
@@ -73,7 +77,7 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 
 	warnUnreadable(s.Err, h.Unreadable)
-	if isFile { // the reader of a pipe may still fail to store the backup
+	if isFile && !h.NoEvents { // the reader of a pipe may still fail to store the backup
 		if _, err := s.ConfirmBackup(ctx, time.Unix(h.Time, 0)); err != nil {
 			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it, "+
 				"which is normal while a node runs an older version: %v\n", err)
@@ -87,10 +91,14 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	return printBackup(summary, s.JSON, c.Out, h, size)
 }
 
+func (c *clusterBackupCmd) dir() backupDir {
+	return backupDir{path: c.Dir, extension: backup.Extension(c.NoEvents)}
+}
+
 // open returns the destination of the backup. With --dir, it sets Out to the path of a new file.
 func (c *clusterBackupCmd) open(ctx context.Context, t *cli.Terminal) (destination, error) {
 	if c.Dir != "" {
-		file, err := backupDir(c.Dir).newFile()
+		file, err := c.dir().newFile()
 		if err != nil {
 			return nil, fmt.Errorf("--dir must be a directory that this user can write to: %w", err)
 		}
@@ -105,18 +113,31 @@ func (c *clusterBackupCmd) open(ctx context.Context, t *cli.Terminal) (destinati
 	return to, nil
 }
 
+// request asks a node for the kind of backup that the flags name.
+func (c *clusterBackupCmd) request(ctx context.Context, s *cli.Session) (io.ReadCloser, error) {
+	if !c.NoEvents {
+		return s.Backup(ctx)
+	}
+
+	body, err := s.BackupWithoutEvents(ctx)
+	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Field == "no_events" {
+		return nil, errors.New("the node's version is too old for --no-events: upgrade the node, or make a full backup")
+	}
+	return body, err
+}
+
 // download stores a backup, and returns its header and size. where names the destination for the user.
 func (c *clusterBackupCmd) download(
 	ctx context.Context, s *cli.Session, to destination, where string,
 ) (*backup.Header, int64, error) {
-	body, err := s.Backup(ctx)
+	body, err := c.request(ctx, s)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer body.Close()
 
 	if c.Dir != "" { // only now, so that a run that the node refuses doesn't disturb another one
-		if err := backupDir(c.Dir).deleteIncomplete(); err != nil {
+		if err := c.dir().deleteIncomplete(); err != nil {
 			return nil, 0, fmt.Errorf("--dir: %w", err)
 		}
 	}
@@ -192,5 +213,10 @@ func printBackup(to io.Writer, asJSON bool, file string, h *backup.Header, size 
 }
 
 func describe(h *backup.Header) string {
-	return fmt.Sprintf("%d partitions as of %s, by edgerelay %s", len(h.Groups)-1, cli.LocalTime(time.Unix(h.Time, 0)), cli.StripControl(h.Version))
+	content := fmt.Sprintf("%d partitions", len(h.Groups)-1)
+	if h.NoEvents {
+		content = "configuration without events"
+	}
+	return fmt.Sprintf("%s as of %s, by edgerelay %s",
+		content, cli.LocalTime(time.Unix(h.Time, 0)), cli.StripControl(h.Version))
 }

@@ -14,26 +14,30 @@ import (
 	"github.com/omnisales/edgerelay/relay/backup"
 )
 
-// backupDir is a directory with the newest backups of a cluster.
-type backupDir string
+// backupDir is the backups of one kind in a directory. Each kind has its own extension, so that a run never reads or
+// deletes the files of the other kind. That holds for the command of an older release too.
+type backupDir struct {
+	path      string
+	extension string
+}
 
 // backupNames matches a time, by which the names sort, and random characters, so that two runs never share a file.
-const backupNames = "edgerelay-????????T??????Z-????.backup"
+const backupNames = "edgerelay-????????T??????Z-????"
 
 // newFile creates the directory if necessary, and returns the path for a new backup.
 func (d backupDir) newFile() (replacedFile, error) {
-	if err := os.MkdirAll(string(d), 0o700); err != nil {
+	if err := os.MkdirAll(d.path, 0o700); err != nil {
 		return "", err
 	}
 
-	name := fmt.Sprintf("edgerelay-%s-%.4s.backup", time.Now().UTC().Format("20060102T150405Z"), rand.Text())
-	file := replacedFile(filepath.Join(string(d), name))
+	name := fmt.Sprintf("edgerelay-%s-%.4s%s", time.Now().UTC().Format("20060102T150405Z"), rand.Text(), d.extension)
+	file := replacedFile(filepath.Join(d.path, name))
 	return file, file.check()
 }
 
 // deleteIncomplete deletes the files of runs that were killed.
 func (d backupDir) deleteIncomplete() error {
-	for _, path := range d.newestFirst(backupNames + "*.new") {
+	for _, path := range d.newestFirst("*.new") {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -50,6 +54,8 @@ func prune(older []string, newest *backup.Header, keep int, log io.Writer) error
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: %v\n", path, err)
 		case h.Cluster != newest.Cluster:
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is from another cluster\n", path)
+		case h.NoEvents != newest.NoEvents:
+			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is another kind of backup\n", path)
 		case hasLostSecrets(h.Unreadable, newest.Unreadable):
 			fmt.Fprintf(log, "%s is not counted or deleted: it may have secrets that the new backup lacks\n", path)
 		case keep > 1:
@@ -70,10 +76,12 @@ func hasLostSecrets(older, newer backup.Unreadable) bool {
 	return older.Count < newer.Count || slices.ContainsFunc(newer.Webhooks, isNew)
 }
 
-func (d backupDir) newestFirst(pattern string) (paths []string) {
-	names, _ := fs.Glob(os.DirFS(string(d)), pattern) // fails only for a malformed pattern
+// newestFirst returns the files that have the name of a backup, followed by a suffix, which may be a pattern.
+func (d backupDir) newestFirst(suffix string) (paths []string) {
+	pattern := backupNames + d.extension + suffix
+	names, _ := fs.Glob(os.DirFS(d.path), pattern) // fails only for a malformed pattern
 	for _, name := range slices.Backward(names) {
-		paths = append(paths, filepath.Join(string(d), name))
+		paths = append(paths, filepath.Join(d.path, name))
 	}
 	return paths
 }

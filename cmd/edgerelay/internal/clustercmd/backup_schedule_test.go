@@ -114,6 +114,7 @@ func TestBackupIsVerifiedWithoutANode(t *testing.T) {
 func TestBackupRefusesWrongFlags(t *testing.T) {
 	for flags, says := range map[string]string{
 		"": "--out FILE", "--out=a --verify=a": "together", "--out=a --keep=3": "needs --dir", "--dir=a --keep=0": "1 or more",
+		"--verify=a --no-events": "needs --out or --dir",
 	} {
 		backUp(t, "http://"+servertest.FreeAddress(), strings.Fields(flags)...).Want(t, 2, says)
 	}
@@ -132,6 +133,7 @@ func TestEveryNodeReportsTheLastStoredBackup(t *testing.T) {
 		}
 		backUp(t, c.Node(0).URL, "--out=-").Want(t, 0)
 		backUp(t, c.Node(0).URL, "--out", filepath.Join(dir, "missing", "file")).Want(t, 1)
+		backUp(t, c.Node(0).URL, "--dir", dir, "--no-events").Want(t, 0)
 		want(0, "no backup is recorded")
 
 		var made struct{ Time float64 }

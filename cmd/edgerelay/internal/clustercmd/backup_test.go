@@ -399,3 +399,22 @@ func TestBackupAccess(t *testing.T) {
 		}
 	})
 }
+
+func TestBackupIsCompressedAndLacksErasedData(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		for _, name := range []string{"anna", "ben"} {
+			note := strings.Repeat(name+"@example.com ", 2000)
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","id":"`+name+`","data":{"note":"`+note+`"}}`)
+		}
+		content := n.BackupContent(t, "anna@example.com")
+		if file := backUp(t, n.URL, "--out=-").Want(t, 0).Out; len(file) > len(content)/4 {
+			t.Errorf("%d bytes make a backup of %d", len(content), len(file))
+		}
+
+		n.Must(t, 200, "DELETE", "/api/events/anna/data", "")
+		if strings.Contains(n.BackupContent(t, "ben@example.com"), "anna@example.com") {
+			t.Error("a new backup has erased data")
+		}
+	})
+}

@@ -98,7 +98,11 @@ Start the node with this command and the flags of the old cluster. Include --adm
 	if !c.Deliver {
 		fmt.Fprintln(t.Out, "Deliveries are paused, because the old cluster may still deliver the same events. After it has stopped, run edgerelay cluster resume")
 	}
-	fmt.Fprintln(t.Out, "Events, deliveries and erasures after the time of the backup are missing.")
+	if h.NoEvents {
+		fmt.Fprintln(t.Out, "This backup has no events: all earlier events and their waiting deliveries are missing.")
+	} else {
+		fmt.Fprintln(t.Out, "Events, deliveries and erasures after the time of the backup are missing.")
+	}
 
 	unreadable := h.Unreadable
 	if len(missing) > 0 || unreadable.Count > 0 {

@@ -20,11 +20,19 @@ import (
 type Backups interface {
 	// Backup starts a backup. The caller must call write once, which writes the backup and ends it.
 	Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error)
+	// BackupWithoutEvents is like Backup, but leaves out events and their deliveries.
+	BackupWithoutEvents(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error)
 }
 
 // Backup streams a backup of the cluster. It takes over the connection, like a stream of events, because a backup has
 // no time limit.
 func (h Handler) Backup() error {
+	p := web.Params{Request: h.Request}
+	noEvents := p.Choice("no_events", "true", "false") == "true"
+	if p.Err != nil {
+		return p.Err
+	}
+
 	header := &h.Response.Header
 	header.SetContentType("application/octet-stream")
 	header.Set("Cache-Control", "no-store")
@@ -32,15 +40,21 @@ func (h Handler) Backup() error {
 	if h.IsHead() {
 		return nil
 	}
-	if err := h.RecordAudit(""); err != nil {
+	if err := h.RecordAudit("", web.Detail("no_events", noEvents)); err != nil {
 		return err
 	}
-	head, write, err := h.Backups.Backup(context.Background())
+
+	open := h.Backups.Backup
+	if noEvents {
+		open = h.Backups.BackupWithoutEvents
+	}
+	head, write, err := open(context.Background())
 	if err != nil {
 		return err
 	}
-	header.Set("Content-Disposition",
-		`attachment; filename="edgerelay-`+time.Unix(head.Time, 0).UTC().Format("20060102T150405Z")+`.backup"`)
+
+	name := "edgerelay-" + time.Unix(head.Time, 0).UTC().Format("20060102T150405Z") + backup.Extension(noEvents)
+	header.Set("Content-Disposition", `attachment; filename="`+name+`"`)
 	header.SetContentLength(-1) // chunked, so the client notices if the connection was cut off
 	first, log := bytes.Clone(header.Header()), h.Logger
 	h.HijackSetNoResponse(true)
