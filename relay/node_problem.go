@@ -24,6 +24,7 @@ const (
 	ProblemSecretKey NodeProblemKind = "secret_key"
 	ProblemEgress    NodeProblemKind = "egress"   // it doesn't reach the receivers that other nodes reach
 	ProblemDetour    NodeProblemKind = "detour"   // it misses only some of them, which a tenant can cause
+	ProblemRefused   NodeProblemKind = "refused"  // a receiver fails its requests, and accepts those of others
 	ProblemDrained   NodeProblemKind = "drained"  // by an operator
 	ProblemMismatch  NodeProblemKind = "mismatch" // replicas have different data
 	ProblemDamage    NodeProblemKind = "damage"   // it has set damaged data aside

@@ -12,7 +12,7 @@ var descProblem = desc("node_problem", "1 while this node has a problem of the k
 var problemKinds = []relay.NodeProblemKind{
 	relay.ProblemLowDisk, relay.ProblemClock, relay.ProblemSlowDisk, relay.ProblemSecretKey, relay.ProblemEgress,
 	relay.ProblemDrained, relay.ProblemMismatch, relay.ProblemDamage, relay.ProblemConflict, relay.ProblemClone,
-	relay.ProblemDetour, relay.ProblemUnreadable, relay.ProblemUnchecked,
+	relay.ProblemDetour, relay.ProblemRefused, relay.ProblemUnreadable, relay.ProblemUnchecked,
 	relay.ProblemShortRetention, relay.ProblemOverLimit,
 }
 

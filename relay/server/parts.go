@@ -316,6 +316,7 @@ func (n *Node) startEngine(context.Context) error {
 		},
 	})
 	n.replicas.Cluster.Egress = n.engine.Egress.Problem
+	n.replicas.Cluster.WatchProblems(n.engine.Problems)
 	n.onStop(n.engine.Close)
 	return nil
 }

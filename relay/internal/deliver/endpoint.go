@@ -77,6 +77,7 @@ func (ep *endpoint) dropIfIdle() {
 	e.capacity.leave(ep)
 	ep.resetFailures()
 	delete(e.endpoints, ep.webhook)
+	delete(e.refusedBy, ep.webhook)
 	if deleted {
 		delete(e.outages, ep.webhook)
 	}
@@ -103,6 +104,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 		}
 		ep.engine.capacity.move(ep, name)
 		ep.proven = 0
+		delete(ep.engine.refusedBy, ep.webhook)
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 	ep.maxInFlight = w.MaxInFlight
@@ -339,6 +341,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
 	r := ep.limits.Record(o, attempt, !quiet)
+	ep.noteNodeRefusal(dl, o, result, r.Streak)
 
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
 		ep.prove(o, result.TimedOut())

@@ -20,6 +20,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
@@ -158,6 +159,7 @@ type Engine struct {
 	handedOver map[*Dispatcher]bool // stopped for a leader change, with attempts in flight
 	draining   bool                 // the node is about to stop; no attempt starts
 	endpoints  map[uint32]*endpoint
+	refusedBy  map[uint32]health.NodeRefusal // for the endpoints whose last attempt has failed
 	capacity   capacity
 	bursts     burstPace
 	details    detailsWindow
@@ -176,6 +178,7 @@ func New(opt Options) *Engine {
 		handedOver: map[*Dispatcher]bool{},
 		chains:     pluginchain.New(opt.Plugins.Run, opt.Now),
 		endpoints:  map[uint32]*endpoint{},
+		refusedBy:  map[uint32]health.NodeRefusal{},
 		outages:    outages{},
 		quit:       make(chan struct{}),
 	}
@@ -338,6 +341,9 @@ func (e *Engine) Stats() Stats {
 	}
 	return s
 }
+
+// Succeeded returns Stats.Succeeded without the cost of Stats.
+func (e *Engine) Succeeded() uint64 { return e.stats.succeeded.Load() }
 
 // StartDispatcher starts delivering the events of a partition that this node leads in a term. Before it returns it
 // reads only a few rows; everything else is read in the background.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -34,6 +35,7 @@ func newEngineWithoutWorkers(perHost int, webhooks ...relay.Webhook) (*Engine, m
 		leading:    map[*Dispatcher]bool{},
 		handedOver: map[*Dispatcher]bool{},
 		endpoints:  map[uint32]*endpoint{},
+		refusedBy:  map[uint32]health.NodeRefusal{},
 		closed:     true,
 		chains:     &pluginchain.Scheduler{}, // without slots
 	}
