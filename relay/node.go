@@ -125,6 +125,8 @@ type NodeStatus struct {
 	// Settings has the values of the settings that must be the same on all nodes, by flag. Older releases report none.
 	Settings map[string]string `json:"settings,omitempty"`
 	Syncs    SyncTimes         `json:"syncs,omitzero"`
+	// Usage is nil in the node's first seconds. Older releases report none.
+	Usage *NodeUsage `json:"usage,omitempty"`
 	// SetAside means that the node may not lead, as the asking node computes it from the problems of all nodes.
 	SetAside bool `json:"-"`
 }

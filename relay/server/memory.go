@@ -77,12 +77,17 @@ func setGCPercent(inBurst bool) {
 	}
 }
 
+// memoryLimit returns how many bytes the container or machine has.
+func memoryLimit() (uint64, error) {
+	return memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+}
+
 // useMemory determines how much memory the container or machine has, and limits the Go heap to its share. GOMEMLIMIT
 // and GOGC take precedence.
 func useMemory(wantedCache int64, log *slog.Logger) memoryShares {
 	setGCPercent(false)
 
-	limit, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+	limit, err := memoryLimit()
 	if err != nil {
 		log.Warn("unknown memory size: the cache stays small unless --cache-bytes is set", "error", err)
 		return shareMemory(math.MaxInt64, cmp.Or(wantedCache, smallCache))

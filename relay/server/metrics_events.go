@@ -2,11 +2,13 @@ package server
 
 import (
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // eventMetrics are updated while events pass through the node. All other metrics are read when somebody asks for them.
@@ -18,6 +20,8 @@ type eventMetrics struct {
 	commitSeconds   prometheus.Histogram
 	attemptErrors   *prometheus.CounterVec
 	deliverySeconds prometheus.Histogram
+
+	stored atomic.Uint64 // new events of the partitions that this node leads
 }
 
 // Upper bounds of the buckets, in seconds. Deliveries may wait for a receiver for days.
@@ -68,7 +72,17 @@ func (m *eventMetrics) Published(events int, took time.Duration) {
 func (m *eventMetrics) PublishFailed(code string) { m.publishErrors.WithLabelValues(code).Inc() }
 
 // Committed observes the commit of a log entry with published events.
-func (m *eventMetrics) Committed(took time.Duration) { m.commitSeconds.Observe(took.Seconds()) }
+func (m *eventMetrics) Committed(results []partitionstate.Accepted, took time.Duration) {
+	m.commitSeconds.Observe(took.Seconds())
+
+	var stored uint64
+	for _, r := range results {
+		if r.Known() && !r.Duplicate && !r.Conflict {
+			stored++
+		}
+	}
+	m.stored.Add(stored)
+}
 
 // Delivered implements deliver.Metrics.
 func (m *eventMetrics) Delivered(took time.Duration) { m.deliverySeconds.Observe(took.Seconds()) }

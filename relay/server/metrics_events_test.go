@@ -12,7 +12,7 @@ func BenchmarkEventMetrics(b *testing.B) {
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
 			m.Published(1, 3*time.Millisecond)
-			m.Committed(2 * time.Millisecond)
+			m.Committed(nil, 2*time.Millisecond)
 			m.Delivered(9 * time.Millisecond)
 		}
 	})

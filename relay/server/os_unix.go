@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -27,4 +28,11 @@ func accessDir(path string) error { return unix.Access(path, unix.W_OK|unix.X_OK
 func releasePages(zeros []byte) {
 	// The system would round the length up, into the next object.
 	_ = unix.Madvise(zeros[:len(zeros)-len(zeros)%unix.Getpagesize()], unix.MADV_DONTNEED)
+}
+
+// cpuTime returns how much CPU time this process has used.
+func cpuTime() time.Duration {
+	var usage unix.Rusage
+	_ = unix.Getrusage(unix.RUSAGE_SELF, &usage) // fails only for invalid arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

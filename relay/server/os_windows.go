@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"time"
 )
 
 // maxOpenFiles stops `edgerelay serve` before it opens its data. A node relies on what Windows lacks: limits of
@@ -13,3 +14,5 @@ func maxOpenFiles() (int, error) {
 func accessDir(string) error { return nil }
 
 func releasePages([]byte) {}
+
+func cpuTime() time.Duration { return 0 }

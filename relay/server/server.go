@@ -130,6 +130,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.serveAPI,
 		n.serveInbound,
 		n.announceAttention,
+		n.watchUsage,
 	} {
 		if err := step(ctx); err != nil {
 			n.close()

@@ -26,7 +26,15 @@ type Cluster struct {
 	// LastBackupAt is when the last confirmed backup began; nil if there is none.
 	LastBackupAt *time.Time `json:"last_backup_at"`
 	// SecretKeyID identifies the key in secret.key that encrypts secrets. Older servers leave it empty.
-	SecretKeyID string `json:"secret_key_id"`
+	SecretKeyID string           `json:"secret_key_id"`
+	Warnings    []ClusterWarning `json:"warnings"`
+}
+
+// ClusterWarning is a risk in the layout of the cluster.
+type ClusterWarning struct {
+	Kind    string `json:"kind"` // zone replicas
+	Message string `json:"message"`
+	Advice  string `json:"advice"` // what the operator should do
 }
 
 // ExceededShare tells that a tenant or one of its customers wanted more than its share of a resource.
@@ -74,6 +82,29 @@ type Node struct {
 	// Settings has the settings that must be the same on all nodes, by flag. It is empty if the node is unreachable or
 	// runs an older version.
 	Settings map[string]string `json:"settings"`
+	// Usage is nil if the node is unreachable, has just started or runs an older version.
+	Usage          *NodeUsage     `json:"usage"`
+	IncomingCopies []IncomingCopy `json:"incoming_copies"`
+}
+
+// NodeUsage describes how busy a node was, measured over five seconds.
+type NodeUsage struct {
+	CPUCores            *Utilization `json:"cpu_cores"`             // nil if unknown
+	MemoryBytes         *Utilization `json:"memory_bytes"`          // resident; nil if unknown
+	EventsPerSecond     float64      `json:"events_per_second"`     // new events of the partitions that it leads
+	DeliveriesPerSecond float64      `json:"deliveries_per_second"` // successful ones
+}
+
+// Utilization is how much of a resource a node uses, and how much its container or machine allows.
+type Utilization struct {
+	Used  float64 `json:"used"`
+	Limit float64 `json:"limit"`
+}
+
+// IncomingCopy is a replica that is being copied to a node.
+type IncomingCopy struct {
+	Partition int `json:"partition"` // 0: the metadata group
+	Percent   int `json:"percent"`
 }
 
 // NodeProblem is something that is wrong with a running node.

@@ -117,6 +117,10 @@ clusterTest(
       await checkAndTakePictures(page, 'three');
     });
 
+    await test.step('a node shows its CPU, memory and rates', async () => {
+      await expect(row(page, 'node-2')).toContainText(/%of [\d.]+ cores?.*MiBof .*iB0\/s0\/s/);
+    });
+
     await test.step('the page works without a majority', async () => {
       await nodes[1].kill();
       await nodes[2].kill();

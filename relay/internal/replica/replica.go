@@ -58,7 +58,7 @@ type Options struct {
 	Cores          *cputurn.Cores       // on which batches are matched; nil: no limit
 	Refusals       *share.Refusals      // of this node; nil: they are not reported
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
-	Committed func(took time.Duration)
+	Committed func(results []partitionstate.Accepted, took time.Duration)
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
 	// replicas. 0 means never.
 	ReplaceDeadAfter time.Duration

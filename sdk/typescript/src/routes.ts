@@ -262,6 +262,8 @@ export interface Cluster {
   meta_leader: string | null;
   nodes: Node[];
   partitions: Partition[];
+  /** Risks in the layout of the cluster. */
+  warnings?: ClusterWarning[];
   /** How many replicas each partition has if there are enough nodes. */
   replicas: 3 | 5;
   /**
@@ -283,6 +285,15 @@ export interface Cluster {
   secret_key_id?: string;
   /** When the last confirmed backup began; null if there is none. */
   last_backup_at: string | null;
+}
+
+export interface ClusterWarning {
+  /** `zone` or `replicas`. Later versions may add kinds. */
+  kind: string;
+  /** What is at risk. */
+  message: string;
+  /** What the operator should do. */
+  advice: string;
 }
 
 export interface ConfirmBackupRequest {
@@ -769,6 +780,12 @@ export interface InboundRequest {
   bytes: number;
   /** The IP address of the sender. */
   address: string;
+}
+
+export interface IncomingCopy {
+  /** 0 is the metadata group. */
+  partition: number;
+  percent: number;
 }
 
 /**
@@ -1365,12 +1382,16 @@ export interface Node {
    * an older version.
    */
   settings: Record<string, string>;
+  /** Null if the node is unreachable, has just started or runs an older version. */
+  usage?: NodeUsage | null;
+  /** The replicas that are being copied to the node. */
+  incoming_copies?: IncomingCopy[];
 }
 
 export interface NodeProblem {
   /**
-   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-   * `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `refused`, `drained`, `mismatch`, `damage`,
+   * `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -1379,6 +1400,18 @@ export interface NodeProblem {
   advice: string;
   /** Other nodes should lead while the problem lasts. */
   unfit: boolean;
+}
+
+/** How busy a node was, measured over five seconds. */
+export interface NodeUsage {
+  /** Null if unknown. */
+  cpu_cores: Utilization | null;
+  /** Resident memory; null if unknown. */
+  memory_bytes: Utilization | null;
+  /** New events of the partitions that the node leads. */
+  events_per_second: number;
+  /** Successful deliveries. */
+  deliveries_per_second: number;
 }
 
 /** Why an event was not sent to a webhook, by the settings that the webhook had when the event arrived. */
@@ -2613,6 +2646,13 @@ export interface UnsentEvents {
 export interface UseCurrentPluginsRequest {
   /** Change nothing, and only describe the waiting deliveries. */
   dry_run?: boolean;
+}
+
+export interface Utilization {
+  /** The amount that the node's process uses. */
+  used: number;
+  /** The amount that its container or machine allows. */
+  limit: number;
 }
 
 export interface Verification {

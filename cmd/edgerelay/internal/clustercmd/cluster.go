@@ -243,7 +243,9 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			nodes.Row(cli.StripControl(n.ID), status, cli.StripControl(n.Address), cli.StripControl(n.APIAddress), cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free, cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)), cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))))
 		}
 		nodes.Flush() // w is a buffer
+		printUsage(w, c.Nodes)
 		printProblems(s, w, c.Nodes)
+		printWarnings(w, c.Warnings)
 		if c.PausedSince != nil {
 			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run %s\n",
 				cli.LocalTime(*c.PausedSince), s.Command("cluster", "resume"))
@@ -297,6 +299,13 @@ func printProblems(s *cli.Session, w io.Writer, nodes []client.Node) {
 		for _, p := range n.Problems {
 			fmt.Fprintln(w, cli.StripControl(n.ID+": "+s.CompleteCommands(problemText(p))))
 		}
+	}
+}
+
+// printWarnings prints a paragraph for each warning.
+func printWarnings(w io.Writer, warnings []client.ClusterWarning) {
+	for _, warning := range warnings {
+		fmt.Fprintf(w, "\nwarning: %s\n", cli.StripControl(warning.Message+"; "+warning.Advice))
 	}
 }
 

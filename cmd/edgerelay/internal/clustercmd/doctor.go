@@ -187,6 +187,9 @@ func (f *findings) cluster(c *client.Cluster) {
 		}
 		f.certificates(&n, c.Date)
 	}
+	for _, w := range c.Warnings {
+		f.add(w.Kind, "warning", "%s; %s", w.Message, w.Advice)
+	}
 	f.settings(c.Nodes)
 	if len(versions) > 1 {
 		f.add("versions", "warning", "the nodes run %d different versions: finish the upgrade", len(versions))

@@ -29,19 +29,40 @@ func (c *clusterRemoveCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err := s.RemoveNode(ctx, c.Node, c.Force); err != nil {
 		return err
 	}
-	told, left := c.printRemaining(s, now, ""), false
+
+	now, err = c.waitRemoved(ctx, s, now)
+	if err != nil {
+		return err
+	}
+
+	printWarnings(s.Err, now.Warnings)
+	return s.PrintDone("removed", c.Node)
+}
+
+// waitRemoved prints the progress until the node is gone, and returns the last known state of the cluster.
+func (c *clusterRemoveCmd) waitRemoved(
+	ctx context.Context, s *cli.Session, last *client.Cluster,
+) (*client.Cluster, error) {
+	needsNode := func(p client.Partition) bool { return slices.Contains(p.Replicas, c.Node) || p.Moving }
+	printed := c.printRemaining(s, last, "")
+	emptied := false
+
 	for {
-		if now, err = s.GetCluster(ctx); err != nil && left && ctx.Err() == nil {
-			return s.PrintDone("removed", c.Node) // the command was connected to the removed node, which has stopped
-		} else if err != nil {
-			return errLostNode(ctx, "the removal of "+c.Node+" continues", err)
+		now, err := s.GetCluster(ctx)
+		switch {
+		case err != nil && emptied && ctx.Err() == nil:
+			return last, nil // the command was connected to the removed node, which has stopped
+		case err != nil:
+			return nil, errLostNode(ctx, "the removal of "+c.Node+" continues", err)
+		case c.find(now) == nil:
+			return now, nil
 		}
-		if c.find(now) == nil {
-			return s.PrintDone("removed", c.Node)
-		}
-		told, left = c.printRemaining(s, now, told), !slices.ContainsFunc(now.Partitions, func(p client.Partition) bool { return slices.Contains(p.Replicas, c.Node) || p.Moving })
+
+		last = now
+		printed = c.printRemaining(s, now, printed)
+		emptied = !slices.ContainsFunc(now.Partitions, needsNode)
 		if err := poll.Sleep(ctx, removalLook); err != nil {
-			return err
+			return nil, err
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
@@ -25,5 +26,25 @@ func TestRemovalThroughANodeThatEnds(t *testing.T) {
 			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n4","status":"ready"}],"partitions":[{"id":1,"leader":"n1","replicas":["n1","n4"]}]}}`)
 		}))
 		clitest.Run(t, server.URL, "cluster", "remove", "n4").Want(t, 1, "the removal of n4 continues, but this node no longer responds. Use --server")
+	})
+}
+
+func TestRemovalAndDoctorNameAZoneWithAMajority(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		first := servertest.FreeAddress()
+		n := servertest.Start(t, "--node-id", "a1", "--zone", "a", "--cluster-addr", first)
+		added := map[string]*servertest.Node{}
+		for _, id := range []string{"b1", "c1", "a2"} {
+			added[id] = servertest.Start(t, "--node-id", id, "--zone", id[:1], "--join", first)
+			n.Settled(t, min(len(n.Cluster(t).Nodes), 3))
+		}
+		if warnings := n.Cluster(t).Warnings; len(warnings) > 0 {
+			t.Errorf("with three zones: %v", warnings)
+		}
+
+		for _, command := range []string{"cluster remove c1", "cluster status", "doctor"} {
+			clitest.Run(t, n.URL, strings.Fields(command)...).Want(t, 0, "zone a (a1, a2) holds a majority")
+		}
+		_ = added["c1"].Failure() // a removed node ends with an error
 	})
 }

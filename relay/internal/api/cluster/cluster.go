@@ -87,6 +87,13 @@ type nodeJSON struct {
 	Problems    []nodeProblemJSON `json:"problems"`
 	// Settings has the settings that must be the same on all nodes, by flag.
 	Settings map[string]string `json:"settings"`
+	Usage    *relay.NodeUsage  `json:"usage"`
+	Copies   []copyJSON        `json:"incoming_copies"`
+}
+
+type copyJSON struct {
+	Partition uint32 `json:"partition"` // 0: the metadata group
+	Percent   int    `json:"percent"`
 }
 
 type nodeProblemJSON struct {
@@ -138,6 +145,7 @@ type clusterJSON struct {
 	ExceededShares  []exceededShareJSON   `json:"exceeded_shares"`
 	LastBackupAt    *string               `json:"last_backup_at"`
 	SecretKeyID     string                `json:"secret_key_id"`
+	Warnings        []warningJSON         `json:"warnings"`
 }
 
 type exceededShareJSON struct {
@@ -181,6 +189,7 @@ func (h Handler) Get() error {
 	}
 	s.LastBackupAt = web.TimeOrNull(lastBackup)
 	s.SecretKeyID = h.Node.Keyring.ID()
+	s.Warnings = web.OrEmpty(warnings(nodes, placed))
 	s.ExceededShares = h.exceededShares(nodes)
 	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
 	for i, d := range deleted {
@@ -338,6 +347,7 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		Zone: n.Node.Zone, Status: "unreachable", CannotReach: web.OrEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving,
 		Certificates: []certificateJSON{}, Distrusts: []string{}, WithoutJoin: n.WithoutJoin,
 		Drained: n.Node.Drained, Problems: []nodeProblemJSON{}, Settings: map[string]string{},
+		Usage: n.Usage, Copies: []copyJSON{},
 	}
 	maps.Copy(s.Settings, n.Settings)
 	for _, p := range n.Problems {
@@ -371,6 +381,9 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		}
 		if g.Voter {
 			s.Voters++
+		}
+		if g.SnapshotPercent != nil {
+			s.Copies = append(s.Copies, copyJSON{g.Group, *g.SnapshotPercent})
 		}
 	}
 	return s

@@ -275,7 +275,7 @@ func TestWaitingPublishesShareAnEntry(t *testing.T) {
 		applied.Store(&open)
 		var entries atomic.Int64
 		s := replicatest.OpenServiceWith(t, vfs.NewMem(), func(o *replica.Options, using *replica.Consumers) {
-			o.Committed = func(time.Duration) { entries.Add(1) }
+			o.Committed = func([]partitionstate.Accepted, time.Duration) { entries.Add(1) }
 			using.OnApplied = func() { <-*applied.Load() }
 		})
 		defer s.Close(t)

@@ -69,10 +69,12 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate
 	if err != nil {
 		return nil, peer.APIError(err)
 	}
+
+	accepted := result.(*partitionstate.Result).Accepted
 	if committed := p.opt.Committed; committed != nil {
-		committed(time.Since(since))
+		committed(accepted, time.Since(since))
 	}
-	return result.(*partitionstate.Result).Accepted, nil
+	return accepted, nil
 }
 
 // totalsWait limits how long the first publish waits for the totals.

@@ -38,7 +38,7 @@ type Options struct {
 	Cores            *cputurn.Cores       // on which batches are matched; nil: no limit
 	Fatal            func(error)          // stops the node
 	// Committed is called after each commit of published events, with the time that it took; nil: nothing is.
-	Committed func(took time.Duration)
+	Committed func(results []partitionstate.Accepted, took time.Duration)
 }
 
 // host is the node on which the partitions run.

@@ -37,6 +37,8 @@ type Status struct {
 	Settings func() map[string]string
 	// Egress returns the problem of this node in reaching receivers, or nil. Set it before Start, or leave it nil.
 	Egress func() *relay.NodeProblem
+	// Usage is the latest measurement of this node. Package server stores it.
+	Usage atomic.Pointer[relay.NodeUsage]
 
 	diskProbation   probation
 	egressProbation probation
@@ -105,6 +107,7 @@ func (s *Status) status() *relay.NodeStatus {
 		Refusals:    s.Refusals.Recent(),
 		Problems:    s.Problems(),
 		Syncs:       relay.SyncTimes(s.Node.SyncTimes()),
+		Usage:       s.Usage.Load(),
 	}
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.

@@ -17,21 +17,22 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
-"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ConfirmBackupRequest", "CreateKeyRequest",
-"CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary", "DeletedFailures",
-"Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed", "DismissedEvents",
-"DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError", "EventType",
-"ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery", "GetTotalsQuery",
-"GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt", "Key", "KeyWithKey",
-"LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery",
-"ListCustomersQuery", "ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery",
-"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery",
-"ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NotSent", "OAuth2",
-"Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
-"PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
-"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
-"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
-"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
+"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterWarning", "ConfirmBackupRequest",
+"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
+"DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
+"DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
+"EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
+"GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "IncomingCopy", "Job",
+"JobResults", "Jwt", "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery",
+"ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery", "ListCustomersQuery", "ListEventsQuery",
+"ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
+"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition",
+"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition",
+"Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound",
+"PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun",
+"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
+"PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery", "Problem",
+"PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
 "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
 "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "ResendUnsentEventsRequest",
 "Retention", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
@@ -39,9 +40,9 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
 "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
 "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
-"TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest", "Verification", "VerificationStatus",
-"VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook",
-"WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest", "Utilization", "Verification",
+"VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries",
+"Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -309,6 +310,8 @@ class Cluster(TypedDict):
     """The leader of the metadata group, which stores webhooks, API keys, event types and plugins."""
     nodes: list[Node]
     partitions: list[Partition]
+    warnings: NotRequired[list[ClusterWarning]]
+    """Risks in the layout of the cluster."""
     replicas: Literal[3, 5]
     """How many replicas each partition has if there are enough nodes."""
     deliveries_paused_since: str | None
@@ -327,6 +330,15 @@ class Cluster(TypedDict):
     """The id of the key in secret.key that encrypts secrets. It is not secret."""
     last_backup_at: str | None
     """When the last confirmed backup began; null if there is none."""
+
+
+class ClusterWarning(TypedDict):
+    kind: str
+    """`zone` or `replicas`. Later versions may add kinds."""
+    message: str
+    """What is at risk."""
+    advice: str
+    """What the operator should do."""
 
 
 class ConfirmBackupRequest(TypedDict):
@@ -800,6 +812,12 @@ class InboundRequest(TypedDict):
     """The size of the body."""
     address: str
     """The IP address of the sender."""
+
+
+class IncomingCopy(TypedDict):
+    partition: int
+    """0 is the metadata group."""
+    percent: int
 
 
 class Job(TypedDict):
@@ -1358,12 +1376,16 @@ class Node(TypedDict):
     """The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or
     runs an older version.
     """
+    usage: NotRequired[NodeUsage | None]
+    """Null if the node is unreachable, has just started or runs an older version."""
+    incoming_copies: NotRequired[list[IncomingCopy]]
+    """The replicas that are being copied to the node."""
 
 
 class NodeProblem(TypedDict):
     kind: str
-    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-    `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `refused`, `drained`, `mismatch`, `damage`,
+    `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -1371,6 +1393,19 @@ class NodeProblem(TypedDict):
     """What the operator should do."""
     unfit: bool
     """Other nodes should lead while the problem lasts."""
+
+
+class NodeUsage(TypedDict):
+    """How busy a node was, measured over five seconds."""
+
+    cpu_cores: Utilization | None
+    """Null if unknown."""
+    memory_bytes: Utilization | None
+    """Resident memory; null if unknown."""
+    events_per_second: float
+    """New events of the partitions that the node leads."""
+    deliveries_per_second: float
+    """Successful deliveries."""
 
 
 class NotSent(TypedDict):
@@ -2549,6 +2584,13 @@ class UnsentEvents(TypedDict):
 class UseCurrentPluginsRequest(TypedDict):
     dry_run: NotRequired[bool]
     """Change nothing, and only describe the waiting deliveries."""
+
+
+class Utilization(TypedDict):
+    used: float
+    """The amount that the node's process uses."""
+    limit: float
+    """The amount that its container or machine allows."""
 
 
 class Verification(TypedDict):

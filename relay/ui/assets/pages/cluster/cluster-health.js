@@ -104,6 +104,11 @@ function sentence(/** @type {string} */ text) {
   return text.replace(/^[a-z](?=[a-z]*[ ,])/, letter => letter.toUpperCase()).replace(/([^.])$/, '$1.');
 }
 
+/** withAdvice returns the text of a problem or a warning. */
+export function withAdvice(/** @type {{message: string, advice: string}} */ {message, advice}) {
+  return `${sentence(message)} ${sentence(advice)}`;
+}
+
 /** nodeState returns the word for a node's badge. */
 export function nodeState(/** @type {Node} */ {status, leaving, drained, problems = []}) {
   if (leaving) return 'leaving';
@@ -138,7 +143,7 @@ export function nodeFaults({cannot_reach, disk_short, certificates, clock_offset
   );
 
   return [
-    ...others.map(p => `${sentence(p.message)} ${sentence(p.advice)}`),
+    ...others.map(withAdvice),
     cannot_reach.length > 0 && `Can’t reach ${cannot_reach.join(', ')}`,
     disk_short && 'Almost no disk space left',
     ...certificates.map(c => certificateFault(c)),

@@ -1,8 +1,19 @@
 // The Cluster page: nodes, partitions, who leads them, and what the next failure would do.
-import {html, useState, useApi, useInterval, Text, bytes, count, hasRole} from '../../kit.js';
+import {
+  html,
+  useState,
+  useApi,
+  useInterval,
+  Text,
+  bytes,
+  count,
+  percent,
+  rateText,
+  hasRole,
+} from '../../kit.js';
 import {Badge, Empty, Loaded, Panel} from '../../components/parts.js';
 import {Code} from '../../components/code.js';
-import {clusterHealth, nodeFaults, nodeState} from './cluster-health.js';
+import {clusterHealth, nodeFaults, nodeState, withAdvice} from './cluster-health.js';
 import {dialogs} from './cluster-dialogs.js';
 import {LeaderMap} from './leader-map.js';
 
@@ -26,17 +37,19 @@ export function Cluster() {
     <${Partition} key=${p.id} p=${p} onTransfer=${canChange && (() => setDialog({kind: 'transfer', partition: p}))}/>`;
   return html`<div class="page">
     <div class="head">
-      <div class="grow"><h1>Cluster</h1><p class="sub">Nodes, partition leaders and replication lag</p></div>
+      <div class="grow"><h1>Cluster</h1><p class="sub">Nodes, their load, partition leaders and replication lag</p></div>
       ${canChange && html`<button onClick=${() => setDialog({kind: 'rebalance'})}>Rebalance</button>`}
     </div>
     <${Loaded} of=${cluster}>${c => html`
       <${Health} cluster=${c}/>
-      <${Panel} title="Partition leaders" actions=${mapKey} flush><${LeaderMap} cluster=${c}/></>
+      ${c.warnings?.map(w => html`<div class="note warn"><${Text}>${withAdvice(w)}</></div>`)}
       <${Panel} title="Nodes" flush><table>
-        <thead><tr><th>Node</th><th>Status</th><th class="hide">Zone</th><th class="num hide">Leader of</th>
-          <th class="num hide">Replicas</th><th class="num hide">Disk free</th><th class="hide">Version</th>
+        <thead><tr><th>Node</th><th>Status</th><th class="num hide">CPU</th><th class="num hide">Memory</th>
+          <th class="num hide">Events</th><th class="num hide">Deliveries</th><th class="num hide">Leader of</th>
+          <th class="num hide">Disk free</th>
           ${canChange && actionHead}</tr></thead>
         <tbody>${c.nodes.map(node)}</tbody></table></>
+      <${Panel} title="Partition leaders" actions=${mapKey} flush><${LeaderMap} cluster=${c}/></>
       <${Panel} title="Partitions" flush><table>
         <thead><tr><th>Partition</th><th>Leader</th><th class="num hide">Term</th><th class="num hide">Log index</th>
           <th class="num">Pending</th><th class="num hide">Lag (entries)</th>${canChange && actionHead}</tr></thead>
@@ -63,16 +76,39 @@ const SingleNode = () => html`<${Panel}><${Empty} title="Running on one node">
   --cluster-ca ca.pem --cluster-cert node-1.pem --cluster-key node-1.key \\
   --join-token-file join.token`}</></></>`;
 
+const Figure = ({value, note}) => html`<td class="num hide one">
+  ${value ?? '–'}${note && html`<div class="soft small">${note}</div>`}</td>`;
+
+const cores = n => `${n.toLocaleString()} ${n === 1 ? 'core' : 'cores'}`;
+
+// Usage shows dashes for a node that is unreachable or runs an older version.
+function Usage({usage}) {
+  const cpu = usage?.cpu_cores;
+  const memory = usage?.memory_bytes;
+
+  return html`
+    <${Figure} value=${cpu && percent(cpu.used / cpu.limit)} note=${cpu && 'of ' + cores(cpu.limit)}/>
+    <${Figure} value=${memory && bytes(memory.used)} note=${memory && 'of ' + bytes(memory.limit)}/>
+    <${Figure} value=${usage && rateText(usage.events_per_second)}/>
+    <${Figure} value=${usage && rateText(usage.deliveries_per_second)}/>`;
+}
+
+function IncomingCopy({copy}) {
+  const label = copy.partition === 0 ? 'Copying metadata' : `Copying partition ${copy.partition}`;
+  return html`<div class="small">${label}: ${copy.percent}%
+    <progress max="100" value=${copy.percent} aria-label=${label}/></div>`;
+}
+
 const Node = ({n, onRemove}) => html`<tr>
-  <td class="rest"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
+  <td class="rest node-name"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
+    <div class="soft small clip"><${Text}>${[n.zone, n.version].filter(Boolean).join(' · ')}</></div>
+    ${n.incoming_copies?.map(copy => html`<${IncomingCopy} key=${copy.partition} copy=${copy}/>`)}
     ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
   </td>
   <td><${Badge} is=${nodeState(n)}/></td>
-  <td class="hide"><${Text}>${n.zone || '–'}</></td>
-  <td class="num hide">${count(n.leaders)}</td>
-  <td class="num hide">${count(n.voters)}</td>
+  <${Usage} usage=${n.usage}/>
+  <${Figure} value=${count(n.leaders)} note=${'votes in ' + count(n.voters)}/>
   <td class="num hide">${n.disk_free_bytes == null ? '–' : bytes(n.disk_free_bytes)}</td>
-  <td class="hide one">${n.version}</td>
   ${
     onRemove &&
     html`<td class="num">
@@ -81,7 +117,8 @@ const Node = ({n, onRemove}) => html`<tr>
 
 const Partition = ({p, onTransfer}) => html`<tr>
   <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>
-  <td>${p.leader ? html`<${Text}>${p.leader}</>` : html`<${Badge} is="no leader"/>`}</td>
+  <td>${p.leader ? html`<${Text}>${p.leader}</>` : html`<${Badge} is="no leader"/>`}
+    ${p.moving && html`<div class="soft small">Replicas are moving</div>`}</td>
   <td class="num hide">${count(p.term)}</td>
   <td class="num hide">${count(p.applied_index)}</td>
   <td class="num">${count(p.backlog)}</td>
