@@ -127,6 +127,13 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	partitions := gauge("partitions", "Partitions of the cluster. Open ones accept events; closed ones only deliver what they hold.", "state")
 	partitions(float64(accepting.ActivePartitions), "open")
 	partitions(float64(accepting.Closed), "closed")
+
+	missing := gauge("replicas_missing",
+		"Replicas that are absent, unreachable or incomplete, in the partitions that this node leads.", "state")
+	ofOpen, ofClosed := n.replicas.Cluster.MissingReplicas()
+	missing(float64(ofOpen), "open")
+	missing(float64(ofClosed), "closed")
+
 	offset := gauge("clock_offset_seconds", "How far a node's clock is ahead of the other nodes' clocks. Reported by the leader of the metadata group.", "node")
 	for id, ahead := range n.replicas.Cluster.ClockOffsets() {
 		offset(ahead.Seconds(), id)

@@ -44,6 +44,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't reach {{ $value }} other nodes"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaynodeunreachable
+      - alert: EdgerelayReplicasMissing
+        # Leaders report the metric. The sum keeps the alert firing when a leader changes.
+        expr: 'sum by (job, cluster, namespace, service, state) (edgerelay_replicas_missing) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} replicas of {{ $labels.state }} partitions are missing"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreplicasmissing
       - alert: EdgerelayNodeRestarts
         expr: 'changes(process_start_time_seconds{job="edgerelay"}[30m]) >= 3'
         labels: {severity: warning}

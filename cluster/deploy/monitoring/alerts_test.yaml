@@ -85,6 +85,20 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="EdgerelayWebhooksNeedAttention"}', value: 1}]
 
+  # Replicas are missing during a restart, which causes no alert. Then they stay missing, while the leader changes.
+  - name: breaks
+    interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x30 1x70'}
+      - {series: 'edgerelay_replicas_missing{instance="a", state="open"}', values: '0x30 1 1 0 2 2 2 0x9'}
+      - {series: 'edgerelay_replicas_missing{instance="b", state="open"}', values: '0x30 0 0 0 0 0 0 2x9'}
+      - {series: 'edgerelay_replicas_missing{instance="b", state="closed"}', values: '0x30 0x70'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[38m])', eval_time: 38m, exp_samples: []}
+      - expr: 'count by (alertname, state) (ALERTS{alertstate="firing"})'
+        eval_time: 39m
+        exp_samples: [{labels: '{alertname="EdgerelayReplicasMissing", state="open"}', value: 1}]
+
   # All nodes vanish from the targets.
   - name: breaks
     interval: 1m
