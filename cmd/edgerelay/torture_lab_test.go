@@ -209,7 +209,12 @@ func (l *lab) cluster(i int) *client.Cluster {
 	return c
 }
 
-// leaders returns the nodes that lead the partitions and the metadata group.
+// openOf returns the open partitions. A slow copy to a wiped disk replaces them with as many new ones.
+func openOf(c *client.Cluster) []client.Partition {
+	return slices.DeleteFunc(slices.Clone(c.Partitions), func(p client.Partition) bool { return p.State != "open" })
+}
+
+// leaders returns the nodes that lead the open partitions and the metadata group.
 func (l *lab) leaders() (partitions []int, meta int) {
 	l.Helper()
 	l.until("leaders", func() bool {
@@ -218,7 +223,7 @@ func (l *lab) leaders() (partitions []int, meta int) {
 			return false
 		}
 		partitions, meta = nil, l.index(c.MetaLeader)
-		for _, p := range c.Partitions {
+		for _, p := range openOf(c) {
 			partitions = append(partitions, l.index(p.Leader))
 		}
 		return meta >= 0 && !slices.Contains(partitions, -1)
@@ -248,7 +253,7 @@ func (l *lab) holders(partition int) (nodes []int) {
 		if c == nil {
 			return false
 		}
-		for _, name := range c.Partitions[partition].Replicas {
+		for _, name := range openOf(c)[partition].Replicas {
 			nodes = append(nodes, l.index(name))
 		}
 		return true
@@ -265,7 +270,11 @@ func (l *lab) transfer(partition, from int) {
 func (l *lab) transferTo(partition, to int) {
 	l.Helper()
 	l.until("a transfer", func() bool {
-		_, err := l.api(to).TransferPartition(l.Context(), partition+1, child.NodeName(to))
+		c := l.cluster(to)
+		if c == nil {
+			return false
+		}
+		_, err := l.api(to).TransferPartition(l.Context(), openOf(c)[partition].ID, child.NodeName(to))
 		return err == nil
 	})
 }

@@ -21,7 +21,8 @@ func TestClusterOfOneGrows(t *testing.T) {
 		third := servertest.Start(t, "--node-id", "node-3", "--join", address, "--bootstrap-expect", "3")
 		second.Settled(t, 3)
 		servertest.Eventually(t, "every node to vote", func() bool {
-			return !slices.ContainsFunc(second.Cluster(t).Nodes, func(n client.Node) bool { return n.Voters != 2 })
+			c := second.Cluster(t)
+			return !slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.Voters != len(c.Partitions)+1 })
 		})
 
 		first.Kill()
