@@ -58,6 +58,9 @@ type resultRow struct {
 		P99MS      float64 `json:"p99_ms"`
 		floorMS    float64 // of the p99, from the machine's own stalls
 	} `json:"open"`
+
+	answerP50MS  float64
+	coresPerNode float64
 }
 
 type throughputReport struct {
@@ -191,10 +194,16 @@ func (r *Runner) printf(format string, args ...any) { fmt.Fprintf(os.Stderr, for
 
 // start starts a node, or a cluster if the command asks for one.
 func (r *Runner) start(ctx context.Context, flags ...string) (*child.Cluster, error) {
-	if r.cmd.DebugAddr != "" {
-		flags = append(flags, "--debug-addr", strings.Replace(r.cmd.DebugAddr, "127.0.0.1", "127.0.0.{number}", 1))
-	}
+	flags = append(flags, debugFlags(r.cmd.DebugAddr)...)
 	return startNodesOf(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
+}
+
+// debugFlags returns the flags that give each node its own address for profiles, or none if address is empty.
+func debugFlags(address string) []string {
+	if address == "" {
+		return nil
+	}
+	return []string{"--debug-addr", strings.Replace(address, "127.0.0.1", "127.0.0.{number}", 1)}
 }
 
 // runLoad runs the load generator as a separate process.

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
@@ -29,28 +27,13 @@ type compareCmd struct {
 	DataDir  string        `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
 }
 
-// contender is a program with its nodes.
+// contender is a node or a cluster that takes turns with others.
 type contender struct {
-	program string
-	nodes   *child.Cluster
-	load    *workload
-	events  int         // of the next slice
-	slices  []resultRow // the first one is the warm-up
-}
-
-// figures has what is compared, with its unit.
-var figures = []struct {
-	name, format string
-	of           func(*resultRow) float64
-}{
-	{"delivered/s", "%.0f", func(r *resultRow) float64 { return r.DeliveredPerS }},
-	{"node CPU per delivery", "%.1f µs", func(r *resultRow) float64 { return r.CPUPerDeliveryUS }},
-	{"written per delivery", "%.0f B", func(r *resultRow) float64 { return r.BytesPerDelivery }},
-	{"RSS of a node", "%.0f MB", func(r *resultRow) float64 { return r.RSSMB }},
-	{"202 p99", "%.1f ms", func(r *resultRow) float64 { return r.AnswerP99MS }},
-	{"delivery p50", "%.1f ms", func(r *resultRow) float64 { return r.Open.P50MS }},
-	{"p99", "%.1f ms", func(r *resultRow) float64 { return r.Open.P99MS }},
-	{"p99 of the machine", "%.1f ms", func(r *resultRow) float64 { return r.Open.floorMS }},
+	name   string
+	nodes  *child.Cluster
+	load   *workload
+	events int         // of the next slice
+	slices []resultRow // the first one is the warm-up
 }
 
 // Run prints the median of each figure, and the median of its ratio to the first contender in the same round. It fails
@@ -72,23 +55,32 @@ func (c *compareCmd) Run(ctx context.Context) error {
 				return fmt.Errorf("%s: %w", program, err)
 			}
 			defer remove(nodes)
-			x := &contender{program: program, nodes: nodes, events: max(2000/c.Fanout, 1)}
+			x := &contender{name: program, nodes: nodes, events: max(2000/c.Fanout, 1)}
 			if err := c.prepare(ctx, b, x); err != nil {
 				return fmt.Errorf("%s: %w", program, err)
 			}
 			all = append(all, x)
 		}
 	}
+
+	if err := c.takeTurns(ctx, b, all); err != nil {
+		return err
+	}
+	c.print(all)
+	return nil
+}
+
+// takeTurns gives each contender a warm-up, and a slice in every round.
+func (c *compareCmd) takeTurns(ctx context.Context, b *Runner, all []*contender) error {
 	order := slices.Clone(all)
 	for range 1 + c.Rounds {
 		for _, x := range order {
 			if err := c.measure(ctx, b, x); err != nil {
-				return fmt.Errorf("%s: %w", x.program, err)
+				return fmt.Errorf("%s: %w", x.name, err)
 			}
 		}
 		slices.Reverse(order)
 	}
-	c.print(all)
 	return nil
 }
 
@@ -124,6 +116,7 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 	}
 	w.sum()
 	w.row.Open.P50MS, w.row.Open.P99MS, w.row.Open.floorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
+	w.row.coresPerNode = w.cpu / w.arriving / float64(len(x.nodes.Nodes))
 	x.slices = append(x.slices, w.row)
 	x.events = max(int(w.row.AcceptedPerS*c.Slice.Seconds()), 1)
 	return nil
@@ -132,29 +125,10 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 func (c *compareCmd) print(all []*contender) {
 	fmt.Printf("Webhooks per event: %d, events per request: %d. Medians of %d slices of %v, and ratios\n\n",
 		c.Fanout, c.Batch, c.Rounds, c.Slice)
-	figures := figures
-	if c.Rate == 0 {
-		figures = figures[:len(figures)-1] // the machine's stalls are only measured at a fixed rate
+
+	columns := []figure{deliveredPerS, cpuPerDelivery, bytesWritten, nodeRSS, answerP99, deliveryP50, deliveryP99}
+	if c.Rate > 0 {
+		columns = append(columns, machineP99) // the machine's stalls are only measured at a fixed rate
 	}
-	fmt.Print("| program | nodes |")
-	for _, f := range figures {
-		fmt.Printf(" %s |", f.name)
-	}
-	fmt.Println("\n| --- |" + strings.Repeat(" ---: |", 1+len(figures)))
-	for _, x := range all {
-		fmt.Printf("| %s | %d |", x.program, len(x.nodes.Nodes))
-		for _, f := range figures {
-			var values, ratios []float64
-			for i := range x.slices[1:] {
-				value, base := f.of(&x.slices[1+i]), f.of(&all[0].slices[1+i])
-				values, ratios = append(values, value), append(ratios, value/base)
-			}
-			ratios = slices.DeleteFunc(ratios, func(r float64) bool { return math.IsNaN(r) || math.IsInf(r, 0) })
-			if fmt.Printf(" "+f.format, median(values)); len(ratios) > 0 {
-				fmt.Printf(" (%.2f)", median(ratios))
-			}
-			fmt.Print(" |")
-		}
-		fmt.Println()
-	}
+	printFigures("program", all, columns, func(f figure, x *contender) []float64 { return f.ratios(x, all[0]) })
 }

@@ -28,7 +28,7 @@ import (
 // counts towards the latency, whatever its cause.
 type loadCmd struct {
 	Target string
-	Also   []string `help:"Other nodes (HOST:PORT,…). Connections are spread over all nodes."`
+	Also   []string `help:"Other nodes (HOST:PORT,…). Requests go to all nodes in turn."`
 	Bare   string   `help:"Signing secret. With it, the target is a receiver instead of a node."`
 	Event  string   `default:"order.created"`
 	Events int      `required:""`
@@ -68,7 +68,7 @@ type loadResult struct {
 
 type loadGenerator struct {
 	cmd     *loadCmd
-	client  *fasthttp.HostClient
+	nodes   []*fasthttp.HostClient
 	api     *client.Client // only with --client
 	path    string
 	data    []byte
@@ -88,9 +88,9 @@ func (c *loadCmd) Run(ctx context.Context) error {
 		return err
 	}
 	sample, _ := catalogue.BuiltIn("order.created")
-	l := &loadGenerator{
-		cmd: c, client: &fasthttp.HostClient{Addr: strings.Join(append(c.Also, u.Host), ","), MaxConns: c.Conns, ReadTimeout: time.Minute}, path: c.Target,
-		data: sample.Sample, took: make([][]uint32, c.Conns), start: time.Now(),
+	l := &loadGenerator{cmd: c, path: c.Target, data: sample.Sample, took: make([][]uint32, c.Conns), start: time.Now()}
+	for _, address := range append(c.Also, u.Host) {
+		l.nodes = append(l.nodes, &fasthttp.HostClient{Addr: address, MaxConns: c.Conns, ReadTimeout: time.Minute})
 	}
 	if c.Kilobyte {
 		l.data = []byte(kilobyteOrder)
@@ -154,8 +154,9 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 		if l.cmd.Rate > 0 {
 			before = due
 		}
+		node := l.nodes[first/l.cmd.Batch%len(l.nodes)]
 		for {
-			if err := l.client.Do(req, resp); err != nil {
+			if err := node.Do(req, resp); err != nil {
 				return err
 			}
 			code := resp.StatusCode()

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -28,6 +29,7 @@ type workload struct {
 	pad      int    // random bytes in each event
 	kilobyte bool   // events have 1 KB instead of 0.5 KB
 	client   string // how the Go client publishes: single or collect; "": it is not used
+	conns    int    // of the load generator; 0: as the command says
 
 	runs                 float64
 	events, deliveries   float64
@@ -142,6 +144,7 @@ func (r *Runner) observe(
 	w.arriving += float64(seen.LastUS-sent.StartUS) / 1e6
 	w.cpu += (after.CPU - before.CPU).Seconds()
 	w.written += float64(after.Written - before.Written)
+	w.row.answerP50MS += sent.P50MS
 	w.row.AnswerP99MS += sent.P99MS
 	w.row.Refused += sent.Refused
 	w.row.RSSMB = float64(after.RSS) / (1 << 20) / float64(len(nodes.Nodes))
@@ -153,6 +156,7 @@ func (r *Runner) observe(
 func (w *workload) sum() {
 	w.row.AcceptedPerS = w.events / w.publishing
 	w.row.DeliveredPerS = w.deliveries / w.arriving
+	w.row.answerP50MS /= w.runs
 	w.row.AnswerP99MS /= w.runs
 	w.row.CPUPerDeliveryUS = w.cpu * 1e6 / w.deliveries
 	w.row.BytesPerDelivery = w.written / w.deliveries
@@ -168,7 +172,7 @@ func (r *Runner) Run(ctx context.Context, nodes *child.Cluster, w *workload, eve
 	if rate > 0 {
 		defer r.Stalls.watch()()
 	}
-	conns := r.cmd.Conns
+	conns := cmp.Or(w.conns, r.cmd.Conns)
 	if w.client != "" {
 		conns = clientGoroutines
 	}

@@ -51,10 +51,11 @@ func startNodesOf(ctx context.Context, program, parent string, size int, flags .
 	return nodes, nil
 }
 
-// settled reports whether every partition has its planned replicas and its preferred leader.
+// settled reports whether every partition has its planned replicas, and every open one its preferred leader.
 func settled(c *client.Cluster) bool {
 	return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
-		return p.Moving || len(p.Replicas) > 3 || p.Leader != p.Replicas[0]
+		awaitsLeader := p.Leader == "" || p.State == "open" && p.Leader != p.Replicas[0]
+		return p.Moving || len(p.Replicas) > 3 || p.State == "coming" || awaitsLeader
 	})
 }
 
@@ -64,7 +65,7 @@ func remove(nodes *child.Cluster) {
 	_ = os.RemoveAll(nodes.Dir) // a temporary directory that stays behind doesn't make the measurement fail
 }
 
-// publish runs the load generator with the given flags. Its connections are spread over the nodes.
+// publish runs the load generator with the given flags. Its requests go to the nodes in turn.
 func publish(ctx context.Context, nodes []*child.Process, conns, batch int, flags ...string) (*loadResult, error) {
 	path := "/api/events"
 	if batch > 1 {

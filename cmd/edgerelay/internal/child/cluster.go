@@ -11,15 +11,20 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 )
 
 // Cluster is a cluster of nodes on loopback. Each node is a process of its own.
 type Cluster struct {
 	Dir     string
-	Peers   []string // their cluster addresses
-	Program string   // the executable that Start runs; empty: this program
-	flags   []string
+	Peers   []string      // their cluster addresses
+	Program string        // the executable that Start runs; empty: this program
+	Flags   []string      // as for StartCluster
+	Delay   time.Duration // between nodes, in each direction
 	Nodes   []*Process
+
+	advertised []string // by node: its address in Peers, or with a Delay that of its proxy
+	proxies    []net.Listener
 }
 
 // StartCluster starts size nodes that form a cluster, or a single node. In flags, {node} stands for the name of each
@@ -31,11 +36,22 @@ func StartCluster(ctx context.Context, dir string, size int, flags ...string) (*
 // StartClusterOf does the same as StartCluster with the nodes of another build. program is its executable, or "" for
 // this program.
 func StartClusterOf(ctx context.Context, program, dir string, size int, flags ...string) (*Cluster, error) {
-	c := &Cluster{Dir: dir, Program: program, flags: flags, Nodes: make([]*Process, size)}
-	var err error
-	if c.Peers, err = FreeAddresses(size); err != nil {
+	c := &Cluster{Dir: dir, Program: program, Flags: flags}
+	if err := c.Bootstrap(ctx, size); err != nil {
+		c.Stop()
 		return nil, err
 	}
+	return c, nil
+}
+
+// Bootstrap starts the first nodes of a cluster. The caller has to call Stop, also after an error.
+func (c *Cluster) Bootstrap(ctx context.Context, size int) error {
+	for range size {
+		if err := c.reserveNode(); err != nil {
+			return err
+		}
+	}
+
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	errs := make([]error, size)
@@ -48,11 +64,31 @@ func StartClusterOf(ctx context.Context, program, dir string, size int, flags ..
 		})
 	}
 	wg.Wait()
-	if err := errors.Join(errs...); err != nil {
-		c.Stop()
-		return nil, err
+	return errors.Join(errs...)
+}
+
+// reserveNode chooses the addresses of another node.
+func (c *Cluster) reserveNode() error {
+	free, err := FreeAddresses(1)
+	if err != nil {
+		return err
 	}
-	return c, nil
+
+	advertised := free[0]
+	if c.Delay > 0 {
+		proxy, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return err
+		}
+		go serveDelayed(proxy, free[0], c.Delay)
+		c.proxies = append(c.proxies, proxy)
+		advertised = proxy.Addr().String()
+	}
+
+	c.Peers = append(c.Peers, free[0])
+	c.advertised = append(c.advertised, advertised)
+	c.Nodes = append(c.Nodes, nil)
+	return nil
 }
 
 // given has the addresses that FreeAddresses returned, so that clusters that start at the same time get different ones.
@@ -95,10 +131,13 @@ func (c *Cluster) Start(ctx context.Context, i int) (err error) {
 func (c *Cluster) Args(i int) []string {
 	args := []string{"serve", "--data-dir", c.DataDir(i), "--http-addr", "127.0.0.1:0", "--log-format", "json", "--node-id", NodeName(i), "--cluster-addr", c.Peers[i]}
 	if len(c.Peers) > 1 {
-		args = append(args, "--join", strings.Join(c.Peers, ","), "--bootstrap-expect", fmt.Sprint(len(c.Peers)))
+		args = append(args, "--join", strings.Join(c.advertised, ","), "--bootstrap-expect", fmt.Sprint(len(c.Peers)))
+	}
+	if c.Delay > 0 {
+		args = append(args, "--advertise-addr", c.advertised[i])
 	}
 	own := strings.NewReplacer("{node}", NodeName(i), "{number}", fmt.Sprint(i+1))
-	for _, flag := range c.flags {
+	for _, flag := range c.Flags {
 		args = append(args, own.Replace(flag))
 	}
 	return args
@@ -109,13 +148,10 @@ func (c *Cluster) DataDir(i int) string { return filepath.Join(c.Dir, NodeName(i
 
 // Add starts another node, which joins the cluster.
 func (c *Cluster) Add(ctx context.Context) error {
-	address, err := FreeAddresses(1)
-	if err != nil {
+	if err := c.reserveNode(); err != nil {
 		return err
 	}
-	i := len(c.Nodes)
-	c.Peers, c.Nodes = append(c.Peers, address...), append(c.Nodes, nil)
-	return c.Start(ctx, i)
+	return c.Start(ctx, len(c.Nodes)-1)
 }
 
 // Stop stops all nodes.
@@ -127,6 +163,10 @@ func (c *Cluster) Stop() {
 		}
 	}
 	wg.Wait()
+
+	for _, proxy := range c.proxies {
+		proxy.Close()
+	}
 }
 
 // Index returns the index of the node with that name, or -1.
