@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -66,13 +65,7 @@ func startGrown(t testing.TB, flags []string) *Node {
 // Grow adds nodes until the cluster has a size, and waits until it has an open partition for each.
 func (c *Cluster) Grow(size int) {
 	c.t.Helper()
-	nodes := make([]*Node, size)
-	for i := len(c.nodes); i < size; i++ {
-		own := []string{"--node-id", nodeName(i), "--join", c.join}
-		nodes[i] = newNode(c.t, c.t.TempDir(), vfs.NewCrashableMem(), append(own, c.flags...))
-		c.nodes = append(c.nodes, atomic.Pointer[Node]{})
-	}
-	c.start(nodes)
+	c.AddNodes(size)
 
 	change := fmt.Sprintf(`{"partitions":%d}`, size)
 	Eventually(c.t, "more partitions", func() bool {
