@@ -110,13 +110,14 @@ func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error
 		x.events = max(int(c.Rate*c.Slice.Seconds()), 1)
 	}
 	w := *x.load
+	began := time.Now()
 	seen, err := b.observe(ctx, x.nodes, &w, x.events, c.Rate)
 	if err != nil {
 		return err
 	}
 	w.sum()
 	w.row.Open.P50MS, w.row.Open.P99MS, w.row.Open.floorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
-	w.row.coresPerNode = w.cpu / w.arriving / float64(len(x.nodes.Nodes))
+	w.row.coresPerNode = w.cpu / time.Since(began).Seconds() / float64(len(x.nodes.Nodes))
 	x.slices = append(x.slices, w.row)
 	x.events = max(int(w.row.AcceptedPerS*c.Slice.Seconds()), 1)
 	return nil
