@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/cluster/compression"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -21,8 +22,10 @@ import (
 const (
 	kindRaft = iota + 1
 	kindCall
-	kindMark     // witness.go
-	kindStanding // doubt.go
+	kindMark           // witness.go
+	kindStanding       // doubt.go
+	kindCompressedCall // the request is a block of package compression
+	kindReceiverBusy   // snapshot_transport.go
 )
 
 // Errors of a call that got no answer. Any other error is the other node's answer.
@@ -79,11 +82,17 @@ func (n *Node) Handle(method uint8, fn CallHandler) {
 // Call sends a request to another node and returns the answer. It waits for at most 30 s, except with
 // WithLongCalls. Request and answer are at most MaxCall bytes.
 func (n *Node) Call(ctx context.Context, to string, method uint8, request []byte) ([]byte, error) {
+	kind := uint8(kindCall)
+	if block := n.compressRequest(to, method, request); block != nil {
+		kind = kindCompressedCall
+		request = block
+	}
+
 	frame, timeout, err := callFrame(ctx, method, request)
 	if err != nil {
 		return nil, err
 	}
-	return n.mesh.Call(ctx, to, "", kindCall, frame, false, timeout)
+	return n.mesh.Call(ctx, to, "", kind, frame, false, timeout)
 }
 
 // CallAt is Call for a node of which only the address is known, such as one to join. It also returns that node's name.
@@ -128,8 +137,27 @@ func callFrame(ctx context.Context, method uint8, request []byte) ([]byte, time.
 	return append(b, request...), timeout, nil
 }
 
-// serveCall runs the handler of a call in a goroutine of its own, so that the connection is not blocked.
 func (n *Node) serveCall(from mux.Peer, body []byte, answer func([]byte, error)) {
+	n.startCall(kindCall, from, body, answer)
+}
+
+func (n *Node) serveCompressedCall(from mux.Peer, body []byte, answer func([]byte, error)) {
+	n.startCall(kindCompressedCall, from, body, answer)
+}
+
+// decompressing returns a handler that decompresses the request for fn.
+func decompressing(fn CallHandler) CallHandler {
+	return func(ctx context.Context, from string, block []byte) ([]byte, error) {
+		request, err := compression.Decode(block, MaxCall)
+		if err != nil {
+			return nil, err
+		}
+		return fn(ctx, from, request)
+	}
+}
+
+// startCall runs the handler of a call in a goroutine of its own, so that the connection is not blocked.
+func (n *Node) startCall(kind uint8, from mux.Peer, body []byte, answer func([]byte, error)) {
 	if len(body) == 0 {
 		answer(nil, errMessage)
 		return
@@ -146,6 +174,8 @@ func (n *Node) serveCall(from mux.Peer, body []byte, answer func([]byte, error))
 	case fn == nil:
 		answer(nil, fmt.Errorf("%w: node %q has no method %d: it is of another version", ErrNotSent, n.opt.NodeID, body[0]))
 		return
+	case kind == kindCompressedCall:
+		fn = decompressing(fn)
 	}
 	select {
 	case n.callSlots <- struct{}{}:

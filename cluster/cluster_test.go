@@ -434,8 +434,8 @@ func TestPendingProposalsAreLimited(t *testing.T) {
 }
 
 func FuzzDecodeEntry(f *testing.F) {
-	f.Add(uint64(7), encodeCompressed(nil, &raft.Log{Index: 7, Term: 3, Data: make([]byte, minCompressedEntry)}))
-	f.Add(uint64(7), encodeEntry(nil, &raft.Log{Index: 7, Term: 3, Data: []byte("data"), Extensions: []byte("x")}))
+	f.Add(uint64(7), encodeForDisk(nil, &raft.Log{Index: 7, Term: 3, Data: make([]byte, minCompressed)}))
+	f.Add(uint64(7), encodeEntry(nil, &raft.Log{Index: 7, Term: 3, Data: []byte("data")}))
 	f.Fuzz(func(t *testing.T, index uint64, v []byte) {
 		var l raft.Log
 		if decodeEntry(index, v, &l) != nil {

@@ -18,6 +18,11 @@ type Export struct {
 
 // Export opens a stream of this replica's state, which may lag behind the leader's.
 func (g *Group) Export() (*Export, error) {
+	return g.exportAs(func(s *sender) io.ReadCloser { return s })
+}
+
+// exportAs is Export with another encoding of the stream.
+func (g *Group) exportAs(encode func(*sender) io.ReadCloser) (*Export, error) {
 	snapshot := g.node.state.NewSnapshot()
 	view := View{g.id, snapshot}
 	a, err := readApplied(view)
@@ -28,7 +33,7 @@ func (g *Group) Export() (*Export, error) {
 	if err != nil {
 		return nil, errors.Join(err, snapshot.Close())
 	}
-	return &Export{g.id, a.index, view, &halfSpeedReader{s: s}}, nil
+	return &Export{g.id, a.index, view, &halfSpeedReader{s: encode(s)}}, nil
 }
 
 func (e *Export) Read(p []byte) (int, error) { return e.from.Read(p) }
@@ -39,7 +44,7 @@ func (e *Export) Close() error { return e.from.Close() }
 // halfSpeedReader pauses for as long as it reads, because exports share the disk and the CPU with requests.
 type halfSpeedReader struct {
 	mu sync.Mutex
-	s  *sender // nil after Close
+	s  io.ReadCloser // nil after Close
 }
 
 func (r *halfSpeedReader) Read(p []byte) (int, error) {

@@ -312,7 +312,12 @@ func (g *Group) Propose(data []byte) *Proposal {
 		return &Proposal{err: ErrNotLeader}
 	}
 	defer g.gate.leave()
-	return &Proposal{group: g, size: size, future: g.raft.Apply(data, time.Second)}
+
+	entry := raft.Log{Data: data}
+	if !g.lease.soleVoter.Load() { // a single node sends nothing, and its log needs no owners
+		entry.Extensions = g.compressEntry(data)
+	}
+	return &Proposal{group: g, size: size, future: g.raft.ApplyLog(entry, time.Second)}
 }
 
 // Proposal is a submitted entry whose outcome may not be known yet.

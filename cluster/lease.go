@@ -151,6 +151,7 @@ func (g *Group) hooks() transportHooks {
 	return transportHooks{
 		muted:         g.node.disk.err,
 		checkOutgoing: g.checkPromises,
+		entryEncoder:  g.entryEncoder,
 		checkCommand: func(command any) error {
 			if err := g.checkSender(command); err != nil {
 				return err

@@ -140,6 +140,8 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 		s.fatal(err)
 		return err
 	}
+
+	l.Extensions = nil // a stored block must not be sent: see encodeForDisk
 	return nil
 }
 
@@ -160,7 +162,7 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 
 	encode := encodeEntry
 	if s.compresses.Load() {
-		encode = encodeCompressed
+		encode = encodeForDisk
 	}
 	for _, l := range logs {
 		*buf = encode((*buf)[:0], l)
@@ -291,6 +293,8 @@ type tail struct {
 
 const tailBytes = 4 << 20
 
+func memoryOf(l *raft.Log) int { return len(l.Data) + len(l.Extensions) + 128 }
+
 func (t *tail) get(index uint64) *raft.Log {
 	if len(t.logs) == 0 || index < t.logs[0].Index || index > t.logs[len(t.logs)-1].Index {
 		return nil
@@ -304,11 +308,11 @@ func (t *tail) add(logs []*raft.Log) {
 	}
 	for _, l := range logs {
 		t.logs = append(t.logs, l)
-		t.bytes += len(l.Data) + 128
+		t.bytes += memoryOf(l)
 	}
 	i := 0
 	for ; t.bytes > tailBytes && i < len(t.logs)-1; i++ {
-		t.bytes -= len(t.logs[i].Data) + 128
+		t.bytes -= memoryOf(t.logs[i])
 		t.logs[i] = nil
 	}
 	t.logs = t.logs[i:]

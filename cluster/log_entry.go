@@ -11,35 +11,67 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
+	"github.com/omnisales/edgerelay/cluster/compression"
 )
 
-// The versions of an encoded entry. Only the log database has compressed entries: nodes send each other plain ones.
+// The versions of an encoded entry.
+//
+// In memory, raft.Log.Data is always plain. raft.Log.Extensions is nil, or has the result of Group.compressEntry. Raft
+// passes both on, so the leader compresses an entry once for all logs and connections.
 const (
 	plainVersion      = 1
 	compressedVersion = 2 // the data is a block of S2
 )
 
-// The sizes of data that is compressed. A sync writes a whole page even for a smaller entry.
-const (
-	minCompressedEntry = 2 << 10
-	maxCompressedEntry = 4 << 20
-)
+// maxCompressedEntry limits the data of a compressed entry.
+const maxCompressedEntry = 4 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 var errCorruptEntry = fmt.Errorf("%w: a log entry fails its checksum", ErrDamaged)
 
-// encodeEntry appends version, type, term, time, extensions, data and a CRC-32C. The checksum covers the index too, so
+// encodeEntry appends an entry with plain data.
+func encodeEntry(b []byte, l *raft.Log) []byte { return appendEntry(b, plainVersion, l, l.Data) }
+
+// appendEntry appends version, type, term, time, extensions, data and a CRC-32C. The checksum covers the index too, so
 // that an entry in the wrong place is noticed.
-func encodeEntry(b []byte, l *raft.Log) []byte {
+func appendEntry(b []byte, version byte, l *raft.Log, data []byte) []byte {
 	start := len(b)
-	b = append(appendEntryHead(b, plainVersion, l), l.Data...)
+	b = append(appendEntryHead(b, version, l), data...)
 	return binary.BigEndian.AppendUint32(b, entrySum(l.Index, b[start:]))
 }
 
-// encodeCompressed is encodeEntry with compressed data, if the entry's size makes that worthwhile.
-func encodeCompressed(b []byte, l *raft.Log) []byte {
-	if len(l.Data) < minCompressedEntry || len(l.Data) > maxCompressedEntry {
+// encodeForPeer appends an entry for a node that can decompress it.
+func (g *Group) encodeForPeer(b []byte, l *raft.Log) []byte {
+	block := l.Extensions
+	if block == nil && l.Type == raft.LogCommand {
+		block = g.compressEntry(l.Data)
+	}
+
+	if block == nil {
+		return encodeEntry(b, l)
+	}
+	return appendEntry(b, compressedVersion, l, block)
+}
+
+// entryEncoder returns the function that encodes entries for a server.
+func (g *Group) entryEncoder(to raft.ServerID) entryEncoder {
+	if g.node.decompresses(nodeOf(to)) {
+		return g.encodeForPeer
+	}
+	return encodeEntry
+}
+
+// entryEncoder appends an encoded entry to b.
+type entryEncoder func(b []byte, l *raft.Log) []byte
+
+// encodeForDisk appends an entry for the log database. A large entry without a block is compressed as a whole,
+// regardless of its owners. So the result must not be sent.
+func encodeForDisk(b []byte, l *raft.Log) []byte {
+	if l.Extensions != nil {
+		return appendEntry(b, compressedVersion, l, l.Extensions)
+	}
+	if len(l.Data) < minCompressed || len(l.Data) > maxCompressedEntry {
 		return encodeEntry(b, l)
 	}
 
@@ -58,7 +90,7 @@ func appendEntryHead(b []byte, version byte, l *raft.Log) []byte {
 		appended = l.AppendedAt.UnixNano()
 	}
 	b = binary.AppendVarint(b, appended)
-	return codec.AppendBytes(b, l.Extensions)
+	return append(b, 0) // the length of the extensions, which no release has stored
 }
 
 func entrySum(index uint64, b []byte) uint32 {
@@ -81,29 +113,20 @@ func decodeEntry(index uint64, v []byte, l *raft.Log) (err error) {
 	if appended := r.Sint(); appended != 0 {
 		l.AppendedAt = time.Unix(0, appended)
 	}
-	if extensions := r.Bytes(); len(extensions) > 0 {
-		l.Extensions = extensions
-	}
+	r.Bytes() // extensions
 	l.Data = r.Rest()
 	if r.Malformed() {
 		return errCorruptEntry
 	}
 
-	if v[0] == compressedVersion {
-		l.Data, err = decompress(l.Data)
-	}
-	return err
-}
-
-// decompress returns the data of an entry of compressedVersion.
-func decompress(data []byte) ([]byte, error) {
-	if size, err := s2.DecodedLen(data); err != nil || size > maxCompressedEntry {
-		return nil, errCorruptEntry
+	if v[0] == plainVersion {
+		return nil
 	}
 
-	data, err := s2.Decode(nil, data)
+	l.Extensions = l.Data
+	l.Data, err = compression.Decode(l.Extensions, maxCompressedEntry)
 	if err != nil {
-		return nil, errCorruptEntry
+		return errCorruptEntry
 	}
-	return data, nil
+	return nil
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/compression"
 	"github.com/omnisales/edgerelay/cluster/internal/diskfs"
 	"github.com/omnisales/edgerelay/cluster/internal/tables"
 	"github.com/omnisales/edgerelay/cluster/mux"
@@ -65,8 +66,8 @@ type Options struct {
 	MaxPendingBytes int64
 	// MaxOpenTables is about how many table files each of the two databases keeps open. The default is 500.
 	MaxOpenTables int
-	// SnapshotRate limits how many bytes per second a snapshot is sent with, as long as the log has room for new
-	// entries meanwhile. The default is 16 MiB.
+	// SnapshotRate limits how many bytes per second a snapshot is sent with after compression, as long as the log has
+	// room for new entries meanwhile. The default is 16 MiB.
 	SnapshotRate int64
 	// CacheBytes limits the memory for cached blocks and recent writes of the state. The cache grows to this size with
 	// the data. The default is 120 MiB.
@@ -112,6 +113,8 @@ type Node struct {
 
 	sendSlots, receiveSlots chan struct{} // one for each snapshot transfer in progress
 	snapshotsSent           atomic.Int64  // since the start
+
+	callSpans [256]atomic.Pointer[func([]byte) compression.Spans] // by method: see CompressCalls
 
 	stateFlushBytes atomic.Int64 // how much of a memtable is used before a flush; written by followData
 
@@ -201,6 +204,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 	n.mesh = mux.New(mux.Options{
 		Self: mux.Peer{
 			Cluster: n.identity.cluster, Node: opt.NodeID, Server: n.identity.server, Run: n.run, Address: opt.Advertise,
+			Format: opt.Format,
 		},
 		Listener: opt.Listener, Dial: opt.Dial, TLS: opt.TLS, Logger: opt.Logger, Idle: opt.HeartbeatTimeout,
 		OnStranger: opt.OnStranger, Witness: n.witness,
@@ -208,6 +212,8 @@ func open(opt Options, f testFaults) (*Node, error) {
 	close(n.witness.started)
 	n.mesh.Handle(kindRaft, n.serveRaft)
 	n.mesh.Handle(kindCall, n.serveCall)
+	n.mesh.Handle(kindCompressedCall, n.serveCompressedCall)
+	n.mesh.Handle(kindReceiverBusy, n.serveReceiverBusy)
 	n.mesh.Handle(kindMark, n.serveMark)
 	n.mesh.Handle(kindStanding, n.serveStandings)
 	n.mesh.HandleStream(n.serveStream)

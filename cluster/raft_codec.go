@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -41,14 +42,7 @@ func endMessage(r *codec.Reader) error {
 func encodeCommand(g GroupID, command any) []byte {
 	switch c := command.(type) {
 	case *raft.AppendEntriesRequest:
-		b := newMessage(g, rpcAppend, 32+entryBytes(c.Entries))
-		b = codec.AppendUints(b, c.Term, c.LeaderCommitIndex, c.PrevLogEntry, c.PrevLogTerm, uint64(len(c.Entries)))
-		var entry []byte
-		for _, l := range c.Entries {
-			entry = encodeEntry(entry[:0], l)
-			b = codec.AppendBytes(b, entry)
-		}
-		return b
+		return encodeAppend(g, c, encodeEntry)
 	case *raft.RequestVoteRequest:
 		b := codec.AppendUints(newMessage(g, rpcVote, 32), c.Term, c.LastLogIndex, c.LastLogTerm)
 		return append(b, codec.Flags(c.LeadershipTransfer))
@@ -62,9 +56,23 @@ func encodeCommand(g GroupID, command any) []byte {
 	return newMessage(g, rpcTimeoutNow, 0)
 }
 
+func encodeAppend(g GroupID, c *raft.AppendEntriesRequest, encode entryEncoder) []byte {
+	b := newMessage(g, rpcAppend, 32+entryBytes(c.Entries))
+	b = codec.AppendUints(b, c.Term, c.LeaderCommitIndex, c.PrevLogEntry, c.PrevLogTerm, uint64(len(c.Entries)))
+
+	entry := entryBuffers.Get().(*[]byte)
+	defer entryBuffers.Put(entry)
+	for _, l := range c.Entries {
+		*entry = encode((*entry)[:0], l)
+		b = codec.AppendBytes(b, *entry)
+	}
+	return b
+}
+
+// entryBytes estimates the size of encoded entries.
 func entryBytes(entries []*raft.Log) (n int) {
 	for _, l := range entries {
-		n += len(l.Data) + len(l.Extensions) + 40
+		n += cmp.Or(len(l.Extensions), len(l.Data)) + 40
 	}
 	return n
 }
@@ -99,10 +107,17 @@ func decodeCommand(body []byte, from raft.ServerID) (g GroupID, command any, err
 
 func decodeEntries(c *raft.AppendEntriesRequest, f *codec.Reader) error {
 	c.Entries = make([]*raft.Log, f.Count())
+	size := 0
 	for i := range c.Entries {
 		c.Entries[i] = &raft.Log{}
 		if err := decodeEntry(c.PrevLogEntry+1+uint64(i), f.Bytes(), c.Entries[i]); err != nil {
 			return err
+		}
+
+		// A sender splits requests by their plain size, so the entries would also fit in a frame without compression.
+		size += len(c.Entries[i].Data)
+		if size > mux.MaxBody {
+			return errMessage
 		}
 	}
 	return nil

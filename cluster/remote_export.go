@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -19,16 +18,12 @@ import (
 //  1. The reader sends a frame with the group's id.
 //  2. The other node opens the export and answers with its applied index.
 //  3. The reader asks for the data, at any later time.
-//  4. The other node sends frames of data. The last one has the kind exportEnd.
-const (
-	exportRequest = answerError + 1 + iota
-	exportEnd
-)
+//  4. The other node sends frames of data (snapshot_frames.go). The last one has the kind exportEnd.
 
 const (
 	// exportOpenTimeout limits how long opening may take. The replica may have to catch up first.
 	exportOpenTimeout = 30 * time.Second
-	// exportStepTimeout limits how long sending or reading one frame may take. Slow consumers of the export need less.
+	// exportStepTimeout limits how long one read or write may take. Slow consumers of the export need less.
 	exportStepTimeout = 2 * time.Minute
 )
 
@@ -53,7 +48,9 @@ func (n *Node) RemoteExport(ctx context.Context, node string, id GroupID) (*Expo
 	if !stop() || err != nil {
 		return nil, errors.Join(err, ctx.Err(), c.Close())
 	}
-	return &Export{Group: id, Applied: applied, from: &remoteReader{c: c}}, nil
+
+	conn := deadlineConn{c, exportStepTimeout}
+	return &Export{Group: id, Applied: applied, from: &remoteReader{c: conn, stream: frameDecoder{frames: conn}}}, nil
 }
 
 func requestExport(c net.Conn, id GroupID) (applied uint64, err error) {
@@ -72,58 +69,32 @@ func requestExport(c net.Conn, id GroupID) (applied uint64, err error) {
 	return applied, endMessage(&f)
 }
 
-func readAnswer(c net.Conn) (kind byte, body []byte, err error) {
-	kind, body, err = mux.ReadFrame(c)
-	if err == nil && kind == answerError {
-		err = errors.New(string(body))
-	}
-	return kind, body, err
-}
-
 // remoteReader reads an export that another node sends.
 type remoteReader struct {
 	c       net.Conn
 	started bool
-	rest    []byte
-	ended   bool
+	stream  frameDecoder
 }
 
-func (f *remoteReader) Read(p []byte) (int, error) {
-	for len(f.rest) == 0 {
-		if f.ended {
-			return 0, io.EOF
-		}
-		if err := f.next(); err != nil {
-			return 0, fmt.Errorf("read a group of another node: %w", err)
+func (r *remoteReader) Read(p []byte) (int, error) {
+	if !r.started {
+		r.started = true
+		if err := mux.WriteFrame(r.c, exportRequest, make([]byte, mux.Headroom)); err != nil {
+			return 0, fmt.Errorf("ask for a group of another node: %w", err)
 		}
 	}
-	n := copy(p, f.rest)
-	f.rest = f.rest[n:]
-	return n, nil
+
+	n, err := r.stream.Read(p)
+	if err != nil && err != io.EOF {
+		err = fmt.Errorf("read a group of another node: %w", err)
+	}
+	return n, err
 }
 
-func (f *remoteReader) next() error {
-	if err := f.c.SetDeadline(time.Now().Add(exportStepTimeout)); err != nil {
-		return err
-	}
-	if !f.started {
-		f.started = true
-		if err := mux.WriteFrame(f.c, exportRequest, make([]byte, mux.Headroom)); err != nil {
-			return err
-		}
-	}
-	kind, body, err := readAnswer(f.c)
-	if err == io.EOF {
-		err = io.ErrUnexpectedEOF // a complete export ends with a frame of the kind exportEnd
-	}
-	f.rest, f.ended = body, kind == exportEnd
-	return err
-}
-
-func (f *remoteReader) Close() error { return f.c.Close() }
+func (r *remoteReader) Close() error { return r.c.Close() }
 
 // serveExport sends a group's state to another node that has asked for it.
-func (n *Node) serveExport(to string, c net.Conn, body []byte) error {
+func (n *Node) serveExport(to mux.Peer, c net.Conn, body []byte) error {
 	if len(body) != 4 {
 		return errMessage
 	}
@@ -132,7 +103,9 @@ func (n *Node) serveExport(to string, c net.Conn, body []byte) error {
 		return err
 	}
 	defer e.Close()
-	if err := mux.WriteFrame(deadlineConn{c}, answerOK, binary.AppendUvarint(make([]byte, mux.Headroom), e.Applied)); err != nil {
+
+	conn := deadlineConn{c, exportStepTimeout}
+	if err := mux.WriteFrame(conn, answerOK, binary.AppendUvarint(make([]byte, mux.Headroom), e.Applied)); err != nil {
 		return err
 	}
 	if err := c.SetReadDeadline(time.Time{}); err != nil { // the reader may first spend hours on something else
@@ -141,25 +114,15 @@ func (n *Node) serveExport(to string, c net.Conn, body []byte) error {
 	if _, _, err := mux.ReadFrame(c); err != nil {
 		return err
 	}
-	for buf := make([]byte, streamChunk); ; {
-		read, err := io.ReadFull(e, buf)
-		kind := byte(answerOK)
-		switch {
-		case err == io.EOF, errors.Is(err, io.ErrUnexpectedEOF):
-			kind = exportEnd
-		case err != nil:
-			return err
-		}
-		if err := c.SetWriteDeadline(time.Now().Add(exportStepTimeout)); err != nil {
-			return err
-		}
-		if err := mux.WriteFrame(c, kind, bytes.Join([][]byte{make([]byte, mux.Headroom), buf[:read]}, nil)); err != nil || kind == exportEnd {
-			return err
-		}
+
+	if _, err := io.CopyBuffer(onlyWriter{conn}, e, make([]byte, streamChunk)); err != nil {
+		return err
 	}
+	return mux.WriteFrame(conn, exportEnd, make([]byte, mux.Headroom))
 }
 
-func (n *Node) openExportFor(to string, id GroupID) (*Export, error) {
+// openExportFor opens an export that consists of the frames for another node.
+func (n *Node) openExportFor(to mux.Peer, id GroupID) (*Export, error) {
 	n.mu.Lock()
 	caughtUp := n.exportBarrier
 	n.mu.Unlock()
@@ -169,10 +132,12 @@ func (n *Node) openExportFor(to string, id GroupID) (*Export, error) {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, exportOpenTimeout)
 	defer cancel()
-	if err := caughtUp(ctx, to, id); err != nil {
+	if err := caughtUp(ctx, to.Node, id); err != nil {
 		return nil, err
 	}
-	e, err := g.Export()
+
+	compressed := n.opt.Layout.compressesTraffic(to.Format)
+	e, err := g.exportAs(func(s *sender) io.ReadCloser { return g.inFrames(s, compressed) })
 	if err == nil && n.Group(id) != g { // the replica's data may have been deleted before the export was opened
 		return nil, errors.Join(fmt.Errorf("node %q has no replica of group %d any more", n.opt.NodeID, id), e.Close())
 	}

@@ -18,8 +18,9 @@ var (
 // already has.
 type outgoingSnapshot struct {
 	io.Reader
-	size  int64
-	close func()
+	requestKind byte  // tells the receiver whether the stream is in frames
+	size        int64 // of the plain stream
+	close       func()
 }
 
 // openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. It reads the whole state to
@@ -55,5 +56,12 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 		_ = stream.Close() // reading has reported any error
 		release()
 	}
-	return &outgoingSnapshot{g.rateLimited(stream, 1), size, closeStream}, nil
+
+	data := io.Reader(stream)
+	kind := byte(answerOK)
+	if g.node.decompresses(nodeOf(server)) {
+		data = g.inFrames(stream, true)
+		kind = framedSnapshot
+	}
+	return &outgoingSnapshot{rateLimitedReader{data, g.rateLimit(1)}, kind, size, closeStream}, nil
 }

@@ -86,8 +86,8 @@ func (g *Group) mustKeepLog() bool {
 	return int64(g.node.log.Metrics().DiskSpaceUsage()) < maxKeptLogBytes && g.catchingUp.needsLog(g.Members(), g.raft.LastIndex(), g.logs.recentCount(), time.Now())
 }
 
-func (g *Group) rateLimited(data io.Reader, faster int64) *rateLimitedReader {
-	return &rateLimitedReader{Reader: data, ctx: g.ctx, perSecond: faster * g.node.opt.SnapshotRate, unlimited: g.logNearlyFull()}
+func (g *Group) rateLimit(faster int64) *rateLimit {
+	return &rateLimit{ctx: g.ctx, perSecond: faster * g.node.opt.SnapshotRate, unlimited: g.logNearlyFull()}
 }
 
 // logNearlyFull returns a function that reports whether a transfer must run without a rate limit. That is so if the log
@@ -103,9 +103,8 @@ func (g *Group) logNearlyFull() func() bool {
 	}
 }
 
-// rateLimitedReader reads at most perSecond bytes per second, unless unlimited returns true.
-type rateLimitedReader struct {
-	io.Reader
+// rateLimit allows perSecond bytes per second, unless unlimited returns true.
+type rateLimit struct {
 	ctx         context.Context
 	perSecond   int64
 	unlimited   func() bool
@@ -114,26 +113,41 @@ type rateLimitedReader struct {
 	due         time.Time // when the next bytes may be read
 }
 
-func (p *rateLimitedReader) Read(b []byte) (int, error) {
-	// Small reads, so that the receiver regularly gets data.
-	n, err := p.Reader.Read(b[:min(len(b), int(p.perSecond/10)+1)])
+// wait counts n bytes, and returns when more may follow.
+func (l *rateLimit) wait(n int) error {
 	now := time.Now()
-	if now.Sub(p.checkedAt) > limitCheckInterval {
-		p.isUnlimited, p.checkedAt = p.unlimited(), now
+	if now.Sub(l.checkedAt) > limitCheckInterval {
+		l.isUnlimited = l.unlimited()
+		l.checkedAt = now
 	}
+
 	// A reader that a busy machine or a slow disk has delayed may only make up for a little of it.
-	p.due = later(p.due, now.Add(-maxCatchUp)).Add(time.Duration(float64(n) / float64(p.perSecond) * float64(time.Second)))
-	if p.isUnlimited {
-		p.due = now
+	cost := time.Duration(float64(n) / float64(l.perSecond) * float64(time.Second))
+	l.due = later(l.due, now.Add(-maxCatchUp)).Add(cost)
+	if l.isUnlimited {
+		l.due = now
 	}
-	if early := p.due.Sub(now); early >= minPause && err == nil {
+
+	if early := l.due.Sub(now); early >= minPause {
 		select {
 		case <-time.After(early):
-		case <-p.ctx.Done():
+		case <-l.ctx.Done():
 		}
 	}
-	if err == nil {
-		err = p.ctx.Err()
+	return l.ctx.Err()
+}
+
+// rateLimitedReader reads within a limit.
+type rateLimitedReader struct {
+	from  io.Reader
+	limit *rateLimit
+}
+
+func (r rateLimitedReader) Read(b []byte) (int, error) {
+	// Small reads, so that the receiver regularly gets data.
+	n, err := r.from.Read(b[:min(int64(len(b)), r.limit.perSecond/10+1)])
+	if err != nil {
+		return n, err
 	}
-	return n, err
+	return n, r.limit.wait(n)
 }

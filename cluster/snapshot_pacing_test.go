@@ -33,7 +33,8 @@ func TestSnapshotRateIsLimitedWhileTheLogHasSpace(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began, unlimited := time.Now(), false
-		p := &rateLimitedReader{Reader: bytes.NewReader(make([]byte, 3<<20)), ctx: t.Context(), perSecond: 100 << 10, unlimited: func() bool { return unlimited }}
+		limit := &rateLimit{ctx: t.Context(), perSecond: 100 << 10, unlimited: func() bool { return unlimited }}
+		p := rateLimitedReader{bytes.NewReader(make([]byte, 3<<20)), limit}
 		check := func(what string, least, most time.Duration) {
 			t.Helper()
 			if _, err := io.CopyN(io.Discard, p, 1<<20); err != nil {

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// snapshotProgress reads a snapshot that another node sends, and regularly logs its progress.
+// snapshotProgress reads a snapshot that another node sends, and regularly logs its progress. It counts the bytes
+// after decompression.
 type snapshotProgress struct {
 	data      io.Reader
 	size      int64

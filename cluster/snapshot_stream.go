@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/compression"
 	"github.com/omnisales/edgerelay/cluster/internal/tables"
 )
 
@@ -33,7 +34,7 @@ const (
 	streamChunk = 256 << 10
 	partSync    = 512 << 10
 	maxRecord   = 64 << 20
-	// measureSpeedup is how much faster a snapshot is measured than sent.
+	// measureSpeedup is how much faster than Options.SnapshotRate the disk is read to measure a snapshot.
 	measureSpeedup = 4
 )
 
@@ -46,17 +47,19 @@ type sender struct {
 	rest     []byte
 	sum      uint32
 	ended    bool
+	ownerOf  RowOwner          // nil unless the stream is compressed
+	spans    compression.Spans // of buf
 }
 
 // sendSnapshot opens the stream and returns its length. Raft must know the length in advance, so all keys are read
 // twice.
-func sendSnapshot(g *Group) (io.ReadCloser, int64, error) {
+func sendSnapshot(g *Group) (*sender, int64, error) {
 	snapshot := g.node.state.NewSnapshot()
 	count, err := newSender(g.id, snapshot)
 	if err != nil {
 		return nil, 0, errors.Join(err, snapshot.Close())
 	}
-	size, err := io.Copy(io.Discard, g.rateLimited(count, measureSpeedup))
+	size, err := count.measure(g.rateLimit(measureSpeedup))
 	if err := errors.Join(err, count.it.Close()); err != nil {
 		return nil, 0, errors.Join(fmt.Errorf("measure snapshot: %w", err), snapshot.Close())
 	}
@@ -80,22 +83,52 @@ func newSender(id GroupID, snapshot *pebble.Snapshot) (*sender, error) {
 	return s, nil
 }
 
-func (s *sender) Read(p []byte) (int, error) {
-	if len(s.rest) == 0 {
-		if s.ended {
-			return 0, io.EOF
-		}
-		if err := s.fill(); err != nil {
+// measure reads the whole stream and returns its length. The limit counts the bytes of tables, which are compressed.
+func (s *sender) measure(limit *rateLimit) (size int64, err error) {
+	for !s.ended {
+		chunk, _, err := s.nextChunk()
+		if err != nil {
 			return 0, err
 		}
+		size += int64(len(chunk))
+
+		if err := limit.wait(int(s.it.Stats().InternalStats.BlockBytes)); err != nil {
+			return 0, err
+		}
+		s.it.ResetStats()
 	}
+	return size, nil
+}
+
+func (s *sender) Read(p []byte) (int, error) {
+	if err := s.fill(); err != nil {
+		return 0, err
+	}
+
 	n := copy(p, s.rest)
 	s.rest = s.rest[n:]
 	return n, nil
 }
 
+// nextChunk returns the next bytes and their owners, which are valid until the next call. It is an alternative to Read.
+func (s *sender) nextChunk() ([]byte, compression.Spans, error) {
+	err := s.fill()
+	chunk := s.rest
+	s.rest = nil
+	return chunk, s.spans, err
+}
+
+// fill reads more records if rest is empty.
 func (s *sender) fill() error {
+	if len(s.rest) > 0 {
+		return nil
+	}
+	if s.ended {
+		return io.EOF
+	}
+
 	b := s.buf[:0]
+	s.spans = s.spans[:0]
 	for ; s.valid && len(b) < streamChunk; s.valid = s.it.Next() {
 		value, err := s.it.ValueAndErr()
 		if err != nil {
@@ -104,6 +137,14 @@ func (s *sender) fill() error {
 		key := s.it.Key()[4:]
 		b = append(binary.AppendUvarint(b, uint64(len(key))+1), key...)
 		b = append(binary.AppendUvarint(b, uint64(len(value))), value...)
+
+		if s.ownerOf != nil {
+			owner, err := s.ownerOf(key, value)
+			if err != nil {
+				return err
+			}
+			s.spans.Add(len(b), owner)
+		}
 	}
 	if !s.valid && len(b) < streamChunk {
 		if err := s.it.Error(); err != nil {

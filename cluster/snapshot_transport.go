@@ -11,17 +11,18 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
 // A snapshot uses a connection of its own, so that it delays no other messages: raft's request as a frame, the stream
-// (snapshot_stream.go), and raft's answer.
+// (snapshot_stream.go), and raft's answer. For a node that can decompress it, the stream is in frames too
+// (snapshot_frames.go).
 const (
 	maxTransfers        = 2 // sent at the same time per node; the same number may be received
 	transferStepTimeout = 10 * time.Second
 	installTimeout      = 30 * time.Second // if the answer is lost, raft sends the snapshot again
-	answerOK            = 1
-	answerError         = 2
+	busyPollInterval    = 200 * time.Millisecond
 )
 
 // errReceiverBusy refuses a snapshot while maxTransfers others are being received. Raft sends it again later. The
@@ -36,6 +37,16 @@ func (t *transport) InstallSnapshot(
 	if err := t.waitConnected(id); err != nil {
 		return err
 	}
+
+	// Measuring reads the whole state, which would be wasted if the receiver refused the snapshot.
+	for t.isReceiverBusy(id) {
+		select {
+		case <-time.After(busyPollInterval):
+		case <-t.ctx.Done():
+			return errStopped
+		}
+	}
+
 	// The server of a replaced disk stays a member until its successor has all data. Raft keeps trying to send to it.
 	if !t.mesh.Reaches(nodeOf(id), string(id)) {
 		return errReceiverGone
@@ -51,9 +62,21 @@ func (t *transport) InstallSnapshot(
 	return t.transfer(id, args, resp, data)
 }
 
+// isReceiverBusy reports whether a server says that it would refuse a snapshot now. Older releases don't answer that.
+func (t *transport) isReceiverBusy(id raft.ServerID) bool {
+	request := make([]byte, mux.Headroom)
+	answer, err := t.mesh.Call(t.ctx, nodeOf(id), string(id), kindReceiverBusy, request, true, t.heartbeat)
+	return err == nil && len(answer) == 1 && answer[0] != 0
+}
+
+func (n *Node) serveReceiverBusy(_ mux.Peer, _ []byte, answer func([]byte, error)) {
+	busy := len(n.receiveSlots) == maxTransfers
+	answer(append(make([]byte, mux.Headroom), codec.Flags(busy)), nil)
+}
+
 // transfer sends a snapshot and waits until it is installed.
 func (t *transport) transfer(
-	id raft.ServerID, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+	id raft.ServerID, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data *outgoingSnapshot,
 ) error {
 	if err := t.hooks.checkOutgoing(args); err != nil {
 		return err
@@ -65,8 +88,8 @@ func (t *transport) transfer(
 	defer c.Close()
 	stop := context.AfterFunc(t.ctx, func() { _ = c.Close() })
 	defer stop()
-	conn := deadlineConn{c}
-	if err := mux.WriteFrame(conn, answerOK, encodeCommand(t.group, args)); err != nil {
+	conn := deadlineConn{c, transferStepTimeout}
+	if err := mux.WriteFrame(conn, data.requestKind, encodeCommand(t.group, args)); err != nil {
 		return fmt.Errorf("send snapshot: %w", err)
 	}
 	if _, err := io.CopyBuffer(onlyWriter{conn}, data, make([]byte, streamChunk)); err != nil {
@@ -97,17 +120,20 @@ func readTransferAnswer(c net.Conn, within time.Duration, resp *raft.InstallSnap
 }
 
 // deadlineConn sets a new deadline for each read and write.
-type deadlineConn struct{ net.Conn }
+type deadlineConn struct {
+	net.Conn
+	timeout time.Duration
+}
 
 func (s deadlineConn) Read(p []byte) (int, error) {
-	if err := s.SetReadDeadline(time.Now().Add(transferStepTimeout)); err != nil {
+	if err := s.SetReadDeadline(time.Now().Add(s.timeout)); err != nil {
 		return 0, err
 	}
 	return s.Conn.Read(p)
 }
 
 func (s deadlineConn) Write(p []byte) (int, error) {
-	if err := s.SetWriteDeadline(time.Now().Add(transferStepTimeout)); err != nil {
+	if err := s.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
 		return 0, err
 	}
 	return s.Conn.Write(p)
@@ -129,7 +155,7 @@ func (n *Node) serveStream(from mux.Peer, c net.Conn) {
 	case frame == nil:
 		return
 	}
-	if err := mux.WriteFrame(deadlineConn{c}, kind, frame); err != nil {
+	if err := mux.WriteFrame(deadlineConn{c, transferStepTimeout}, kind, frame); err != nil {
 		n.opt.Logger.Warn("failed to confirm a snapshot transfer", "to", from.Node, "error", err)
 	}
 }
@@ -138,19 +164,19 @@ func (n *Node) handleStream(from mux.Peer, c net.Conn) ([]byte, error) {
 	if err := n.checkSameCluster(from); err != nil {
 		return nil, err
 	}
-	kind, body, err := mux.ReadFrame(deadlineConn{c})
+	kind, body, err := mux.ReadFrame(deadlineConn{c, transferStepTimeout})
 	switch {
 	case errors.Is(err, io.EOF):
 		return nil, nil // the other node wanted the previous disk of this one, and has learnt that it was replaced
 	case err != nil:
 		return nil, err
 	case kind == exportRequest:
-		return nil, n.serveExport(from.Node, c, body)
+		return nil, n.serveExport(from, c, body)
 	}
-	return n.receiveSnapshot(from, c, body)
+	return n.receiveSnapshot(from, c, kind, body)
 }
 
-func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, error) {
+func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte) ([]byte, error) {
 	select {
 	case n.receiveSlots <- struct{}{}:
 		defer func() { <-n.receiveSlots }()
@@ -169,7 +195,12 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, 
 	if err := g.checkSender(request); err != nil {
 		return nil, err
 	}
-	data, end := g.trackIncoming(deadlineConn{c}, request.Size)
+
+	stream := io.Reader(deadlineConn{c, transferStepTimeout})
+	if kind == framedSnapshot {
+		stream = &frameDecoder{frames: stream}
+	}
+	data, end := g.trackIncoming(stream, request.Size)
 	defer end()
 	// If answers were lost, the leader doesn't know how far this replica is. Raft would refuse a snapshot that is older
 	// than the replica's own, and the leader would keep sending it instead of entries. The replica has everything that

@@ -55,6 +55,8 @@ type transportHooks struct {
 	onAck func(server raft.ServerID, term uint64, sent time.Time, match uint64)
 	// onRefusal is called when a request with entries has failed.
 	onRefusal func(server raft.ServerID, err error)
+	// entryEncoder returns the function that encodes entries for a server.
+	entryEncoder func(server raft.ServerID) entryEncoder
 	// openSnapshot returns the data for a request to install a snapshot.
 	openSnapshot func(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error)
 	// onSnapshotSent is called when the receiver has confirmed a snapshot.
@@ -239,11 +241,13 @@ func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.Appen
 		return f
 	}
 
+	encode := t.hooks.entryEncoder(to)
 	parts := splitAppend(args)
 	f.partsLeft.Store(int32(len(parts)))
 	for i := range parts {
 		part := &parts[i]
-		t.mesh.Send(ctx, nodeOf(to), string(to), kindRaft, encodeCommand(t.group, part), false, t.appendTimeout(), func(answer []byte, err error) {
+		frame := encodeAppend(t.group, part, encode)
+		t.mesh.Send(ctx, nodeOf(to), string(to), kindRaft, frame, false, t.appendTimeout(), func(answer []byte, err error) {
 			var r raft.AppendEntriesResponse
 			if err == nil {
 				err = decodeAnswer(answer, &r)

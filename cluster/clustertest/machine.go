@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/compression"
 )
 
 // CounterMachine is a state machine that counts how often each number was applied. It also keeps a hash over everything
@@ -68,6 +70,27 @@ func (l *CounterMachine) OnApplied(entries []cluster.Entry, results []any) {
 
 // OnRestored implements cluster.StateMachine.
 func (*CounterMachine) OnRestored() error { return nil }
+
+// firstOwned is the first number whose entry and row have an owner. Lower numbers travel uncompressed.
+const firstOwned = 1 << 62
+
+// EntrySpans implements cluster.Compressible.
+func (*CounterMachine) EntrySpans(data []byte) (spans compression.Spans) {
+	if binary.BigEndian.Uint64(data) >= firstOwned {
+		spans.Add(len(data), 1)
+	}
+	return spans
+}
+
+// RowOwners implements cluster.Compressible.
+func (*CounterMachine) RowOwners(cluster.View) cluster.RowOwner {
+	return func(row, _ []byte) (compression.Owner, error) {
+		if bytes.Compare(row, key(firstOwned)) >= 0 {
+			return 1, nil
+		}
+		return compression.NoOwner, nil
+	}
+}
 
 // Count returns how often a replica has applied a number.
 func Count(g *cluster.Group, n uint64) (int, error) {

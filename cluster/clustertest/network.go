@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -26,6 +27,7 @@ type Network struct {
 	faults    Faults
 	lost      int
 	reordered int
+	lastHost  atomic.Int64
 }
 
 // Faults sets how often and how much a network misbehaves.
@@ -79,9 +81,11 @@ func (n *Network) Lost() int {
 }
 
 // schedule decides whether and when a write arrives.
-func (n *Network) schedule(p *pipe) (at time.Time, ok, inOrder bool) {
+func (n *Network) schedule(p *pipe, size int) (at time.Time, ok, inOrder bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
+	p.from.written[p.to.id] += size
 	if n.cut[[2]string{p.from.name, p.to.name}] || p.from.frozen || p.to.frozen {
 		return at, false, true
 	}
@@ -110,10 +114,12 @@ func (n *Network) schedule(p *pipe) (at time.Time, ok, inOrder bool) {
 type Host struct {
 	net  *Network
 	name string
+	id   int64 // unique, unlike the name
 
 	// Network.mu guards these.
-	delay  time.Duration
-	frozen bool
+	delay   time.Duration
+	frozen  bool
+	written map[int64]int // bytes, by the id of the receiver
 
 	mu    sync.Mutex
 	conns []*conn
@@ -121,7 +127,16 @@ type Host struct {
 }
 
 // Host returns a new host. Its name is the node's.
-func (n *Network) Host(name string) *Host { return &Host{net: n, name: name} }
+func (n *Network) Host(name string) *Host {
+	return &Host{net: n, name: name, id: n.lastHost.Add(1), written: map[int64]int{}}
+}
+
+// BytesTo returns how many bytes this host has written to another one.
+func (h *Host) BytesTo(other *Host) int {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	return h.written[other.id]
+}
 
 // SetDelay delays the writes between this host and all others that have the same delay, by exactly that time.
 func (h *Host) SetDelay(delay time.Duration) {
@@ -409,7 +424,7 @@ func (p *pipe) wait(times ...time.Time) {
 func passed(t time.Time) bool { return !t.IsZero() && !t.After(time.Now()) }
 
 func (p *pipe) write(b []byte) (int, error) {
-	at, ok, inOrder := p.net.schedule(p)
+	at, ok, inOrder := p.net.schedule(p, len(b))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.bytes > pipeBytes && !p.closed && !p.finished && !passed(p.writeBy) {

@@ -88,6 +88,7 @@ type Peer struct {
 	Run     string `json:"run,omitempty"` // differs with every start; empty for older releases
 	Address string `json:"address,omitempty"`
 	Origin  Origin `json:"origin,omitzero"`
+	Format  int    `json:"format,omitempty"` // the newest one that its program knows; 0 for older releases
 }
 
 // Origin is the cluster from which another one was recovered. It is empty if there is none.

@@ -263,6 +263,15 @@ func (m *Mesh) Reaches(node, server string) bool {
 	return err == nil
 }
 
+// FormatOf returns Peer.Format of a node, or 0 if there is no connection to it.
+func (m *Mesh) FormatOf(node string) int {
+	c, err := m.conn(node, "")
+	if err != nil {
+		return 0
+	}
+	return c.peer.Format
+}
+
 // WaitConnected waits until there is a connection to the node.
 func (m *Mesh) WaitConnected(ctx context.Context, node string) error {
 	p := m.peer(node)

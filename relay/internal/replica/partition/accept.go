@@ -34,7 +34,10 @@ func (p *Publisher) Accept(ctx context.Context, events []partitionstate.NewEvent
 }
 
 // Serve starts to admit the events that other nodes forward to the partitions that this node leads.
-func (p *Publisher) Serve() { p.partitions.Handle(peer.MethodAccept, p.serveForwarded) }
+func (p *Publisher) Serve() {
+	p.partitions.Handle(peer.MethodAccept, p.serveForwarded)
+	p.partitions.opt.Node.CompressCalls(peer.MethodAccept, forwardedSpans)
+}
 
 func (p *Publisher) serveForwarded(ctx context.Context, to *Partition, request []byte) ([]byte, error) {
 	if err := p.meta.CheckLease(); err != nil {
