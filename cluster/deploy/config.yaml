@@ -194,6 +194,10 @@ data-dir: /var/lib/edgerelay
 # Remove a node that has been unreachable for this long, such as 1h or 1d, if the others can hold its data. 0s: never.
 #replace-dead-after: 0s
 
+# Compressed bytes per second at which this node sends a copy of a partition, such as to a new node. A node sends at
+# most two copies at once, and receives at most two.
+#copy-rate: 16MiB
+
 # CA certificate (PEM) of the cluster. Nodes on different machines need one.
 #cluster-ca:
 

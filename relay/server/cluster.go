@@ -29,6 +29,7 @@ type clusterFlags struct {
 	AdvertiseAddr   string             `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this one. Default: --cluster-addr."`
 	Zone            string             `help:"Availability zone or rack of the node. Replicas are spread over zones."`
 	ReplaceDead     userinput.Duration `name:"replace-dead-after" default:"0s" placeholder:"DURATION" help:"Remove a node that has been unreachable for this long, such as 1h or 1d, if the others can hold its data. 0s: never."`
+	CopyRate        byteSize           `default:"16MiB" placeholder:"SIZE" help:"Compressed bytes per second at which this node sends a copy of a partition, such as to a new node. A node sends at most two copies at once, and receives at most two."`
 	ClusterCA       string             `name:"cluster-ca" type:"path" help:"CA certificate (PEM) of the cluster. Nodes on different machines need one."`
 	ClusterCert     string             `type:"path" help:"Certificate (PEM) of this node, signed by --cluster-ca. Its first DNS name must be the node's name."`
 	ClusterKey      string             `type:"path" help:"Private key (PEM) of --cluster-cert."`
@@ -51,6 +52,7 @@ func (c *clusterFlags) mistakes() []flagMistake {
 		{slices.ContainsFunc(c.Join, func(peer string) bool { return !hasPort(peer) }), "--join must be host:port,… such as 10.0.0.1:7070,10.0.0.2:7070"},
 		{len(c.Join) > 0 && (c.BootstrapExpect < 2 || c.BootstrapExpect > 9), "--bootstrap-expect must be from 2 to 9"},
 		{c.ReplaceDead != 0 && c.ReplaceDead < userinput.Duration(time.Minute), "--replace-dead-after must be 1m or more, or 0s for never"},
+		{c.CopyRate < 1e6 || c.CopyRate > 100e9, "--copy-rate must be from 1MB to 100GB (per second), such as 64MiB"},
 		{c.AdvertiseAddr == "" && everyAddress, "--cluster-addr " + c.ClusterAddr + " is not an address that other nodes can connect to: set --advertise-addr too"},
 	}
 }

@@ -128,6 +128,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		Listener:      limitPeers(port, n.files.nodes),
 		MaxOpenTables: n.files.tables,
 		CacheBytes:    n.memory.caches,
+		SnapshotRate:  int64(c.CopyRate),
 		Advertise:     n.self.Address,
 		TLS:           n.certificates.clusterTLS(),
 	}

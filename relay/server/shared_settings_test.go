@@ -12,7 +12,7 @@ import (
 
 func TestEveryFlagIsSharedOrLocal(t *testing.T) {
 	local := strings.Fields(`help data-dir http-addr node-id admin-key-file tls-cert tls-key max-streams idle-timeout
-		cache-bytes inbound-addr inbound-url oidc-client-secret oidc-client-secret-file oidc-ca
+		cache-bytes copy-rate inbound-addr inbound-url oidc-client-secret oidc-client-secret-file oidc-ca
 		shutdown-delay trusted-proxies max-in-flight max-in-flight-per-host drain-timeout dns-server smtp-password-file
 		smtp-ca smtp-helo smtp-connections join bootstrap-expect cluster-addr advertise-addr zone cluster-ca
 		cluster-cert cluster-key join-token-file log-format log-level debug-addr otlp-endpoint lost-secret-key`)

@@ -52,6 +52,7 @@ func TestServeNamesTheLine(t *testing.T) {
 // config check finds what serve refuses, and names the line.
 func TestConfigCheckFindsWhatServeRefuses(t *testing.T) {
 	for text, want := range map[string]string{
+		"zone: a\ncopy-rate: 16\n":                                         "line 2: --copy-rate must be from 1MB",
 		"zone: a\nretention: 1m\n":                                         "line 2: --retention must be 1h or more",
 		"tls-key: {dir}/node.yaml\n":                                       "line 1: --tls-cert and --tls-key must be used together",
 		"http-addr: 127.0.0.1:0\ntls-cert: {dir}/no\ntls-key: {dir}/no\n":  "line 2: read --tls-cert: ",
