@@ -88,6 +88,16 @@ func (c *Cluster) SetDelay(delay time.Duration) {
 	}
 }
 
+// Traffic returns how many bytes the current runs of the nodes have sent to each other.
+func (c *Cluster) Traffic() (bytes int) {
+	for from := range c.nodes {
+		for to := range c.nodes {
+			bytes += c.Node(from).host.BytesTo(c.Node(to).host.Host)
+		}
+	}
+	return bytes
+}
+
 // Freeze makes a node look like a stopped process to all others.
 func (n *Node) Freeze() { n.host.Freeze() }
 
