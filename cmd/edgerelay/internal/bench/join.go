@@ -10,12 +10,11 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
-// joinCmd measures how a joining node affects publishers. It fills three nodes, then publishes at a steady rate before
-// a fourth node joins, while data is copied to it, and afterwards. The last phase is the fair baseline, because a
-// fourth process on the same machine costs something too.
+// joinCmd measures how copies affect publishers. It fills three nodes, then publishes at a steady rate before a fourth
+// node joins, while it replaces the third, and afterwards. A node that only joined would get no copies.
 type joinCmd struct {
 	Bytes   int64         `default:"1000000000" help:"Bytes of event data that each of the three nodes stores before the fourth joins."`
-	Rate    int           `default:"200" help:"Events per second, sent to the three nodes in turn."`
+	Rate    int           `default:"200" help:"Events per second, sent to the first two nodes in turn."`
 	For     time.Duration `default:"10s" help:"Duration of a measurement. There are three before and three after the join, and as many as needed while data is copied."`
 	DataDir string        `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
 }
@@ -31,12 +30,15 @@ func (c *joinCmd) Run(ctx context.Context) error {
 	if _, err := publish(ctx, nodes.Nodes, 4, 20, "--events", strconv.FormatInt(c.Bytes/pad*3/4, 10), "--pad", strconv.Itoa(pad)); err != nil {
 		return err
 	}
-	before, meanwhile, after := joinPhase{name: "before"}, joinPhase{name: "while it is copied"}, joinPhase{name: "after, with four nodes"}
+	before, meanwhile, after := joinPhase{name: "before"}, joinPhase{name: "while it is copied"}, joinPhase{name: "after"}
 	if err := c.measure(ctx, nodes, &before, 3); err != nil {
 		return err
 	}
 	began := time.Now()
 	if err := nodes.Add(ctx); err != nil {
+		return err
+	}
+	if err := nodes.Nodes[0].Client().RemoveNode(ctx, child.NodeName(2), true); err != nil {
 		return err
 	}
 	for done := false; !done; {
@@ -51,7 +53,7 @@ func (c *joinCmd) Run(ctx context.Context) error {
 	if err := c.measure(ctx, nodes, &after, 3); err != nil {
 		return err
 	}
-	fmt.Printf("%d MB of events on each of three nodes, %d events published per second. The fourth node had its share after %v\n\n", c.Bytes/1e6, c.Rate, took.Round(time.Second))
+	fmt.Printf("%d MB of events on each of three nodes, %d events published per second. The fourth node had replaced the third after %v\n\n", c.Bytes/1e6, c.Rate, took.Round(time.Second))
 	fmt.Printf("| | 202 p99, each %v | median | machine stalled |\n| --- | --- | ---: | ---: |\n", c.For)
 	for _, p := range []*joinPhase{&before, &meanwhile, &after} {
 		fmt.Printf("| %s | %.1f ms | %.1f ms | %.1f %%, longest %.1f ms |\n", p.name, p.p99, median(p.p99), 100*p.still.Stood.Seconds()/max(p.still.Watched.Seconds(), 1e-9), p.still.LongestMS)
@@ -72,7 +74,7 @@ type joinPhase struct {
 func (c *joinCmd) measure(ctx context.Context, nodes *child.Cluster, p *joinPhase, times int) error {
 	defer p.still.watch()()
 	for range times {
-		sent, err := publish(ctx, nodes.Nodes[:3], 4, 1, "--events", strconv.Itoa(int(c.For.Seconds()*float64(c.Rate))), "--rate", strconv.Itoa(c.Rate))
+		sent, err := publish(ctx, nodes.Nodes[:2], 4, 1, "--events", strconv.Itoa(int(c.For.Seconds()*float64(c.Rate))), "--rate", strconv.Itoa(c.Rate))
 		if err != nil {
 			return err
 		}
@@ -81,7 +83,7 @@ func (c *joinCmd) measure(ctx context.Context, nodes *child.Cluster, p *joinPhas
 	return nil
 }
 
-// joined reports whether the fourth node has its share of the replicas.
+// joined reports whether the fourth node has a replica of every partition.
 func joined(ctx context.Context, nodes *child.Cluster) (bool, error) {
 	now, err := nodes.Nodes[0].Client().GetCluster(ctx)
 	if err != nil {
@@ -93,5 +95,5 @@ func joined(ctx context.Context, nodes *child.Cluster) (bool, error) {
 			held++
 		}
 	}
-	return held >= 3*len(now.Partitions)/4 && settled(now), nil
+	return held == len(now.Partitions) && settled(now), nil
 }
