@@ -57,7 +57,7 @@ var wrappers = map[string][]string{
 	"github.com/tetratelabs/wazero": {"plugins"},
 	"go.opentelemetry.io":           {internal + "tracing"},
 	"github.com/hashicorp/go-hclog": {"cluster"},
-	"github.com/cespare/xxhash":     {"relay", "cluster", "cluster/clustertest"},
+	"github.com/cespare/xxhash":     {"relay", "relay/internal/state/partitionstate", "cluster", "cluster/clustertest"},
 	"github.com/santhosh-tekuri":    {"relay/schema", servertest + "/contract"},
 	"github.com/yuin/goldmark":      {"relay/docs"},
 	"cel.dev/cel-go":                {"relay/filter"},

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -21,20 +20,11 @@ func (p *Publisher) askClosedSets(
 ) (done []subBatch, left subBatch) {
 	parts := p.splitByClosedPartition(events, active)
 
-	var local []func()
-	var remote sync.WaitGroup
+	var calls []func()
 	for partition, part := range parts {
-		ask := func() { part.accepted, part.err = partition.findIDs(ctx, part.events) }
-		if partition.IsClosed() {
-			local = append(local, ask) // a goroutine would cost more than the read
-		} else {
-			remote.Go(ask)
-		}
+		calls = append(calls, func() { part.accepted, part.err = partition.findIDs(ctx, part.events) })
 	}
-	for _, ask := range local {
-		ask()
-	}
-	remote.Wait()
+	runAll(calls)
 
 	return separateNew(events, maps.Values(parts))
 }
@@ -44,11 +34,11 @@ func (p *Publisher) splitByClosedPartition(events []partitionstate.NewEvent, act
 	parts := map[*Partition]*subBatch{}
 	for rest := p.partitions.All(); rest[0].Set < active; rest = rest[rest[0].setSize:] {
 		for i := range events {
-			if events[i].GeneratedID {
+			partition := rest[partitionIndex(&events[i], rest[0].setSize)]
+			if events[i].GeneratedID || !partition.mayHold(events[i].Event) {
 				continue
 			}
 
-			partition := rest[partitionIndex(&events[i], rest[0].setSize)]
 			if parts[partition] == nil {
 				parts[partition] = &subBatch{}
 			}
@@ -102,7 +92,7 @@ func (p *Partition) findIDs(ctx context.Context, events []partitionstate.NewEven
 	}
 
 	if p.meta.FormatActive(state.Format10) {
-		accepted, err := p.sharedLookups.call(ctx, onlyIDs(events)) // ends in askReplicas
+		accepted, err := p.askReplicas(ctx, onlyIDs(events))
 		if err == nil && !slices.ContainsFunc(accepted, isConflict) {
 			return accepted, nil
 		}

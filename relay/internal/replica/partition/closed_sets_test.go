@@ -1,6 +1,7 @@
 package partition_test
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 	"time"
@@ -75,6 +76,9 @@ func TestClosedSetsCostOneRoundTripWithoutData(t *testing.T) {
 		const delay = 10 * time.Millisecond
 		const longestRoundTrip = 4 * delay
 		r.Net.SetFaults(clustertest.Faults{Delay: delay, DelayOnly: "n4"})
+		for _, p := range n.Service.Partitions.All() {
+			p.SetIDFilter(0, []byte{0xff}) // may contain any id
+		}
 
 		for set := range closedSets {
 			began := time.Now()
@@ -101,5 +105,37 @@ func TestClosedSetsAnswerBeforeTheyElectALeader(t *testing.T) {
 		if took := time.Since(began); !got[0].Duplicate || took > 1100*time.Millisecond {
 			r.Errorf("%+v after %v", got, took)
 		}
+	})
+}
+
+func TestNewIDsNeedNoAnswerFromClosedSets(t *testing.T) {
+	withClosedSets(t, state.Format, func(r *replicatest.Cluster, n *replicatest.Node) {
+		r.Net.SetFaults(clustertest.Faults{Delay: 10 * time.Millisecond, DelayOnly: "n4"})
+
+		took := map[bool]time.Duration{}
+		for i := range 100 {
+			e := replicatest.Event(fmt.Sprint("new_", i))
+			e.GeneratedID = i%2 == 0
+
+			began := time.Now()
+			acceptAll(r, n, e)
+			took[e.GeneratedID] += time.Since(began)
+		}
+		if took[false] > took[true]*3/2 {
+			r.Errorf("own ids took %v, and generated ones %v", took[false], took[true])
+		}
+	})
+}
+
+func TestIDFilterOfAnotherGenerationIsFetchedAgainInPieces(t *testing.T) {
+	withClosedSets(t, state.Format, func(r *replicatest.Cluster, n *replicatest.Node) {
+		large := bytes.Repeat([]byte("abc"), 900_000)
+		for _, name := range replicatest.NodeNames {
+			r.Nodes[name].Service.Partitions.At(0).SetIDFilter(0, large)
+		}
+
+		p := n.Service.Partitions.At(0)
+		p.SetIDFilter(1, []byte{0})
+		r.WaitFor("the filter has arrived", func() bool { return bytes.Equal(p.IDFilter(), large) })
 	})
 }

@@ -45,3 +45,16 @@ func (p *Partitions) Unopened(id Identity) *Partition { return p.newPartition(id
 func (p *Partition) CommitQueued(events ...partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	return p.commit([]*publishRequest{{events: events}}, len(events))
 }
+
+// IDFilter returns the partition's current filter, or nil.
+func (p *Partition) IDFilter() []byte {
+	if ids := p.currentIDs(); ids != nil {
+		return ids.Filter
+	}
+	return nil
+}
+
+// SetIDFilter replaces the partition's filter.
+func (p *Partition) SetIDFilter(generation uint32, filter []byte) {
+	p.closedIDs.Store(&closedIDs{generation, len(filter), filter})
+}

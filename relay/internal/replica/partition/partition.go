@@ -50,19 +50,19 @@ type Partition struct {
 	released   atomic.Bool    // the local replica was released, and its state is being deleted
 	leaderHint atomic.Uint32  // position of the probable leader in Placement().Replicas; used without a local replica
 
-	fsm           partitionstate.FSM
-	sharedCalls   *sharedCalls  // forwards events to the leader
-	sharedLookups *sharedCalls  // asks other nodes for ids, once the partition is closed
-	queue         *publishQueue // admitted events until they are committed; nil: no local replica
-	triedTotals   bool          // commit has tried to start the totals; only commitLoop uses it
-	resultChans   sync.Pool     // of chan publishResult, empty
+	fsm         partitionstate.FSM
+	sharedCalls *sharedCalls  // forwards events to the leader
+	queue       *publishQueue // admitted events until they are committed; nil: no local replica
+	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
+	resultChans sync.Pool     // of chan publishResult, empty
 
 	leading  leading
 	outcomes outcomes
 
 	Counts *counts.Counts // empty without a local replica; leading.applying guards Applied, Reset and Close
 
-	wantedCursor atomic.Uint64 // see WantCursor
+	wantedCursor atomic.Uint64             // see WantCursor
+	closedIDs    atomic.Pointer[closedIDs] // see currentIDs
 
 	stopping sync.Once
 	stop     chan struct{}
@@ -81,7 +81,6 @@ func (p *Partitions) newPartition(id Identity) *Partition {
 		Fatal:       p.opt.Fatal,
 	})
 	partition.sharedCalls = newSharedCalls(partition.callLeader)
-	partition.sharedLookups = newSharedCalls(partition.askReplicas)
 	partition.leading = leading{p: partition, mu: peer.NewMutex()}
 	partition.outcomes = outcomes{p: partition, building: peer.NewMutex(), sending: peer.NewMutex()}
 	return partition

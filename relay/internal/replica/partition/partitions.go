@@ -59,6 +59,7 @@ type Partitions struct {
 	all         atomic.Pointer[[]*Partition]
 	lost        atomic.Pointer[[]cluster.GroupID]
 	searchSlots chan struct{} // limits the text searches that run at the same time
+	buildingIDs peer.Mutex    // held while the ids of a replica are read for its filter
 	wg          sync.WaitGroup
 
 	olderCounts *peer.Cache[[]partitionCounts] // only used before format 10
@@ -72,6 +73,7 @@ func New(ctx context.Context, opt Options) *Partitions {
 	return &Partitions{
 		host:        host{opt: opt, meta: opt.Metadata, peers: opt.Metadata.Peers, ctx: ctx},
 		olderCounts: peer.NewCache[[]partitionCounts](opt.Metadata.Peers, peer.MethodDeliveryCounts),
+		buildingIDs: peer.NewMutex(),
 		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
 	}
 }
@@ -99,6 +101,7 @@ func (p *Partitions) Open(placed *relay.Placement) error {
 	p.wg.Go(p.pollRemote)
 	p.wg.Go(p.refreshLeaderHints)
 	p.wg.Go(p.resumePurges)
+	p.wg.Go(p.keepIDFilters)
 	return nil
 }
 

@@ -3,7 +3,6 @@ package partitionstate
 import (
 	"bytes"
 	"encoding/binary"
-	"hash/fnv"
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -41,7 +40,7 @@ func (a *applier) moveID(e *relay.Event) [2][]byte {
 		}
 		a.set(keyID(e.Store, erasedOrderingKey(e.Sequence), e.ID), row[1])
 		a.set(keyErasedID(e.Store, e.ID), nil)
-		a.fsm.erasedIDs.add(e.ID)
+		a.fsm.erasedIDs.add(e.Store, e.ID)
 	}
 	return [2][]byte{lower, upper}
 }
@@ -90,38 +89,22 @@ func (a *applier) forgetErasedID(e *relay.Event) {
 	}
 }
 
-// idFilter has a bit for each id in tableErasedID, so that other new events need no read of that table. It is nil
-// until the first id is added.
-type idFilter []byte
+// erasedFilter has the ids in tableErasedID, so that other new events need no read of that table. It is empty until
+// the first id is added.
+type erasedFilter struct{ IDFilter }
 
-const idFilterBytes = 128 << 10
+const erasedFilterBytes = 512 << 10
 
-func loadErasedIDs(r state.Reader) (f idFilter, err error) {
-	prefix := len(keyErasedID(0, ""))
+func loadErasedIDs(r state.Reader) (f erasedFilter, err error) {
 	for key := range state.Scan(r, []byte{tableErasedID}, []byte{tableErasedID + 1}, false, &err) {
-		f.add(string(key[prefix:]))
+		f.add(idInKey(key))
 	}
 	return f, err
 }
 
-func (f *idFilter) add(id string) {
-	if *f == nil {
-		*f = make(idFilter, idFilterBytes)
+func (f *erasedFilter) add(tenant uint32, id string) {
+	if f.IDFilter == nil {
+		f.IDFilter = make(IDFilter, erasedFilterBytes)
 	}
-	at, bit := bitOfID(id)
-	(*f)[at] |= bit
-}
-
-func (f *idFilter) mayContain(id string) bool {
-	if *f == nil {
-		return false
-	}
-	at, bit := bitOfID(id)
-	return (*f)[at]&bit != 0
-}
-
-func bitOfID(id string) (at uint32, bit byte) {
-	h := fnv.New32a()
-	h.Write([]byte(id)) // writing to a hash never fails
-	return h.Sum32() / 8 % idFilterBytes, 1 << (h.Sum32() % 8)
+	f.IDFilter.add(tenant, id)
 }

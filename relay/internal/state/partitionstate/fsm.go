@@ -23,7 +23,7 @@ type FSM struct {
 	tally   tally
 
 	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
-	erasedIDs     idFilter
+	erasedIDs     erasedFilter
 }
 
 // Result is the result of a command.
@@ -225,7 +225,7 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
 	key := keyID(e.Store, e.OrderingKey, e.ID)
 	duplicate, err := findDuplicate(a, key, n)
-	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.mayContain(e.ID) {
+	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.MayContain(e.Store, e.ID) {
 		duplicate, err = findErasedID(a, n)
 	}
 	a.setErr(err)
