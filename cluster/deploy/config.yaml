@@ -195,7 +195,8 @@ data-dir: /var/lib/edgerelay
 #replace-dead-after: 0s
 
 # Compressed bytes per second at which this node sends a copy of a partition, such as to a new node. A node sends at
-# most two copies at once, and receives at most two.
+# most two copies at once, and receives at most two. The limit is lifted while the log exceeds 1 GiB, or the partition
+# needs the replica to accept events. Erasures wait for a running copy.
 #copy-rate: 16MiB
 
 # CA certificate (PEM) of the cluster. Nodes on different machines need one.

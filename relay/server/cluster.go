@@ -29,7 +29,7 @@ type clusterFlags struct {
 	AdvertiseAddr   string             `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this one. Default: --cluster-addr."`
 	Zone            string             `help:"Availability zone or rack of the node. Replicas are spread over zones."`
 	ReplaceDead     userinput.Duration `name:"replace-dead-after" default:"0s" placeholder:"DURATION" help:"Remove a node that has been unreachable for this long, such as 1h or 1d, if the others can hold its data. 0s: never."`
-	CopyRate        byteSize           `default:"16MiB" placeholder:"SIZE" help:"Compressed bytes per second at which this node sends a copy of a partition, such as to a new node. A node sends at most two copies at once, and receives at most two."`
+	CopyRate        byteSize           `default:"16MiB" placeholder:"SIZE" help:"Compressed bytes per second at which this node sends a copy of a partition, such as to a new node. A node sends at most two copies at once, and receives at most two. The limit is lifted while the log exceeds 1 GiB, or the partition needs the replica to accept events. Erasures wait for a running copy."`
 	ClusterCA       string             `name:"cluster-ca" type:"path" help:"CA certificate (PEM) of the cluster. Nodes on different machines need one."`
 	ClusterCert     string             `type:"path" help:"Certificate (PEM) of this node, signed by --cluster-ca. Its first DNS name must be the node's name."`
 	ClusterKey      string             `type:"path" help:"Private key (PEM) of --cluster-cert."`

@@ -50,7 +50,9 @@ const (
 	// Format9 introduced drained nodes, the retention of each node, the ids of the secret keys, the comparison of
 	// replicas, references, the positions of webhooks, ended sessions, and inbound endpoints.
 	Format9 = 9
-	// Format10 introduced queries that run on the nodes of the partitions, and access tokens that all nodes share.
+	// Format10 introduced queries that run on the nodes of the partitions, access tokens that all nodes share, duplicate
+	// checks by id in closed sets, and compressed backups and traffic. Traffic is compressed for each node that knows
+	// this format, even before it is active.
 	Format10 = 10
 )
 
