@@ -3,6 +3,7 @@ package partitionstate
 import (
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/cluster/compression"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -21,8 +22,8 @@ func CommandSpans(message []byte, start int) (spans compression.Spans) {
 	d := codec.NewReader(body)
 	d.Sint() // Stamp
 	for range d.Count() {
-		tenant := readNewEvent(&d).Event.Store
-		spans.Add(len(message)-len(d.Rest()), compression.Owner(tenant))
+		e := readNewEvent(&d).Event
+		spans.Add(len(message)-len(d.Rest()), ownerOfEvent(e.Store, e.Type))
 	}
 
 	if d.End() != nil {
@@ -79,5 +80,14 @@ func (o *RowOwners) ofBody(sequence uint64) (compression.Owner, error) {
 func ownerOfHeader(header []byte) compression.Owner {
 	d := codec.NewReader(header)
 	_, tenant := readHeaderStart(&d)
+	d.Bytes() // ID
+	return ownerOfEvent(tenant, d.String())
+}
+
+// ownerOfEvent returns no owner for a system event, because it contains the URL of a webhook and errors of a receiver.
+func ownerOfEvent(tenant uint32, eventType string) compression.Owner {
+	if relay.Reserved(eventType) {
+		return compression.NoOwner
+	}
 	return compression.Owner(tenant)
 }

@@ -75,6 +75,18 @@ func TestEventRowsBelongToTheirTenantAndAnswersToNobody(t *testing.T) {
 	}
 }
 
+func TestSystemEventsHaveNoOwner(t *testing.T) {
+	e := &relay.Event{Store: 1, ID: "a", Type: "webhook.disabled", Data: make([]byte, 1000)}
+	command := (&Accept{Events: []NewEvent{{Event: e}}}).Encode()
+
+	if block := compression.Append(nil, command, CommandSpans(command, 0)); !bytes.Contains(block, command) {
+		t.Error("the command is compressed")
+	}
+	if owner := ownerOfHeader(appendHeader(nil, e)); owner != compression.NoOwner {
+		t.Errorf("the rows belong to %d", owner)
+	}
+}
+
 func FuzzCommandSurvivesCompression(f *testing.F) {
 	event := &relay.Event{Store: 1, ID: "a", Data: make([]byte, 100)}
 	command := (&Accept{Events: []NewEvent{{Event: event}, {Event: &relay.Event{Store: 2}}}}).Encode()
