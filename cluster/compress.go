@@ -50,8 +50,8 @@ func (g *Group) compressEntry(data []byte) []byte {
 	return compress(data, machine.EntrySpans, MaxEntry)
 }
 
-// compress returns data as a block. It returns nil if the data is small or has no owner, and if the data or the block
-// is larger than limit.
+// compress returns data as a block. It returns nil if the data is small, is larger than limit, has no owner, or
+// does not shrink.
 func compress(data []byte, spansOf func([]byte) compression.Spans, limit int) []byte {
 	if len(data) < minCompressed || len(data) > limit {
 		return nil
@@ -65,7 +65,7 @@ func compress(data []byte, spansOf func([]byte) compression.Spans, limit int) []
 	defer entryBuffers.Put(buf)
 
 	*buf = compression.Append((*buf)[:0], data, spans)
-	if len(*buf) > limit {
+	if len(*buf) >= len(data) {
 		return nil
 	}
 	return bytes.Clone(*buf)

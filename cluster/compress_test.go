@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -42,7 +43,7 @@ func TestCompressedMessagesHaveTheLimitsOfPlainOnes(t *testing.T) {
 				{Index: 1, Extensions: blockOfZeros(mux.MaxBody / 2)},
 				{Index: 2, Extensions: blockOfZeros(mux.MaxBody/2 + excess)},
 			}}
-			_, _, err := decodeCommand(encodeAppend(0, request, encodeForDisk)[mux.Headroom:], "n")
+			_, _, err := decodeCommand(encodeAppend(0, request, new(Group).encodeForPeer)[mux.Headroom:], "n")
 			return err
 		},
 	} {
@@ -80,4 +81,31 @@ func FuzzStreamWithoutItsLastFrameFails(f *testing.F) {
 			t.Errorf("kind %d: %v", kind, err)
 		}
 	})
+}
+
+func TestEntryOfAlternatingOwnersIsCompressedAsAWholeForTheDisk(t *testing.T) {
+	event := make([]byte, 2000)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(event[:1000])
+
+	var entry raft.Log
+	var spans compression.Spans
+	for i := range compression.Owner(20) {
+		entry.Data = append(entry.Data, event...)
+		spans.Add(len(entry.Data), 1+i%2)
+	}
+	entry.Extensions = compression.Append(nil, entry.Data, spans)
+
+	if stored := encodeForDisk(nil, &entry); len(stored) > 2*len(event) {
+		t.Errorf("%d bytes are stored", len(stored))
+	}
+}
+
+func TestBlockThatSavesNothingIsDropped(t *testing.T) {
+	unowned := func(data []byte) (spans compression.Spans) {
+		spans.Add(len(data), compression.NoOwner)
+		return spans
+	}
+	if block := compress(make([]byte, minCompressed), unowned, MaxEntry); block != nil {
+		t.Errorf("the block has %d bytes", len(block))
+	}
 }

@@ -65,10 +65,11 @@ func (g *Group) entryEncoder(to raft.ServerID) entryEncoder {
 // entryEncoder appends an encoded entry to b.
 type entryEncoder func(b []byte, l *raft.Log) []byte
 
-// encodeForDisk appends an entry for the log database. A large entry without a block is compressed as a whole,
+// encodeForDisk appends an entry for the log database. A large entry without a small block is compressed as a whole,
 // regardless of its owners. So the result must not be sent.
 func encodeForDisk(b []byte, l *raft.Log) []byte {
-	if l.Extensions != nil {
+	// A batch of one owner shrinks to about a fifth. If owners take turns, the block is about half of the data.
+	if l.Extensions != nil && len(l.Extensions) <= len(l.Data)/3 {
 		return appendEntry(b, compressedVersion, l, l.Extensions)
 	}
 	if len(l.Data) < minCompressed || len(l.Data) > maxCompressedEntry {
