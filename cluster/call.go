@@ -25,7 +25,6 @@ const (
 	kindMark           // witness.go
 	kindStanding       // doubt.go
 	kindCompressedCall // the request is a block of package compression
-	kindReceiverBusy   // snapshot_transport.go
 )
 
 // Errors of a call that got no answer. Any other error is the other node's answer.

@@ -332,7 +332,7 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 
 func readSnapshot(t *testing.T, g *Group) []byte {
 	t.Helper()
-	r, size, err := sendSnapshot(g)
+	r, size, err := sendSnapshot(g, g.measureStream)
 	if err != nil {
 		t.Fatal(err)
 	}

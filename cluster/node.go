@@ -213,7 +213,6 @@ func open(opt Options, f testFaults) (*Node, error) {
 	n.mesh.Handle(kindRaft, n.serveRaft)
 	n.mesh.Handle(kindCall, n.serveCall)
 	n.mesh.Handle(kindCompressedCall, n.serveCompressedCall)
-	n.mesh.Handle(kindReceiverBusy, n.serveReceiverBusy)
 	n.mesh.Handle(kindMark, n.serveMark)
 	n.mesh.Handle(kindStanding, n.serveStandings)
 	n.mesh.HandleStream(n.serveStream)

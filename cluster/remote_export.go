@@ -115,10 +115,8 @@ func (n *Node) serveExport(to mux.Peer, c net.Conn, body []byte) error {
 		return err
 	}
 
-	if _, err := io.CopyBuffer(onlyWriter{conn}, e, make([]byte, streamChunk)); err != nil {
-		return err
-	}
-	return mux.WriteFrame(conn, exportEnd, make([]byte, mux.Headroom))
+	_, err = io.CopyBuffer(onlyWriter{conn}, e, make([]byte, streamChunk))
+	return err
 }
 
 // openExportFor opens an export that consists of the frames for another node.

@@ -25,6 +25,7 @@ type frameEncoder struct {
 	stream *sender
 	frame  []byte // begins with mux.Headroom
 	unread bytes.Buffer
+	ended  bool // the last frame is encoded
 }
 
 // inFrames returns the frames of a stream that has not been read yet. Closing the result closes the stream.
@@ -46,6 +47,10 @@ func (e *frameEncoder) Read(p []byte) (int, error) {
 
 func (e *frameEncoder) encodeChunk() error {
 	chunk, spans, err := e.stream.nextChunk()
+	if err == io.EOF && !e.ended {
+		e.ended = true
+		return mux.WriteFrame(&e.unread, exportEnd, e.frame[:mux.Headroom])
+	}
 	if err != nil {
 		return err
 	}
@@ -68,8 +73,7 @@ func (e *frameEncoder) encodeChunk() error {
 
 func (e *frameEncoder) Close() error { return e.stream.Close() }
 
-// frameDecoder reads the stream that a frameEncoder has encoded. An export ends with a frame of the kind exportEnd. A
-// snapshot has no such frame, because its size is known.
+// frameDecoder reads the stream that a frameEncoder has encoded. The last frame has the kind exportEnd.
 type frameDecoder struct {
 	frames io.Reader
 	unread []byte

@@ -17,14 +17,24 @@ var (
 // may be newer than the snapshot's index. The stream contains the applied index, so the receiver skips entries that it
 // already has.
 type outgoingSnapshot struct {
-	io.Reader
+	data        io.Reader
 	requestKind byte  // tells the receiver whether the stream is in frames
-	size        int64 // of the plain stream
+	size        int64 // of the plain stream; an estimate if it is in frames
+	deposed     func() bool
 	close       func()
 }
 
-// openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. It reads the whole state to
-// find the size. The caller must close the result.
+// Read fails after the leader's term. The next leader keeps no log for this snapshot, and the receiver can't vote or
+// follow that leader while it reads.
+func (o *outgoingSnapshot) Read(p []byte) (int, error) {
+	if o.deposed() {
+		return 0, errSnapshotOutdated
+	}
+	return o.data.Read(p)
+}
+
+// openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. For an older receiver, it
+// reads the whole state to find the exact size. The caller must close the result.
 func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
 	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
 	// and the network with requests.
@@ -34,8 +44,10 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 		return nil, errStopped
 	}
 
+	deposed := func() bool { return request.Term != g.Term() }
+
 	// The request may have waited for a connection or a slot, and the log after its index may be gone.
-	if request.Term != g.Term() || request.LastLogIndex != g.snapshots.index() {
+	if deposed() || request.LastLogIndex != g.snapshots.index() {
 		<-g.node.sendSlots
 		return nil, errSnapshotOutdated
 	}
@@ -46,7 +58,13 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 		<-g.node.sendSlots
 	}
 
-	stream, size, err := sendSnapshot(g)
+	framed := g.node.decompresses(nodeOf(server))
+	sizeOf := g.measureStream
+	if framed {
+		sizeOf = g.estimateStream
+	}
+
+	stream, size, err := sendSnapshot(g, sizeOf)
 	if err != nil {
 		release()
 		return nil, err
@@ -59,9 +77,9 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 
 	data := io.Reader(stream)
 	kind := byte(answerOK)
-	if g.node.decompresses(nodeOf(server)) {
+	if framed {
 		data = g.inFrames(stream, true)
 		kind = framedSnapshot
 	}
-	return &outgoingSnapshot{rateLimitedReader{data, g.rateLimit(1)}, kind, size, closeStream}, nil
+	return &outgoingSnapshot{rateLimitedReader{data, g.rateLimit(1)}, kind, size, deposed, closeStream}, nil
 }

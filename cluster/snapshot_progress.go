@@ -11,7 +11,7 @@ import (
 // after decompression.
 type snapshotProgress struct {
 	data      io.Reader
-	size      int64
+	size      int64 // may be an estimate
 	read      atomic.Int64
 	startedAt time.Time
 	loggedAt  time.Time // only used by the reading goroutine
@@ -20,13 +20,10 @@ type snapshotProgress struct {
 
 const progressLogInterval = 5 * time.Second
 
-// trackIncoming returns a reader of the next size bytes, which are the group's snapshot. The progress is visible until
-// end is called.
-func (g *Group) trackIncoming(from io.Reader, size int64) (data io.Reader, end func()) {
+func (g *Group) newProgress(data io.Reader, size int64) *snapshotProgress {
 	now := time.Now()
-	a := &snapshotProgress{data: io.LimitReader(from, size), size: size, startedAt: now, loggedAt: now, logger: g.node.opt.Logger.With("group", g.id)}
-	g.incoming.Store(a)
-	return a, func() { g.incoming.CompareAndSwap(a, nil) }
+	logger := g.node.opt.Logger.With("group", g.id)
+	return &snapshotProgress{data: data, size: size, startedAt: now, loggedAt: now, logger: logger}
 }
 
 // SnapshotProgress returns how many percent of the group's state have arrived, while another node sends it.
@@ -38,14 +35,15 @@ func (g *Group) SnapshotProgress() (percent int, arriving bool) {
 	return a.percent(), true
 }
 
-func (a *snapshotProgress) percent() int { return int(100 * a.read.Load() / max(a.size, 1)) }
+// percent stays below 100, because the size may be too low.
+func (a *snapshotProgress) percent() int { return int(min(100*a.read.Load()/max(a.size, 1), 99)) }
 
 func (a *snapshotProgress) Read(p []byte) (int, error) {
 	n, err := a.data.Read(p)
 	read := a.read.Add(int64(n))
-	if now := time.Now(); now.Sub(a.loggedAt) >= progressLogInterval || read == a.size && n > 0 {
+	if now := time.Now(); now.Sub(a.loggedAt) >= progressLogInterval {
 		a.loggedAt = now
-		left := time.Duration(float64(now.Sub(a.startedAt)) * float64(a.size-read) / float64(max(read, 1)))
+		left := time.Duration(float64(now.Sub(a.startedAt)) * float64(max(a.size-read, 0)) / float64(max(read, 1)))
 		a.logger.Info("receiving snapshot", "percent", a.percent(), "bytes", read, "of_bytes", a.size, "eta", left.Round(time.Second))
 	}
 	return n, err

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -34,7 +35,7 @@ const (
 	streamChunk = 256 << 10
 	partSync    = 512 << 10
 	maxRecord   = 64 << 20
-	// measureSpeedup is how much faster than Options.SnapshotRate the disk is read to measure a snapshot.
+	// measureSpeedup is how much faster a snapshot is measured than sent.
 	measureSpeedup = 4
 )
 
@@ -51,16 +52,11 @@ type sender struct {
 	spans    compression.Spans // of buf
 }
 
-// sendSnapshot opens the stream and returns its length. Raft must know the length in advance, so all keys are read
-// twice.
-func sendSnapshot(g *Group) (*sender, int64, error) {
+// sendSnapshot opens the stream, and returns the length that sizeOf finds for it.
+func sendSnapshot(g *Group, sizeOf func(*pebble.Snapshot) (int64, error)) (*sender, int64, error) {
 	snapshot := g.node.state.NewSnapshot()
-	count, err := newSender(g.id, snapshot)
+	size, err := sizeOf(snapshot)
 	if err != nil {
-		return nil, 0, errors.Join(err, snapshot.Close())
-	}
-	size, err := count.measure(g.rateLimit(measureSpeedup))
-	if err := errors.Join(err, count.it.Close()); err != nil {
 		return nil, 0, errors.Join(fmt.Errorf("measure snapshot: %w", err), snapshot.Close())
 	}
 	s, err := newSender(g.id, snapshot)
@@ -83,21 +79,28 @@ func newSender(id GroupID, snapshot *pebble.Snapshot) (*sender, error) {
 	return s, nil
 }
 
-// measure reads the whole stream and returns its length. The limit counts the bytes of tables, which are compressed.
-func (s *sender) measure(limit *rateLimit) (size int64, err error) {
-	for !s.ended {
-		chunk, _, err := s.nextChunk()
-		if err != nil {
-			return 0, err
-		}
-		size += int64(len(chunk))
-
-		if err := limit.wait(int(s.it.Stats().InternalStats.BlockBytes)); err != nil {
-			return 0, err
-		}
-		s.it.ResetStats()
+// measureStream reads the whole stream and returns its length.
+func (g *Group) measureStream(snapshot *pebble.Snapshot) (int64, error) {
+	s, err := newSender(g.id, snapshot)
+	if err != nil {
+		return 0, err
 	}
-	return size, nil
+
+	size, err := io.Copy(io.Discard, rateLimitedReader{s, g.rateLimit(measureSpeedup)})
+	return size, errors.Join(err, s.it.Close())
+}
+
+// estimateStream returns the plain size of the group's share of all tables. It includes deleted rows that are still on
+// disk, and lacks rows that are only in memory.
+func (g *Group) estimateStream(*pebble.Snapshot) (size int64, err error) {
+	inGroup := pebble.WithKeyRangeFilter(tables.GroupRange(g.id))
+	levels, err := g.node.state.SSTables(inGroup, pebble.WithProperties(), pebble.WithApproximateSpanBytes())
+
+	for _, table := range slices.Concat(levels...) {
+		share := float64(table.ApproximateSpanBytes) / float64(max(table.Size, 1))
+		size += int64(share * float64(table.Properties.RawKeySize+table.Properties.RawValueSize))
+	}
+	return size, err
 }
 
 func (s *sender) Read(p []byte) (int, error) {

@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
 // A local snapshot waits for the disk. If another node's snapshot arrives meanwhile, that one must stay the newest: the
@@ -46,5 +48,24 @@ func TestReceivedSnapshotIsNotReplacedByAnOlderLocalOne(t *testing.T) {
 	}
 	if a, err := readApplied(g.View()); err != nil || a.index != from[0].AppliedIndex() || g.snapshots.index() != a.index {
 		t.Errorf("the state stands at %d, the newest snapshot at %d, %v", a.index, g.snapshots.index(), err)
+	}
+}
+
+func TestSnapshotOfAnOldTermOrABusyGroupIsRefusedUnread(t *testing.T) {
+	node, groups := mustStart(t, layoutOptions(t, vfs.NewMem()), 1)
+	g := groups[0]
+	g.incoming.Store(g.newProgress(nil, 0))
+
+	for term, want := range map[uint64]error{g.Term() - 1: errSnapshotOutdated, g.Term(): errReceiverBusy} {
+		request := &raft.InstallSnapshotRequest{
+			Term:          term,
+			Configuration: raft.EncodeConfiguration(g.raft.GetConfiguration().Configuration()),
+		}
+		body := encodeCommand(g.id, request)[mux.Headroom:]
+
+		_, err := node.receiveSnapshot(mux.Peer{Server: node.ServerID()}, nil, framedSnapshot, body)
+		if !errors.Is(err, want) {
+			t.Errorf("term %d: got %v, want %v", term, err, want)
+		}
 	}
 }

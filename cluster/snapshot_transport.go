@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/cluster/mux"
 )
 
@@ -22,11 +21,13 @@ const (
 	maxTransfers        = 2 // sent at the same time per node; the same number may be received
 	transferStepTimeout = 10 * time.Second
 	installTimeout      = 30 * time.Second // if the answer is lost, raft sends the snapshot again
-	busyPollInterval    = 200 * time.Millisecond
+	// slotTimeout is how long a snapshot waits at a busy receiver. Raft doubles its pause after each refusal, so
+	// immediate refusals would leave a freed slot unused for seconds.
+	slotTimeout = transferStepTimeout / 2
 )
 
-// errReceiverBusy refuses a snapshot while maxTransfers others are being received. Raft sends it again later. The
-// sender recognizes the refusal by its text, so the text must not change.
+// errReceiverBusy refuses a snapshot while maxTransfers others, or one of the same group, are being received. Raft
+// sends it again later. The sender recognizes the refusal by its text, so the text must not change.
 var errReceiverBusy = fmt.Errorf("receives %d snapshots already", maxTransfers)
 
 // InstallSnapshot implements raft.Transport.
@@ -36,15 +37,6 @@ func (t *transport) InstallSnapshot(
 ) error {
 	if err := t.waitConnected(id); err != nil {
 		return err
-	}
-
-	// Measuring reads the whole state, which would be wasted if the receiver refused the snapshot.
-	for t.isReceiverBusy(id) {
-		select {
-		case <-time.After(busyPollInterval):
-		case <-t.ctx.Done():
-			return errStopped
-		}
 	}
 
 	// The server of a replaced disk stays a member until its successor has all data. Raft keeps trying to send to it.
@@ -60,18 +52,6 @@ func (t *transport) InstallSnapshot(
 
 	args.Size = data.size
 	return t.transfer(id, args, resp, data)
-}
-
-// isReceiverBusy reports whether a server says that it would refuse a snapshot now. Older releases don't answer that.
-func (t *transport) isReceiverBusy(id raft.ServerID) bool {
-	request := make([]byte, mux.Headroom)
-	answer, err := t.mesh.Call(t.ctx, nodeOf(id), string(id), kindReceiverBusy, request, true, t.heartbeat)
-	return err == nil && len(answer) == 1 && answer[0] != 0
-}
-
-func (n *Node) serveReceiverBusy(_ mux.Peer, _ []byte, answer func([]byte, error)) {
-	busy := len(n.receiveSlots) == maxTransfers
-	answer(append(make([]byte, mux.Headroom), codec.Flags(busy)), nil)
 }
 
 // transfer sends a snapshot and waits until it is installed.
@@ -180,7 +160,9 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte
 	select {
 	case n.receiveSlots <- struct{}{}:
 		defer func() { <-n.receiveSlots }()
-	default:
+	case <-n.ctx.Done():
+		return nil, errStopped
+	case <-time.After(slotTimeout):
 		return nil, fmt.Errorf("node %q %w", n.opt.NodeID, errReceiverBusy)
 	}
 	id, command, err := decodeCommand(body, raft.ServerID(from.Server))
@@ -196,12 +178,23 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte
 		return nil, err
 	}
 
-	stream := io.Reader(deadlineConn{c, transferStepTimeout})
-	if kind == framedSnapshot {
-		stream = &frameDecoder{frames: stream}
+	// Raft would read the whole stream before it refuses an old term.
+	if request.Term < g.Term() {
+		return nil, errSnapshotOutdated
 	}
-	data, end := g.trackIncoming(stream, request.Size)
-	defer end()
+
+	conn := deadlineConn{c, transferStepTimeout}
+	stream := io.LimitReader(conn, request.Size)
+	if kind == framedSnapshot {
+		stream = &sizeCorrector{stream: &frameDecoder{frames: conn}, request: request}
+	}
+
+	data := g.newProgress(stream, request.Size)
+	if !g.incoming.CompareAndSwap(nil, data) {
+		return nil, fmt.Errorf("node %q %w", n.opt.NodeID, errReceiverBusy)
+	}
+	defer g.incoming.Store(nil)
+
 	// If answers were lost, the leader doesn't know how far this replica is. Raft would refuse a snapshot that is older
 	// than the replica's own, and the leader would keep sending it instead of entries. The replica has everything that
 	// such a snapshot covers, so it only confirms it.
@@ -212,6 +205,21 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte
 		return encodeAnswer(&raft.InstallSnapshotResponse{Term: g.Term(), Success: true}), nil
 	}
 	return g.transport.install(request, c, data)
+}
+
+// sizeCorrector replaces the estimated size in a request with the number of bytes read. Raft compares the two after
+// reading, in the same goroutine. The last frame and the checksum prove that the stream is complete.
+type sizeCorrector struct {
+	stream  io.Reader
+	request *raft.InstallSnapshotRequest
+	read    int64
+}
+
+func (s *sizeCorrector) Read(p []byte) (int, error) {
+	n, err := s.stream.Read(p)
+	s.read += int64(n)
+	s.request.Size = s.read
+	return n, err
 }
 
 // install passes a snapshot to raft and returns its answer.

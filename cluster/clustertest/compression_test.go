@@ -13,17 +13,33 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 )
 
+// compressingFormat is the format from which nodes compress their traffic and their logs.
+const compressingFormat = 2
+
+func compressExceptOnN3(o *cluster.Options) {
+	if o.NodeID != "n3" {
+		o.Format = compressingFormat
+		o.Layout.CompressedTrafficFormat = compressingFormat
+		o.Layout.CompressedLogFormat = compressingFormat
+	}
+}
+
+func (c *Cluster) compressLog(p *Process) (end func()) {
+	if p.Name != "n3" {
+		c.check(p.RequireFormat(compressingFormat))
+	}
+	return func() {}
+}
+
 // withMixedVersions runs a test with a group that n1 leads. n2 can decompress, but n3 has an older program.
 func withMixedVersions(t *testing.T, snapshotRate int64, fn func(c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, 1, func(o *cluster.Options) {
 			o.SnapshotRate = snapshotRate
-			if o.NodeID != "n3" {
-				o.Format = 2
-				o.Layout.CompressedTrafficFormat = 2
-			}
+			compressExceptOnN3(o)
 		})
+		c.OnStart(c.compressLog)
 		defer c.Close()
 
 		for _, name := range Names(3) {
@@ -143,7 +159,7 @@ func TestSnapshotRateCountsCompressedBytesAndProgressPlainOnes(t *testing.T) {
 			}
 		}
 
-		if len(percents) < 9 || len(percents) > 13 || !slices.IsSorted(percents) || slices.Max(percents) < 75 {
+		if len(percents) < 9 || len(percents) > 13 || !slices.IsSorted(percents) || percents[4] > 70 || percents[8] < 60 {
 			c.T.Errorf("progress of a transfer that should take 10 s: %v", percents)
 		}
 		c.WaitConverged()
@@ -164,5 +180,42 @@ func TestLargestEntryArrivesIfItDoesNotCompress(t *testing.T) {
 		if !bytes.Contains(c.exportFromN1("n2"), largest[8:]) {
 			c.T.Error("the export lacks the entry")
 		}
+	})
+}
+
+func TestReceivedBlockIsReadFromTheLogAfterAPowerCut(t *testing.T) {
+	t.Parallel()
+	withMixedVersions(t, 0, func(c *Cluster) {
+		entry := entryWithNoise(1, 10_000, 1000)
+		c.commitAtN1(entry)
+		c.WaitConverged()
+
+		c.Crash("n2", 0)
+		c.Restart("n2")
+		c.WaitConverged()
+
+		row, _, err := c.Process("n2").Group(0).View().Get(key(firstOwned + 1))
+		if !bytes.HasSuffix(row, entry[8:]) {
+			c.T.Errorf("the row of %d bytes differs from the entry: %v", len(row), err)
+		}
+	})
+}
+
+func TestSnapshotEndsWithTheTermOfItsLeader(t *testing.T) {
+	t.Parallel()
+	withMixedVersions(t, 1000, func(c *Cluster) {
+		c.missEntries("n2", entryWithNoise(1, 100_000, 100_000))
+		<-time.After(15 * time.Second)
+		leader := c.Process("n1")
+		if !leader.Usage().Pinned {
+			c.T.Fatal("no snapshot is being sent")
+		}
+
+		c.check(leader.Group(0).TransferLeadership(c.T.Context(), "n3"))
+		<-time.After(3 * time.Second)
+		if leader.Usage().Pinned {
+			c.T.Error("the former leader still sends its snapshot")
+		}
+		c.WaitConverged()
 	})
 }

@@ -53,7 +53,13 @@ type sim struct {
 
 func simulate(t *testing.T, seed uint64, faults int, forgets bool) (sum SimStats) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &sim{Cluster: New(t, seed, func(o *cluster.Options) { o.FlushBytes = 16 << 10 }), rng: rand.New(rand.NewPCG(seed, 6)), stop: make(chan struct{})}
+		c := New(t, seed, func(o *cluster.Options) {
+			o.FlushBytes = 16 << 10
+			compressExceptOnN3(o)
+		})
+		c.OnStart(c.compressLog)
+
+		s := &sim{Cluster: c, rng: rand.New(rand.NewPCG(seed, 6)), stop: make(chan struct{})}
 		s.pauseTime = 50 * time.Millisecond << s.rng.IntN(4)
 		defer s.Close()
 		for _, name := range Names(simNodes) {
@@ -123,7 +129,14 @@ func (s *sim) write(id cluster.GroupID) {
 		var proposals []*cluster.Proposal
 		for range 4 {
 			n := s.number.Add(1)
-			numbers, proposals = append(numbers, n), append(proposals, l.Group(id).Propose(Number(n, 60)))
+			size := 60
+			if n%32 == 0 { // this entry is compressed
+				n += firstOwned
+				size = 2 << 10
+			}
+
+			numbers = append(numbers, n)
+			proposals = append(proposals, l.Group(id).Propose(Number(n, size)))
 		}
 		for i, p := range proposals {
 			s.operations.Add(1)

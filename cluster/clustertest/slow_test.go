@@ -182,8 +182,6 @@ func TestLeadershipIsNotTransferredDuringASnapshot(t *testing.T) {
 		if err := g.TransferLeadership(t.Context(), ""); err != nil {
 			t.Error(err)
 		}
-
-		<-time.After(2 * time.Minute) // the former leader completes the transfer
 		c.WaitConverged()
 	})
 }
