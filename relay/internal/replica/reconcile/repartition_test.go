@@ -262,7 +262,10 @@ func TestPartitionStartsOnItsInitialVoters(t *testing.T) {
 func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
-	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+
+	// Old programs open a directory of any format, so only the node's record has the old format.
+	format := state.Format
+	replicatest.WithOptions(t, func(o *replica.Options) { o.Self.CommandFormat = format }, func(r *replicatest.Cluster) {
 		n := r.Nodes["n1"].Service
 		if err := n.Cluster.Repartition(r.Context(), 2); err != nil {
 			r.Fatal(err)
@@ -271,7 +274,7 @@ func TestOlderProgramCannotJoinAfterRepartitioning(t *testing.T) {
 			r.Errorf("an older program joins: %v", err)
 		}
 		r.Kill("n3")
-		r.Format = state.FormatPartitionSets - 1
+		format = state.FormatPartitionSets - 1
 		r.Restart("n3")
 		time.Sleep(time.Minute)
 		if r.Nodes["n3"].Service.Partitions.All() != nil || !n.Metadata.FormatActive(state.Format) {

@@ -152,7 +152,7 @@ func (c *Cluster) Open(name string) {
 		FS:        n.FS,
 		NodeID:    name,
 		Merge:     partitionstate.MergeCounters,
-		Format:    state.Format,
+		Format:    c.Format,
 		Layout:    cluster.Layout(partitionstate.Layout),
 		Listener:  n.Host.Listen(name + c.AddressSuffix),
 		Advertise: name + c.AddressSuffix,
