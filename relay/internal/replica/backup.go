@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
@@ -23,19 +22,24 @@ const backupTries = 5
 // Backup opens a copy of the whole cluster with everything that was acknowledged before the call. It returns a function
 // that writes the copy and must be called once. A node makes one full backup at a time. The error is a *relay.Error.
 func (s *Service) Backup(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error) {
-	return s.openBackup(ctx, &s.backingUp, s.export)
+	return s.openBackup(ctx, false)
 }
 
 // BackupWithoutEvents is like Backup, but copies only the metadata group. It works during a full backup, and while
 // partitions are unavailable.
 func (s *Service) BackupWithoutEvents(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error) {
-	return s.openBackup(ctx, &s.backingUpMetadata, s.exportMetadata)
+	return s.openBackup(ctx, true)
 }
 
-// openBackup opens a backup of the groups that export returns. running is set until the backup has ended.
-func (s *Service) openBackup(
-	ctx context.Context, running *atomic.Bool, export func(context.Context) ([]*cluster.Export, error),
-) (h *backup.Header, write func(io.Writer) error, err error) {
+// openBackup opens a backup of either kind.
+func (s *Service) openBackup(ctx context.Context, noEvents bool) (*backup.Header, func(io.Writer) error, error) {
+	running := &s.backingUp
+	export := s.export
+	if noEvents {
+		running = &s.backingUpMetadata
+		export = s.exportMetadata
+	}
+
 	if !running.CompareAndSwap(false, true) {
 		return nil, nil, &relay.Error{
 			Code:       relay.CodeOverloaded,
@@ -44,9 +48,10 @@ func (s *Service) openBackup(
 		}
 	}
 
+	var h *backup.Header
 	exports, err := export(ctx)
 	if err == nil {
-		h, err = s.backupHeader(exports)
+		h, err = s.backupHeader(exports, noEvents)
 	}
 	if err != nil {
 		closeExports(exports)
@@ -83,7 +88,7 @@ func (s *Service) openBackup(
 }
 
 // backupHeader describes a backup of the exports, of which the first is the metadata group.
-func (s *Service) backupHeader(exports []*cluster.Export) (*backup.Header, error) {
+func (s *Service) backupHeader(exports []*cluster.Export, noEvents bool) (*backup.Header, error) {
 	keys, unreadable, err := s.backupKeys(exports[0].State)
 	if err != nil {
 		return nil, err
@@ -95,7 +100,6 @@ func (s *Service) backupHeader(exports []*cluster.Export) (*backup.Header, error
 
 	// While the cluster can still go back to the previous release, that release must be able to restore a full backup.
 	format := max(used, state.NeighbourFormat)
-	noEvents := len(exports) == 1
 	if noEvents { // older releases would restore a cluster whose partitions never start
 		format = max(format, state.Format10)
 	}

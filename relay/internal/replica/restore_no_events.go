@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -57,10 +58,11 @@ func startWithoutEvents(to *cluster.Restorer, node string, stamp int64) (int, er
 	return len(placed.Partitions), to.Append(metadata.GroupID, commands...)
 }
 
-// replacePartitions drops all partitions as if they had expired, and places a new set of the active set's size on one
+// replacePartitions drops all partitions as if they had expired, and places a new set of the newest set's size on one
 // node. The new partitions get unused numbers, because clients still have cursors with positions in the former ones.
 func replacePartitions(placed *relay.Placement, node string) {
-	size := placed.StartedCount() - placed.ClosedCount()
+	pending := len(placed.Partitions) - placed.StartedCount()
+	size := cmp.Or(pending, len(placed.Open()))
 	last := placed.Partitions[len(placed.Partitions)-1]
 
 	placed.DroppedCount += len(placed.Partitions)

@@ -110,7 +110,22 @@ func (c *clusterBackupCmd) open(ctx context.Context, t *cli.Terminal) (destinati
 	if err != nil {
 		return nil, fmt.Errorf("--out %s: %w", c.Out, err)
 	}
+	if file, ok := to.(replacedFile); ok && c.NoEvents && isFullBackup(string(file)) {
+		return nil, fmt.Errorf("--out %s is a full backup, which --no-events doesn't replace: name another file", c.Out)
+	}
 	return to, nil
+}
+
+// isFullBackup reports whether a file starts with the header of a full backup.
+func isFullBackup(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	in, err := backup.NewReader(file)
+	return err == nil && !in.Header.NoEvents
 }
 
 // request asks a node for the kind of backup that the flags name.
