@@ -51,6 +51,11 @@ const (
 // WantedReplicas returns how many replicas each partition should have if there are enough nodes.
 func (p *Placement) WantedReplicas() int { return max(p.Replicas, DefaultReplicas) }
 
+// ExpectsOtherNodes reports whether the only node is the start or the rest of a larger cluster, as after a restore.
+func (p *Placement) ExpectsOtherNodes(withoutJoin bool) bool {
+	return !withoutJoin || p.NodesAtPlacement > 1
+}
+
 // PartitionPlacement is the placement of one partition.
 type PartitionPlacement struct {
 	Group    uint32   `json:"group"`    // raft group; never reused
@@ -125,6 +130,9 @@ type NodeStatus struct {
 	// Settings has the values of the settings that must be the same on all nodes, by flag. Older releases report none.
 	Settings map[string]string `json:"settings,omitempty"`
 	Syncs    SyncTimes         `json:"syncs,omitzero"`
+	// RefusedBy has the problems of the kind ProblemRefused. They are not in Problems, because a customer can cause
+	// them, and the doctor of 0.4.0 fails on kinds that it doesn't know.
+	RefusedBy []NodeProblem `json:"refused_by,omitempty"`
 	// Usage is nil in the node's first seconds. Older releases report none.
 	Usage *NodeUsage `json:"usage,omitempty"`
 	// SetAside means that the node may not lead, as the asking node computes it from the problems of all nodes.

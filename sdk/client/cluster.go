@@ -30,9 +30,9 @@ type Cluster struct {
 	Warnings    []ClusterWarning `json:"warnings"`
 }
 
-// ClusterWarning is a risk in the layout of the cluster.
+// ClusterWarning is a risk in the layout of the cluster, or a receiver that refuses a node.
 type ClusterWarning struct {
-	Kind    string `json:"kind"` // zone replicas
+	Kind    string `json:"kind"` // zone replicas refused
 	Message string `json:"message"`
 	Advice  string `json:"advice"` // what the operator should do
 }
@@ -83,8 +83,7 @@ type Node struct {
 	// runs an older version.
 	Settings map[string]string `json:"settings"`
 	// Usage is nil if the node is unreachable, has just started or runs an older version.
-	Usage          *NodeUsage     `json:"usage"`
-	IncomingCopies []IncomingCopy `json:"incoming_copies"`
+	Usage *NodeUsage `json:"usage"`
 }
 
 // NodeUsage describes how busy a node was, measured over five seconds.
@@ -99,12 +98,6 @@ type NodeUsage struct {
 type Utilization struct {
 	Used  float64 `json:"used"`
 	Limit float64 `json:"limit"`
-}
-
-// IncomingCopy is a replica that is being copied to a node.
-type IncomingCopy struct {
-	Partition int `json:"partition"` // 0: the metadata group
-	Percent   int `json:"percent"`
 }
 
 // NodeProblem is something that is wrong with a running node.

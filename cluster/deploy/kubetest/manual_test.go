@@ -75,7 +75,7 @@ func (c *controlPlane) awaitCluster(nodes int, event string) {
 	c.t.Helper()
 	c.run(rollout)
 	c.await(cli + fmt.Sprintf(`cluster status > status; cat status
-		test $(grep -c '^edgerelay-.*:7070 ' status) = %d
+		test $(grep -c ^edgerelay- status) = %d
 		! grep -E 'moving|unreachable' status`, nodes))
 	for i := range nodes {
 		c.await(fmt.Sprintf("kubectl exec edgerelay-%d -- edgerelay events list | grep %s", i, event))

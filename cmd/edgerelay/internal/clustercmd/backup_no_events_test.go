@@ -143,8 +143,13 @@ func TestBackupWithoutEventsIsNamedAndAudited(t *testing.T) {
 		if name := resp.Header.Get("Content-Disposition"); !strings.Contains(name, ".no-events.backup") {
 			t.Errorf("Content-Disposition: %s", name)
 		}
-		if entry := n.Must(t, 200, "GET", "/api/audit?limit=1", "").Raw; !strings.Contains(entry, "no_events") {
-			t.Errorf("the audit log has %s", entry)
+
+		for _, query := range []string{"?no_events=true", "", ""} {
+			n.Fetch(t, "GET", "/api/cluster/backup"+query, "")
+		}
+		log := n.Must(t, 200, "GET", "/api/audit", "").Raw
+		if strings.Count(log, "no_events") != 1 || strings.Count(log, "cluster.backup") != 3 {
+			t.Errorf("want one backup without events and both full ones in %s", log)
 		}
 	})
 }
@@ -159,5 +164,35 @@ func TestBackupWithoutEventsNeedsANewerNode(t *testing.T) {
 		dir := t.TempDir()
 		backUp(t, older.URL, "--no-events", "--dir", dir).Want(t, 1, "upgrade the node")
 		wantFiles(t, dir)
+	})
+}
+
+func TestBackupWithoutEventsReplacesOnlyItsOwnKind(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		file := filepath.Join(t.TempDir(), "shop.backup")
+		for range 2 {
+			backUp(t, n.URL, "--no-events", "--out", file).Want(t, 0)
+		}
+
+		backUp(t, n.URL, "--out", file).Want(t, 0)
+		backUp(t, n.URL, "--no-events", "--out", file).Want(t, 1, "is a full backup")
+		backUp(t, n.URL, "--verify", file).Want(t, 0, "partitions as of")
+	})
+}
+
+func TestRestoredNodeMissesReplicasUntilItIsMeantToBeAlone(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := restoreWithoutEvents(t, servertest.StartCluster(t, 3).Node(0))
+		waitMissing := func(replicas, warnings int) {
+			metric := fmt.Sprint(`edgerelay_replicas_missing{state="open"} `, replicas)
+			servertest.Eventually(t, metric, func() bool {
+				return strings.Contains(n.Metrics(t), metric) && len(n.Cluster(t).Warnings) == warnings
+			})
+		}
+
+		waitMissing(6, 1)
+		clitest.Run(t, n.URL, "cluster", "partitions", "1").Want(t, 0)
+		waitMissing(0, 0)
 	})
 }

@@ -233,17 +233,22 @@ func changeCluster(ctx context.Context, s *cli.Session, request func(context.Con
 // printCluster prints the nodes and partitions.
 func printCluster(s *cli.Session, c *client.Cluster) error {
 	return s.Print(c.Answer, func(w io.Writer) {
-		nodes := cli.NewTable(w, "NODE", "STATUS", "ADDRESS", "API", "ZONE", "LEADER OF", "VOTER IN", "DISK FREE", "VERSION", "CLOCK SKEW", "UNREACHABLE")
+		nodes := cli.NewTable(w, "NODE", "STATUS", "ADDRESS", "API", "ZONE", "LEADER OF", "VOTER IN", "DISK FREE",
+			"VERSION", "CLOCK SKEW", "UNREACHABLE", "CPU", "MEMORY", "EVENTS/S", "DELIVERIES/S")
 		for _, n := range c.Nodes {
 			free := "-"
 			if n.Status != "unreachable" {
 				free = fmt.Sprintf("%.1f GB", float64(n.DiskFreeBytes)/1e9)
 			}
-			status := statusText(&n)
-			nodes.Row(cli.StripControl(n.ID), status, cli.StripControl(n.Address), cli.StripControl(n.APIAddress), cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free, cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)), cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))))
+			cells := []string{
+				cli.StripControl(n.ID), statusText(&n), cli.StripControl(n.Address), cli.StripControl(n.APIAddress),
+				cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free,
+				cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)),
+				cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))),
+			}
+			nodes.Row(append(cells, usageCells(n.Usage)...)...)
 		}
 		nodes.Flush() // w is a buffer
-		printUsage(w, c.Nodes)
 		printProblems(s, w, c.Nodes)
 		printWarnings(w, c.Warnings)
 		if c.PausedSince != nil {

@@ -19,11 +19,10 @@ func (f *findings) problems(n *client.Node) {
 			continue
 		}
 
-		// A detour or a refusal is only a warning, because a tenant can cause it.
+		// A detour loses nothing, and a tenant can cause it.
 		status := "failed"
 		switch kind {
-		case relay.ProblemDrained, relay.ProblemDetour, relay.ProblemRefused, relay.ProblemUnchecked,
-			relay.ProblemShortRetention:
+		case relay.ProblemDrained, relay.ProblemDetour, relay.ProblemUnchecked, relay.ProblemShortRetention:
 			status = "warning"
 		}
 		f.add(n.ID, status, "%s", problemText(p))

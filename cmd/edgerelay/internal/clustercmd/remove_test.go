@@ -48,3 +48,30 @@ func TestRemovalAndDoctorNameAZoneWithAMajority(t *testing.T) {
 		_ = added["c1"].Failure() // a removed node ends with an error
 	})
 }
+
+func TestAdviceSpreadsTheVotesOverZones(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		first := servertest.FreeAddress()
+		n := servertest.Start(t, "--node-id", "a1", "--zone", "a", "--cluster-addr", first)
+		added := map[string]*servertest.Node{}
+		join := func(ids ...string) {
+			for _, id := range ids {
+				added[id] = servertest.Start(t, "--node-id", id, "--zone", id[:1], "--join", first)
+				n.Settled(t, min(len(n.Cluster(t).Nodes), 3))
+			}
+		}
+		waitAdvice := func(text string) {
+			servertest.Eventually(t, text, func() bool { return strings.Contains(fmt.Sprint(n.Cluster(t).Warnings), text) })
+		}
+
+		join("b1", "c1", "a2", "a3")
+		waitAdvice("add a node in another zone")
+		join("b2")
+		waitAdvice("cluster remove a3")
+
+		clitest.Run(t, n.URL, "cluster", "remove", "a3").Want(t, 0)
+		_ = added["a3"].Failure() // a removed node ends with an error
+		join("a3")
+		servertest.Eventually(t, "no warning", func() bool { return len(n.Cluster(t).Warnings) == 0 })
+	})
+}

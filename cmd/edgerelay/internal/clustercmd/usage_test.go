@@ -15,10 +15,10 @@ func TestStatusShowsUsageAndDashesForOlderNodes(t *testing.T) {
 		url := serveCluster(t, `{"meta_leader":"n1","nodes":[
 			{"id":"n1","status":"ready","usage":{"cpu_cores":{"used":0.4,"limit":0.5},
 				"memory_bytes":{"used":104857600,"limit":536870912},"events_per_second":12,"deliveries_per_second":0}},
-			{"id":"older","status":"ready","incoming_copies":[{"partition":3,"percent":42}]}]}`)
+			{"id":"older","status":"ready"}]}`)
 
 		out := clitest.Run(t, url, "cluster", "status").Want(t, 0).Out
-		want := "n1 80 % of 0.5 cores 100 of 512 MiB 12.0 0.0 - older - - - - partition 3: 42 %"
+		want := "80 % of 0.5 cores 100 of 512 MiB 12.0 0.0 older ready - 0 0 0.0 GB - - - - - - metadata leader"
 		if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 			t.Errorf("want %q in:\n%s", want, out)
 		}

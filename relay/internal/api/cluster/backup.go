@@ -40,7 +40,7 @@ func (h Handler) Backup() error {
 	if h.IsHead() {
 		return nil
 	}
-	if err := h.RecordAudit("", web.Detail("no_events", noEvents)); err != nil {
+	if err := h.auditBackup(noEvents); err != nil {
 		return err
 	}
 

@@ -22,6 +22,8 @@ type Service struct {
 	Comparer    Comparer
 	Backups     Backups
 	Logger      *slog.Logger
+
+	auditedBackups dailyAudit
 }
 
 // Handler serves the state and the operations of the cluster.
@@ -88,12 +90,6 @@ type nodeJSON struct {
 	// Settings has the settings that must be the same on all nodes, by flag.
 	Settings map[string]string `json:"settings"`
 	Usage    *relay.NodeUsage  `json:"usage"`
-	Copies   []copyJSON        `json:"incoming_copies"`
-}
-
-type copyJSON struct {
-	Partition uint32 `json:"partition"` // 0: the metadata group
-	Percent   int    `json:"percent"`
 }
 
 type nodeProblemJSON struct {
@@ -347,7 +343,7 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		Zone: n.Node.Zone, Status: "unreachable", CannotReach: web.OrEmpty(n.UnreachablePeers), Leaving: n.Node.Leaving,
 		Certificates: []certificateJSON{}, Distrusts: []string{}, WithoutJoin: n.WithoutJoin,
 		Drained: n.Node.Drained, Problems: []nodeProblemJSON{}, Settings: map[string]string{},
-		Usage: n.Usage, Copies: []copyJSON{},
+		Usage: n.Usage,
 	}
 	maps.Copy(s.Settings, n.Settings)
 	for _, p := range n.Problems {
@@ -381,9 +377,6 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		}
 		if g.Voter {
 			s.Voters++
-		}
-		if g.SnapshotPercent != nil {
-			s.Copies = append(s.Copies, copyJSON{g.Group, *g.SnapshotPercent})
 		}
 	}
 	return s

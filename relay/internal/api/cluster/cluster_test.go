@@ -1,7 +1,8 @@
 package cluster
 
 import (
-	"slices"
+	"cmp"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,9 +20,12 @@ func TestZoneWithAMajorityIsNamed(t *testing.T) {
 		{"a,b,c", "1", "1", ""},
 		{"a,b,c,a,a", "123", "234", ""},
 		{"a,b,c,a,b", "12345", "12345", ""},
-		{"a,b,a", "123", "123", "zone a (1, 3) holds a majority in the metadata group"},
-		{"a,b,b,c", "123", "124", "zone b (2, 3) holds a majority in the metadata group"},
-		{"a,b,c,a", "123", "124", "zone a (1, 4) holds a majority in 1 of 1 partitions"},
+		{"a,b,c,a", "123", "123", ""},
+		{"a,b,a", "123", "123", "^zone a .1, 3.*metadata.*add a node in a third zone"},
+		{"a,b,b,c", "123", "124", "^zone b .2, 3.*metadata.*cluster remove 3"},
+		{"a,b,c,a,a", "12345", "123", "^zone a .*metadata.*add a node in another zone"},
+		{"a,b,c,a,a,b,a", "12345", "123", "^zone a .*metadata.*cluster remove 5"},
+		{"a,b,c,a", "123", "124", "^zone a .*1 of 1 partitions.*wait until"},
 	} {
 		var nodes []relay.NodeStatus
 		for i, zone := range strings.Split(c.zones, ",") {
@@ -36,19 +40,24 @@ func TestZoneWithAMajorityIsNamed(t *testing.T) {
 
 		got := ""
 		for _, w := range warnings(nodes, placed) {
-			fact, _, _ := strings.Cut(w.Message, ", so")
-			got += fact
+			got += w.Message + "; " + w.Advice
 		}
-		if got != c.want {
+		if !regexp.MustCompile(cmp.Or(c.want, "^$")).MatchString(got) {
 			t.Errorf("%+v: got %q", c, got)
+		}
+
+		nodes[0].Node.Leaving = true
+		if stale := warnings(nodes, placed); len(stale) > 0 {
+			t.Errorf("%+v: during a removal: %v", c, stale)
 		}
 	}
 }
 
-func TestNodeListsTheCopiesThatItReceives(t *testing.T) {
-	groups := []relay.GroupStatus{{Group: 1}, {Group: 2, SnapshotPercent: new(42)}}
-	got := newNodeJSON(&relay.NodeStatus{Reachable: true, Groups: groups}).Copies
-	if !slices.Equal(got, []copyJSON{{Partition: 2, Percent: 42}}) {
-		t.Errorf("the copies are %v", got)
+func TestRefusedNodeIsAdvisedToDrainOnlyOnce(t *testing.T) {
+	for _, drained := range []bool{false, true} {
+		got := refusalWarnings([]relay.NodeStatus{{Node: relay.Node{Drained: drained}, RefusedBy: []relay.NodeProblem{{}}}})
+		if strings.Contains(got[0].Advice, "drain") == drained {
+			t.Errorf("drained is %v, and the advice is %q", drained, got[0].Advice)
+		}
 	}
 }

@@ -9,33 +9,51 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// warningJSON is a risk in the layout of the cluster. Unlike a relay.NodeProblem, it belongs to no single node.
+// warningJSON is a risk in the cluster. Unlike a node's problem, it never makes the doctor of an older release fail.
 type warningJSON struct {
 	Kind    string `json:"kind"`
 	Message string `json:"message"`
 	Advice  string `json:"advice"`
 }
 
-// warnings returns the risks in the layout of the cluster.
+// warnings returns the risks in the cluster.
 func warnings(nodes []relay.NodeStatus, placed *relay.Placement) []warningJSON {
 	if placed == nil {
 		return nil
 	}
 
-	if len(nodes) == 1 && !nodes[0].WithoutJoin {
+	if len(nodes) == 1 && placed.ExpectsOtherNodes(nodes[0].WithoutJoin) {
 		return []warningJSON{{
 			Kind:    "replicas",
 			Message: "the cluster has only one node, so each event is on one disk",
-			Advice:  "add the other nodes, or start this one without --join if it should stay alone",
+			Advice: "add the other nodes. If this one should stay alone, start it without --join and run: " +
+				"edgerelay cluster partitions 1",
 		}}
 	}
-	return zoneWarnings(nodes, placed)
+	return append(zoneWarnings(nodes, placed), refusalWarnings(nodes)...)
+}
+
+// refusalWarnings returns a warning for each receiver that refuses a node.
+func refusalWarnings(nodes []relay.NodeStatus) (all []warningJSON) {
+	for _, n := range nodes {
+		for _, p := range n.RefusedBy {
+			w := warningJSON{Kind: string(p.Kind), Message: p.Message, Advice: p.Advice}
+			if !n.Node.Drained {
+				w.Advice += ". Until then, run: edgerelay cluster drain " + n.Node.ID
+			}
+			all = append(all, w)
+		}
+	}
+	return all
 }
 
 // zoneWarnings returns a warning for each zone that holds the majority of a raft group.
 func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warningJSON) {
 	zones := map[string][]string{}
 	for _, n := range nodes {
+		if n.Node.Leaving { // replicas and votes are about to move, so a warning would be stale
+			return nil
+		}
 		zones[n.Node.Zone] = append(zones[n.Node.Zone], n.Node.ID)
 	}
 
@@ -45,43 +63,58 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warn
 	}
 	delete(zones, "")
 
-	for _, zone := range slices.Sorted(maps.Keys(zones)) {
+	voters := metadataVoters(nodes)
+	for _, name := range slices.Sorted(maps.Keys(zones)) {
+		zone := zones[name]
 		partitions := 0
 		for _, p := range placed.Partitions {
-			if holdsMajority(zones[zone], p.Replicas) {
+			if majorityIn(p.Replicas, zone) {
 				partitions++
 			}
 		}
 
-		var groups string
+		var groups, advice string
 		switch {
-		case holdsMajority(zones[zone], metadataVoters(nodes)):
+		case majorityIn(voters, zone):
 			groups = "the metadata group, so its loss stops the cluster"
+			advice = voterAdvice(voters, zone, len(nodes))
 		case partitions > 0:
 			groups = fmt.Sprintf("%d of %d partitions, so its loss stops them", partitions, len(placed.Partitions))
+			advice = "wait until replicas have moved to the other zones, whose nodes must be ready and have disk space"
 		default:
 			continue
 		}
+		if len(zones) < 3 {
+			advice = "add a node in a third zone"
+		}
 
-		all = append(all, warningJSON{
-			Kind:    "zone",
-			Message: fmt.Sprintf("zone %s (%s) holds a majority in %s", zone, strings.Join(zones[zone], ", "), groups),
-			Advice:  "spread the nodes over three zones: add a node in another zone, then remove one of zone " + zone,
-		})
+		message := fmt.Sprintf("zone %s (%s) holds a majority in %s", name, strings.Join(zone, ", "), groups)
+		all = append(all, warningJSON{Kind: "zone", Message: message, Advice: advice})
 	}
 	return all
 }
 
-// holdsMajority reports whether most members of a group are in a zone. A group of one or two lacks replicas, which
-// no choice of zones would help.
-func holdsMajority(zone, members []string) bool {
-	inZone := 0
-	for _, id := range members {
-		if slices.Contains(zone, id) {
-			inZone++
-		}
+// voterAdvice returns the next step that takes a vote from a zone. A voter keeps its vote until it is removed, and its
+// successor is from the zone with the fewest votes.
+func voterAdvice(voters, zone []string, nodes int) string {
+	local := inZone(voters, zone)
+	allOthersVote := nodes-len(zone) == len(voters)-len(local)
+	if allOthersVote {
+		return "add a node in another zone"
 	}
-	return len(members) >= relay.DefaultReplicas && inZone > len(members)/2
+
+	return "move a vote to another zone: run edgerelay cluster remove " + local[len(local)-1] +
+		", then let that node join again with an empty data directory"
+}
+
+// majorityIn reports whether most of a group's members are in a zone. A group of one or two lacks replicas,
+// which no choice of zones would help.
+func majorityIn(members, zone []string) bool {
+	return len(members) >= relay.DefaultReplicas && len(inZone(members, zone)) > len(members)/2
+}
+
+func inZone(members, zone []string) []string {
+	return slices.DeleteFunc(slices.Clone(members), func(id string) bool { return !slices.Contains(zone, id) })
 }
 
 // metadataVoters returns the nodes that vote in the metadata group. It returns nil if a node has not answered.

@@ -218,7 +218,7 @@ components:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
-        warnings: {type: array, items: {$ref: '#/components/schemas/ClusterWarning'}, description: "Risks in the layout of the cluster."}
+        warnings: {type: array, items: {$ref: '#/components/schemas/ClusterWarning'}, description: "Risks in the layout of the cluster, and receivers that refuse a node."}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
@@ -301,7 +301,6 @@ components:
         problems: {type: array, items: {$ref: '#/components/schemas/NodeProblem'}, description: "What is wrong with the node; empty if it is unreachable or runs an older version."}
         settings: {type: object, additionalProperties: {type: string}, description: "The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or runs an older version."}
         usage: {oneOf: [{$ref: '#/components/schemas/NodeUsage'}, {type: 'null'}], description: "Null if the node is unreachable, has just started or runs an older version."}
-        incoming_copies: {type: array, items: {$ref: '#/components/schemas/IncomingCopy'}, description: "The replicas that are being copied to the node."}
       example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: [], without_join: false, drained: false, problems: [], settings: {retention: 7d}}
     NodeUsage:
       type: object
@@ -320,19 +319,12 @@ components:
       properties:
         used: {type: number, minimum: 0, description: The amount that the node's process uses.}
         limit: {type: number, minimum: 0, description: The amount that its container or machine allows.}
-    IncomingCopy:
-      type: object
-      required: [partition, percent]
-      additionalProperties: false
-      properties:
-        partition: {type: integer, minimum: 0, description: 0 is the metadata group.}
-        percent: {type: integer, minimum: 0, maximum: 100}
     ClusterWarning:
       type: object
       required: [kind, message, advice]
       additionalProperties: false
       properties:
-        kind: {type: string, description: "`zone` or `replicas`. Later versions may add kinds."}
+        kind: {type: string, description: "`zone`, `replicas` or `refused`. Later versions may add kinds."}
         message: {type: string, description: What is at risk.}
         advice: {type: string, description: What the operator should do.}
     NodeProblem:
@@ -340,7 +332,7 @@ components:
       required: [kind, message, advice, unfit]
       additionalProperties: false
       properties:
-        kind: {type: string, description: "`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `refused`, `drained`, `mismatch`, `damage`, `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds."}
+        kind: {type: string, description: "`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds."}
         message: {type: string, description: What is wrong.}
         advice: {type: string, description: What the operator should do.}
         unfit: {type: boolean, description: Other nodes should lead while the problem lasts.}

@@ -23,29 +23,42 @@ type NodeRefusal struct {
 	LastError relay.AttemptError
 	failedAt  time.Time
 
-	// events are different, so that the retries of a bad event prove nothing. Another node has succeeded between any
-	// two of their failures, so that an outage proves nothing.
-	events    []string
-	countedAt time.Time // when the last of events failed
+	// sources are different, because the retries of an event and the events of an ordering key stay on one node.
+	// Another node has succeeded between any two of their failures, so that an outage proves nothing.
+	sources   []failureSource
+	forbidden int       // how many of sources got 401 or 403
+	countedAt time.Time // when the last of sources failed
+}
+
+// failureSource is an ordering key, or an event without one.
+type failureSource struct {
+	orderingGroup uint64
+	eventID       string
 }
 
 // Add records a failure of the node. streak is that of all nodes, and includes this failure.
-func (r *NodeRefusal) Add(eventID string, err relay.AttemptError, streak Streak, now time.Time) {
+func (r *NodeRefusal) Add(eventID string, orderingGroup uint64, err relay.AttemptError, streak Streak, now time.Time) {
 	r.LastError = err
 	r.failedAt = now
 
-	isEvidence := streak.SucceededAfter(r.countedAt) && !slices.Contains(r.events, eventID)
-	if isEvidence && len(r.events) < failedEvents {
-		r.events = append(r.events, strings.Clone(eventID)) // the id may share its memory with the event
-		r.countedAt = now
+	source := failureSource{orderingGroup: orderingGroup}
+	if orderingGroup == 0 {
+		source.eventID = strings.Clone(eventID) // the id may share its memory with the event
+	}
+	isEvidence := streak.SucceededAfter(r.countedAt) && !slices.Contains(r.sources, source)
+	if !isEvidence || len(r.sources) == failedEvents {
+		return
+	}
+
+	r.sources = append(r.sources, source)
+	r.countedAt = now
+	if err.Status == 401 || err.Status == 403 {
+		r.forbidden++
 	}
 }
 
 // Proven reports whether the evidence is sufficient and recent.
 func (r *NodeRefusal) Proven(now time.Time) bool {
-	needed := failedEvents
-	if r.LastError.Status == 401 || r.LastError.Status == 403 {
-		needed = forbiddenEvents
-	}
-	return len(r.events) >= needed && now.Sub(r.failedAt) < refusalLasts
+	sufficient := r.forbidden >= forbiddenEvents || len(r.sources) >= failedEvents
+	return sufficient && now.Sub(r.failedAt) < refusalLasts
 }

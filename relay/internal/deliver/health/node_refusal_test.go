@@ -11,14 +11,18 @@ import (
 func TestRefusalNeedsDifferentEventsAndSuccessesElsewhere(t *testing.T) {
 	for _, c := range []struct {
 		name                string
-		status, events      int
+		statuses            []int
+		events              int
+		orderingGroup       uint64
 		othersSucceed, want bool
 	}{
-		{"an allow list", 403, 4, true, true},
-		{"another error for every event", 404, 12, true, true},
-		{"retries of one event", 403, 1, true, false},
-		{"bad luck", 500, 6, true, false},
-		{"all nodes fail", 403, 30, false, false},
+		{"an allow list", []int{403}, 4, 0, true, true},
+		{"an allow list, then another error", []int{403, 403, 403, 403, 500}, 5, 0, true, true},
+		{"another error for every event", []int{404}, 12, 0, true, true},
+		{"retries of one event", []int{403}, 1, 0, true, false},
+		{"events of one ordering key", []int{403}, 30, 7, true, false},
+		{"bad luck", []int{500, 500, 403}, 6, 0, true, false},
+		{"all nodes fail", []int{403}, 30, 0, false, false},
 	} {
 		var refusal NodeRefusal
 		var streak Streak
@@ -29,7 +33,8 @@ func TestRefusalNeedsDifferentEventsAndSuccessesElsewhere(t *testing.T) {
 				streak.Apply(&Outcomes{Succeeded: 1})
 			}
 			streak.Apply(&Outcomes{Failed: 1, First: now, Last: now})
-			refusal.Add(strconv.Itoa(i%c.events), relay.AttemptError{Status: c.status}, streak, now)
+			err := relay.AttemptError{Status: c.statuses[i%len(c.statuses)]}
+			refusal.Add(strconv.Itoa(i%c.events), c.orderingGroup, err, streak, now)
 		}
 
 		if got := refusal.Proven(now); got != c.want {

@@ -5,9 +5,9 @@ import "time"
 // MissingReplicas returns how many replicas are missing in the open and the closed partitions that this node leads. A
 // replica counts once it votes, which is after its copy is complete, and only while it answers.
 func (s *Status) MissingReplicas() (open, closed int) {
-	// With --join, the only node is the start or the rest of a larger cluster, as after a restore.
-	meantToBeAlone := s.WithoutJoin && len(s.Metadata.OtherNodes()) == 0
-	if meantToBeAlone {
+	placed := s.Metadata.Members.Placement()
+	alone := len(s.Metadata.OtherNodes()) == 0
+	if placed == nil || alone && !placed.ExpectsOtherNodes(s.WithoutJoin) {
 		return 0, 0
 	}
 
@@ -16,7 +16,7 @@ func (s *Status) MissingReplicas() (open, closed int) {
 			continue
 		}
 
-		missing := s.Metadata.Members.Placement().WantedReplicas()
+		missing := placed.WantedReplicas()
 		for _, m := range p.Raft().Members() {
 			if missing > 0 && m.Voter && time.Since(m.LastContact) < aliveWithin {
 				missing--

@@ -105,10 +105,17 @@ func (s *Status) status() *relay.NodeStatus {
 		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
 		WithoutJoin: s.WithoutJoin,
 		Refusals:    s.Refusals.Recent(),
-		Problems:    s.Problems(),
 		Syncs:       relay.SyncTimes(s.Node.SyncTimes()),
 		Usage:       s.Usage.Load(),
 	}
+	for _, p := range s.Problems() {
+		if p.Kind == relay.ProblemRefused {
+			own.RefusedBy = append(own.RefusedBy, p)
+		} else {
+			own.Problems = append(own.Problems, p)
+		}
+	}
+
 	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
 	// status says that the node is ready.
 	_ = s.FullyReplicated()

@@ -93,16 +93,9 @@ function Usage({usage}) {
     <${Figure} value=${usage && rateText(usage.deliveries_per_second)}/>`;
 }
 
-function IncomingCopy({copy}) {
-  const label = copy.partition === 0 ? 'Copying metadata' : `Copying partition ${copy.partition}`;
-  return html`<div class="small">${label}: ${copy.percent}%
-    <progress max="100" value=${copy.percent} aria-label=${label}/></div>`;
-}
-
 const Node = ({n, onRemove}) => html`<tr>
   <td class="rest node-name"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
     <div class="soft small clip"><${Text}>${[n.zone, n.version].filter(Boolean).join(' · ')}</></div>
-    ${n.incoming_copies?.map(copy => html`<${IncomingCopy} key=${copy.partition} copy=${copy}/>`)}
     ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
   </td>
   <td><${Badge} is=${nodeState(n)}/></td>
@@ -118,7 +111,8 @@ const Node = ({n, onRemove}) => html`<tr>
 const Partition = ({p, onTransfer}) => html`<tr>
   <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>
   <td>${p.leader ? html`<${Text}>${p.leader}</>` : html`<${Badge} is="no leader"/>`}
-    ${p.moving && html`<div class="soft small">Replicas are moving</div>`}</td>
+    ${p.moving && html`<div class="soft small">Replicas are moving</div>`}
+    ${p.arrived_percent != null && html`<div class="soft small">${p.arrived_percent}% copied</div>`}</td>
   <td class="num hide">${count(p.term)}</td>
   <td class="num hide">${count(p.applied_index)}</td>
   <td class="num">${count(p.backlog)}</td>
