@@ -262,7 +262,7 @@ export interface Cluster {
   meta_leader: string | null;
   nodes: Node[];
   partitions: Partition[];
-  /** Risks in the layout of the cluster. */
+  /** Risks in the layout of the cluster, and receivers that refuse a node. */
   warnings?: ClusterWarning[];
   /** How many replicas each partition has if there are enough nodes. */
   replicas: 3 | 5;
@@ -288,7 +288,7 @@ export interface Cluster {
 }
 
 export interface ClusterWarning {
-  /** `zone` or `replicas`. Later versions may add kinds. */
+  /** `zone`, `replicas` or `refused`. Later versions may add kinds. */
   kind: string;
   /** What is at risk. */
   message: string;
@@ -780,12 +780,6 @@ export interface InboundRequest {
   bytes: number;
   /** The IP address of the sender. */
   address: string;
-}
-
-export interface IncomingCopy {
-  /** 0 is the metadata group. */
-  partition: number;
-  percent: number;
 }
 
 /**
@@ -1384,14 +1378,12 @@ export interface Node {
   settings: Record<string, string>;
   /** Null if the node is unreachable, has just started or runs an older version. */
   usage?: NodeUsage | null;
-  /** The replicas that are being copied to the node. */
-  incoming_copies?: IncomingCopy[];
 }
 
 export interface NodeProblem {
   /**
-   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `refused`, `drained`, `mismatch`, `damage`,
-   * `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
+   * `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -3474,8 +3466,8 @@ export class Routes extends Caller {
    * Creates new partitions for all events that are published from then on, and responds when they are in use.
    * Publishing continues in the meantime. The old partitions become `closed`: they finish their deliveries and retries,
    * and are deleted after the retention.
-   * Does nothing if the cluster already has this number of partitions, so it is safe to repeat. When nodes join and
-   * there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
+   * Creates none if the cluster already has this number, so it is safe to repeat. By itself, a cluster keeps one
+   * partition for each node. After this request, it never goes below the given number.
    */
   repartitionCluster(body: RepartitionClusterRequest, options?: CallOptions): Promise<Cluster> {
     return this.one('POST', '/api/cluster/partitions', {body}, options);

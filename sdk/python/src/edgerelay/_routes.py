@@ -22,15 +22,15 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
 "DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
 "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
-"GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "IncomingCopy", "Job",
-"JobResults", "Jwt", "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery",
-"ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery", "ListCustomersQuery", "ListEventsQuery",
-"ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
-"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition",
-"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition",
-"Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound",
-"PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun",
-"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
+"GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt",
+"Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
+"ListAttemptsQuery", "ListAuditQuery", "ListCustomersQuery", "ListEventsQuery", "ListExpiriesQuery",
+"ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery",
+"ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
+"NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan",
+"PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound", "PlannedPlugin",
+"Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats",
+"PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
 "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery", "Problem",
 "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
 "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
@@ -311,7 +311,7 @@ class Cluster(TypedDict):
     nodes: list[Node]
     partitions: list[Partition]
     warnings: NotRequired[list[ClusterWarning]]
-    """Risks in the layout of the cluster."""
+    """Risks in the layout of the cluster, and receivers that refuse a node."""
     replicas: Literal[3, 5]
     """How many replicas each partition has if there are enough nodes."""
     deliveries_paused_since: str | None
@@ -334,7 +334,7 @@ class Cluster(TypedDict):
 
 class ClusterWarning(TypedDict):
     kind: str
-    """`zone` or `replicas`. Later versions may add kinds."""
+    """`zone`, `replicas` or `refused`. Later versions may add kinds."""
     message: str
     """What is at risk."""
     advice: str
@@ -812,12 +812,6 @@ class InboundRequest(TypedDict):
     """The size of the body."""
     address: str
     """The IP address of the sender."""
-
-
-class IncomingCopy(TypedDict):
-    partition: int
-    """0 is the metadata group."""
-    percent: int
 
 
 class Job(TypedDict):
@@ -1378,14 +1372,12 @@ class Node(TypedDict):
     """
     usage: NotRequired[NodeUsage | None]
     """Null if the node is unreachable, has just started or runs an older version."""
-    incoming_copies: NotRequired[list[IncomingCopy]]
-    """The replicas that are being copied to the node."""
 
 
 class NodeProblem(TypedDict):
     kind: str
-    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `refused`, `drained`, `mismatch`, `damage`,
-    `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
+    `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -3298,8 +3290,8 @@ class Routes(Runner):
         Creates new partitions for all events that are published from then on, and responds when they are in use.
         Publishing continues in the meantime. The old partitions become `closed`: they finish their deliveries and
         retries, and are deleted after the retention.
-        Does nothing if the cluster already has this number of partitions, so it is safe to repeat. When nodes join and
-        there are fewer than 1.3 partitions per node, the cluster changes the number by itself.
+        Creates none if the cluster already has this number, so it is safe to repeat. By itself, a cluster keeps one
+        partition for each node. After this request, it never goes below the given number.
         """
         return cast("Cluster", self._run(self._one("POST", "/api/cluster/partitions", body=body)))
 
