@@ -38,10 +38,11 @@ func (p *Partition) currentIDs() *closedIDs {
 	return nil
 }
 
-// mayHold reports whether a closed partition may have an event's id.
+// mayHold reports whether a closed partition may have an event's id. It can accept a system event after its filter
+// was built.
 func (p *Partition) mayHold(e *relay.Event) bool {
 	ids := p.currentIDs()
-	return ids == nil || ids.Filter.MayContain(e.Store, e.ID)
+	return ids == nil || relay.Reserved(e.Type) || ids.Filter.MayContain(e.Store, e.ID)
 }
 
 // keepIDFilters gets the filters that are missing, until the node stops.

@@ -120,7 +120,7 @@ func onlyIDs(events []partitionstate.NewEvent) []partitionstate.NewEvent {
 }
 
 // askReplicas asks one replica after the other for ids, until one answers. A closed partition needs no leader for this,
-// because its ids change only by expiring.
+// because the ids of published events change only by expiring.
 func (p *Partition) askReplicas(ctx context.Context, ids []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	request := append([]byte{byte(p.Index)}, encodeForwarded(ids)...)
 	for _, node := range p.otherReplicas() {
