@@ -22,7 +22,8 @@ func (ep *endpoint) noteNodeRefusal(dl *delivery, o *relay.Outcome, result *atte
 	failedHere := o.Error != "" && result.sent && result.Via == ""
 	if failedHere && !result.RefusesEvent() {
 		refusal := e.refusedBy[ep.webhook]
-		refusal.Add(dl.id, dl.orderingGroup, result.Error, streak, e.opt.Now())
+		refusal.Add(dl.id, dl.orderingGroup, result.DeniesAccess(), streak, e.opt.Now())
+		refusal.LastError = result.ErrorCode()
 		e.refusedBy[ep.webhook] = refusal
 	}
 }
@@ -50,7 +51,7 @@ func (e *Engine) Problems() (all []relay.NodeProblem) {
 		all = append(all, relay.NodeProblem{
 			Kind: relay.ProblemRefused,
 			Message: fmt.Sprintf("the receiver of webhook %s refuses %s (error %s), but accepts other nodes",
-				w.ID, e.opt.NodeID, e.refusedBy[ordinal].LastError.FullCode()),
+				w.ID, e.opt.NodeID, e.refusedBy[ordinal].LastError),
 			Advice: "add the node's outgoing address to the receiver's allow list",
 		})
 		if len(all) == maxRefusalProblems {

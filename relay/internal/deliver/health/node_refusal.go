@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/omnisales/edgerelay/relay"
 )
 
 const (
@@ -20,7 +18,7 @@ const (
 
 // NodeRefusal is the evidence that a receiver refuses one node. It covers the failures since the node's last success.
 type NodeRefusal struct {
-	LastError relay.AttemptError
+	LastError string // a code
 	failedAt  time.Time
 
 	// sources are different, because the retries of an event and the events of an ordering key stay on one node.
@@ -37,8 +35,7 @@ type failureSource struct {
 }
 
 // Add records a failure of the node. streak is that of all nodes, and includes this failure.
-func (r *NodeRefusal) Add(eventID string, orderingGroup uint64, err relay.AttemptError, streak Streak, now time.Time) {
-	r.LastError = err
+func (r *NodeRefusal) Add(eventID string, orderingGroup uint64, forbidden bool, streak Streak, now time.Time) {
 	r.failedAt = now
 
 	source := failureSource{orderingGroup: orderingGroup}
@@ -52,7 +49,7 @@ func (r *NodeRefusal) Add(eventID string, orderingGroup uint64, err relay.Attemp
 
 	r.sources = append(r.sources, source)
 	r.countedAt = now
-	if err.Status == 401 || err.Status == 403 {
+	if forbidden {
 		r.forbidden++
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"strconv"
 	"testing"
 	"time"
-
-	"github.com/omnisales/edgerelay/relay"
 )
 
 func TestRefusalNeedsDifferentEventsAndSuccessesElsewhere(t *testing.T) {
@@ -33,8 +31,8 @@ func TestRefusalNeedsDifferentEventsAndSuccessesElsewhere(t *testing.T) {
 				streak.Apply(&Outcomes{Succeeded: 1})
 			}
 			streak.Apply(&Outcomes{Failed: 1, First: now, Last: now})
-			err := relay.AttemptError{Status: c.statuses[i%len(c.statuses)]}
-			refusal.Add(strconv.Itoa(i%c.events), c.orderingGroup, err, streak, now)
+			forbidden := c.statuses[i%len(c.statuses)] == 403
+			refusal.Add(strconv.Itoa(i%c.events), c.orderingGroup, forbidden, streak, now)
 		}
 
 		if got := refusal.Proven(now); got != c.want {

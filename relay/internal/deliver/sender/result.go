@@ -44,6 +44,14 @@ func (r Result) RefusesEvent() bool {
 	return r.Class.Has(relay.ClassRejected|relay.ClassUp) && r.unreadable == ""
 }
 
+// DeniesAccess reports whether the receiver has answered as an allow list does.
+func (r Result) DeniesAccess() bool {
+	return r.Error.Status == http.StatusUnauthorized || r.Error.Status == http.StatusForbidden
+}
+
+// ErrorCode returns the code of a failure, without the receiver's text.
+func (r Result) ErrorCode() string { return r.Error.FullCode() }
+
 // MayBeAboutEvent reports whether another event might have succeeded instead of this failure.
 func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
 

@@ -16,7 +16,7 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if p.closed.Load() {
 		return p.lookupDuplicates(events)
 	}
-	if p.Set < p.meta.Members.Placement().PartitionSet {
+	if p.inClosedSet() {
 		return nil, peer.ErrNoLeader // a repair has created it again, and it is about to be closed
 	}
 	if err := p.checkDisk(); err != nil {

@@ -59,8 +59,7 @@ func (p *Partitions) keepIDFilters() {
 
 		used := 0
 		for _, partition := range slices.Backward(p.All()) {
-			closed := partition.Set < p.meta.Members.Placement().PartitionSet
-			if closed && used < filterBudget && partition.currentIDs() == nil {
+			if partition.inClosedSet() && used < filterBudget && partition.currentIDs() == nil {
 				partition.fetchIDs()
 			}
 

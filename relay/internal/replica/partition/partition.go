@@ -161,6 +161,12 @@ func (p *Partition) Leads() bool { return p.leading.term.Load() != 0 && p.HasRep
 // IsClosed reports whether the partition is known to accept no new events.
 func (p *Partition) IsClosed() bool { return p.closed.Load() }
 
+// inClosedSet reports whether a newer set is active. The local replica may not be closed yet.
+func (p *Partition) inClosedSet() bool {
+	placed := p.meta.Members.Placement()
+	return placed != nil && p.Set < placed.PartitionSet
+}
+
 // Load returns the number of pending deliveries, and how many events and outcomes there were recently.
 func (p *Partition) Load() (pending int, recent uint64) {
 	return p.Counts.Pending(), p.Counts.RecentActivity()
