@@ -67,6 +67,7 @@ func TestCopyRateLimitsTheTrafficToANewDisk(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		const events, size = 60, 100_000
 		c := servertest.StartCluster(t, 3, "--copy-rate", "1MB")
+		c.Node(0).Balanced(t) // an erasure fails while its partition changes the leader
 		random := rand.NewChaCha8([32]byte{})
 		noise := make([]byte, size/2)
 		for i := range events {
