@@ -92,7 +92,7 @@ var layers = [][]string{
 	{replica + "/metadata"},
 	{replica + "/partition"},
 	{replica + "/outages", replica + "/jobs", replica + "/retention", replica + "/reconcile", replica + "/keyrotation"},
-	{replica + "/compare"},
+	{replica + "/compare", replica + "/flows"},
 	{replica},
 }
 

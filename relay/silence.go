@@ -22,7 +22,7 @@ func (k SilenceKind) Unmatched() bool { return k == SilenceUnwanted || k == Sile
 
 // Silence is a flow of events that don't arrive, although nothing fails.
 type Silence struct {
-	Kind    SilenceKind `json:"kind" values:"stopped,young,unwanted,unconnected"`
+	Kind    SilenceKind `json:"kind" values:"stopped:10,young:10,unwanted:10,unconnected:10"`
 	Tenant  uint32      `json:"tenant"`
 	Webhook uint32      `json:"webhook,omitempty"` // 0: the tenant's events
 	Type    string      `json:"type"`              // with SilenceUnconnected a pattern, such as shopify.*

@@ -15,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/compare"
+	"github.com/omnisales/edgerelay/relay/internal/replica/flows"
 	"github.com/omnisales/edgerelay/relay/internal/replica/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/replica/keyrotation"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -112,6 +113,7 @@ type Service struct {
 	Quotas      *QuotaPeers
 	KeyRotation *keyrotation.Rotator
 	Outages     *outages.Reporter
+	Flows       *flows.Watcher
 	Retention   *retention.Keeper
 	Comparer    *compare.Comparer
 
@@ -170,6 +172,7 @@ func New(opt Options) *Service {
 		Unhealthy: s.Health.Unhealthy,
 		PublicURL: opt.PublicURL,
 	})
+	s.Flows = flows.New(flows.Options{Options: common, Metadata: s.Metadata, Partitions: s.Partitions})
 	s.Quotas = &QuotaPeers{s.ctx, s.Metadata.Peers, s.Partitions, s.Metadata}
 	s.nodes = reconcile.New(s.ctx, reconcile.Options{
 		Options:              common,
@@ -234,6 +237,7 @@ func (s *Service) Start(c Consumers) error {
 	s.wg.Go(s.KeyRotation.Migrate)
 	s.wg.Go(s.keyGuard.Watch)
 	s.wg.Go(func() { s.Outages.Run(s.ctx) })
+	s.wg.Go(func() { s.Flows.Run(s.ctx) })
 	return nil
 }
 

@@ -52,6 +52,7 @@ func formats(t testing.TB) map[string][]byte {
 		"key webhook":            keyWebhook(1, 3),
 		"key access token":       keyAccessToken(1, "l"),
 		"key token owner":        keyTokenOwner(3),
+		"key silence":            keySilence(sampleSilence),
 		"key uuid":               keyUUID(1, "w"),
 		"key dropped":            keyDeletedWebhook(3),
 	}
@@ -123,6 +124,9 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 		}},
 		{"claim access token", "token owner", keyTokenOwner(1), &ClaimAccessToken{sampleClaim, 1, "b"}},
 		{"finish access token", "access token", keyAccessToken(1, "l"), &FinishAccessToken{sampleClaim, 1, &sealed}},
+		{"note silences", "silence", keySilence(sampleSilence), &NoteSilences{
+			Put: []relay.Silence{sampleSilence}, End: []relay.Silence{sampleSilence}, Dismiss: []relay.Silence{sampleSilence},
+		}},
 	} {
 		b, err := c.command.Encode()
 		if err != nil {

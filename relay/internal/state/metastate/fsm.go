@@ -207,6 +207,8 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 		return applyJSON(w, body, func(c *NoteDeletedFailures) (*Result, error) { return noteDeletedFailures(w, c) })
 	case kindNoteRefusedEvents:
 		return applyJSON(w, body, func(c *NoteRefusedEvents) (*Result, error) { return noteRefusedEvents(w, c) })
+	case kindNoteSilences:
+		return applyJSON(w, body, func(c *NoteSilences) (*Result, error) { return noteSilences(w, c) })
 	case kindResealChain:
 		return applyJSON(w, body, func(c *ResealChain) (*Result, error) { return resealChain(w, index, c) })
 	case kindConfirmBackup:
@@ -411,6 +413,7 @@ func deleteWebhook(w state.Batch, c *DeleteWebhook) (*Result, error) {
 		eachUseKey(stored, w.Delete),
 		deleteJobs(w, stored.Ordinal),
 		w.Delete(keyOutageReport(stored.Ordinal)),
+		w.DeleteRange(keySilences(c.Tenant, stored.Ordinal), keySilences(c.Tenant, stored.Ordinal+1)),
 		w.DeleteRange(keyChain(stored.Ordinal, 0), keyChain(stored.Ordinal+1, 0)),
 		removeCustomerWebhook(w, stored),
 		leaveLogin(w, stored),

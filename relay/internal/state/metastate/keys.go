@@ -38,4 +38,5 @@ const (
 	tableOutageReport    byte = 'r' // webhook -> OutageReport
 	tableDeletedFailures byte = 'f' // reason -> relay.DeletedFailures
 	tableRefusedEvents   byte = 'R' // tenant u32, reason -> relay.RefusedEvents
+	tableSilence         byte = 'S' // tenant u32, webhook u32, class, event type -> relay.Silence
 )

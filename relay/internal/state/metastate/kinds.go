@@ -58,6 +58,7 @@ const (
 	kindEndSession
 	kindClaimAccessToken
 	kindFinishAccessToken
+	kindNoteSilences
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -85,6 +86,7 @@ var introducedIn = map[byte]int{
 	kindEndSession:           state.Format9,
 	kindClaimAccessToken:     state.Format10,
 	kindFinishAccessToken:    state.Format10,
+	kindNoteSilences:         state.Format10,
 }
 
 // Check returns a command of the metadata group as nodes of a format can apply it: without newer fields that the

@@ -63,15 +63,24 @@ func deleteTenant(w state.Batch, c *DeleteTenant) (*Result, error) {
 	}
 
 	stored.Settings, stored.DeletedAt = nil, c.Stamp/1000
-	err = deleteJobs(w, relay.TenantScope(c.Tenant))
+	err = cmp.Or(
+		deleteJobs(w, relay.TenantScope(c.Tenant)),
+		w.DeleteRange(keySilences(c.Tenant, 0), keySilences(c.Tenant+1, 0)),
+	)
 	return &Result{Tenant: stored}, cmp.Or(err, setJSON(w, keyTenant(c.Tenant), stored))
 }
 
 // checkNotDeleted returns an error for the user if a tenant was deleted.
 func checkNotDeleted(r state.Reader, tenant uint32) error {
-	stored, err := getJSON[relay.Tenant](r, keyTenant(tenant))
-	if stored != nil && stored.DeletedAt != 0 {
+	deleted, err := TenantDeleted(r, tenant)
+	if deleted {
 		return relay.NotFound("no such tenant; it was deleted")
 	}
 	return err
+}
+
+// TenantDeleted reports whether a tenant was deleted.
+func TenantDeleted(r state.Reader, tenant uint32) (bool, error) {
+	stored, err := getJSON[relay.Tenant](r, keyTenant(tenant))
+	return stored != nil && stored.DeletedAt != 0, err
 }
