@@ -8,7 +8,7 @@ import (
 // LateAfter is how long a delivery may wait before it needs attention. A retry after five minutes is still in time.
 const LateAfter = 8 * time.Minute
 
-// Attention has the figures that decide whether a tenant needs attention.
+// Attention has the figures of what needs attention in a tenant.
 type Attention struct {
 	Webhooks  int   `json:"webhooks"` // that need attention
 	Refused   int   `json:"refused_events"`
@@ -16,6 +16,9 @@ type Attention struct {
 	Failed    int   `json:"failed_deliveries"`
 	Late      int   `json:"late_webhooks"`
 	LateSince int64 `json:"-"` // when the event of the oldest late delivery was accepted, unix ms
+	Silent    int   `json:"silent_flows"`
+	// Customers counts the customers' webhooks that have a problem of their own. They are in no other figure.
+	Customers int `json:"customer_webhooks"`
 }
 
 // Add adds the figures of another webhook or tenant.
@@ -25,17 +28,43 @@ func (a *Attention) Add(o Attention) {
 	a.Unsent += o.Unsent
 	a.Failed += o.Failed
 	a.Late += o.Late
+	a.Silent += o.Silent
+	a.Customers += o.Customers
 	a.LateSince = earliest(a.LateSince, o.LateSince)
 }
 
-// Concern is one thing that needs attention, for system events.
+// Concern is one thing that is wrong with a tenant's events, or worth knowing.
 type Concern struct {
-	Attention
-	Tenant uint32
-	Key    string // stays the same while the concern lasts
-	Text   string // quotes no event and no response
-	// Stalled is set if nothing reaches this webhook's receiver. Attempts then has the failed attempts.
-	Stalled  *Webhook
+	Attention // its part of the tenant's figures
+	ConcernKey
+	Severity     string
+	Count        int    // of events, deliveries or customers; 0: it has no size
+	Text, Remedy string // quote no event and no response
+	// Unowned is set for requests without a known tenant. They are shown with the default tenant, but may come from
+	// the publishers of any other.
+	Unowned bool
+}
+
+// ConcernKey identifies a concern for as long as it lasts.
+type ConcernKey struct {
+	Tenant  uint32
+	Kind    string
+	Subject string // such as a webhook's id, an event type or the reason of refusals
+}
+
+// The severities of concerns.
+const (
+	ConcernProblem = "problem" // needs attention, and raises an alarm
+	ConcernWarning = "warning" // is probably not intended
+	ConcernNotice  = "notice"  // is ordinary, or somebody else's problem
+)
+
+// NeedsAttention reports whether the concern raises an alarm.
+func (c *Concern) NeedsAttention() bool { return c.Severity == ConcernProblem }
+
+// Stall is a webhook whose receiver gets nothing, with its failed attempts.
+type Stall struct {
+	Webhook  *Webhook
 	Attempts Streak
 }
 
@@ -80,13 +109,21 @@ type RefusedEvents struct {
 	Since  int64  `json:"since"` // unix ms
 	Last   int64  `json:"last"`
 	Ends   int64  `json:"ends"` // when they stop counting, unless more follow
+	// RunSince is since when they have come without a pause of refusalPause; 0: not known.
+	RunSince int64 `json:"run_since,omitempty" since:"10"`
 }
+
+// refusalPause ends a run of refusals. It is part of the command format.
+const refusalPause = 90 * time.Second
 
 // Plus adds further refusals with the same tenant and reason. The count starts again if it had ended before them.
 func (r RefusedEvents) Plus(next RefusedEvents) RefusedEvents {
 	if r.Ends > next.Since {
 		next.Count += r.Count
 		next.Since = min(next.Since, r.Since)
+	}
+	if r.RunSince != 0 && next.RunSince-r.Last < refusalPause.Milliseconds() {
+		next.RunSince = min(next.RunSince, r.RunSince)
 	}
 	return next
 }

@@ -22,6 +22,16 @@ func DismissRefused(tenant string) string {
 	return "edgerelay events refused --dismiss" + tenantFlag(tenant)
 }
 
+// Dismiss returns the command line that dismisses a silence.
+func Dismiss(id, tenant string) string {
+	return "edgerelay doctor --dismiss " + id + tenantFlag(tenant)
+}
+
+// Problems returns the command line that lists the webhooks with a problem.
+func Problems(tenant string) string {
+	return "edgerelay webhooks list --status problem" + tenantFlag(tenant)
+}
+
 // Replay returns the command line that replays a webhook's failures since a time (unix ms).
 func Replay(webhookID, tenant string, since int64) string {
 	return "edgerelay webhooks replay " + webhookID + " --since " + relay.FormatTime(since/1000) + tenantFlag(tenant)

@@ -2,6 +2,9 @@ package server
 
 import (
 	"context"
+	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,7 +19,7 @@ func (n *Node) announceAttention(context.Context) error {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var running sync.WaitGroup
 	running.Go(func() { n.replicas.Outages.Announce(ctx, n.api.Problems()) })
-	running.Go(func() { n.refreshFigures(ctx) })
+	running.Go(func() { n.refreshConcerns(ctx) })
 
 	n.onStop(func() {
 		cancel()
@@ -25,18 +28,18 @@ func (n *Node) announceAttention(context.Context) error {
 	return nil
 }
 
-// figuresInterval is how often a node of a cluster asks the others what needs attention.
-const figuresInterval = 10 * time.Second
+// concernsInterval is how often a node of a cluster asks the others what needs attention.
+const concernsInterval = 10 * time.Second
 
-// refreshFigures keeps n.figures current until ctx ends, so that the metrics wait for no other node.
-func (n *Node) refreshFigures(ctx context.Context) {
+// refreshConcerns keeps n.concerns current until ctx ends, so that the metrics wait for no other node.
+func (n *Node) refreshConcerns(ctx context.Context) {
 	for {
 		if !n.isAlone() {
-			n.figures.Store(new(n.api.Problems().WebhookFigures(partitionstate.AllTenants)))
+			n.concerns.Store(new(n.findConcerns(partitionstate.AllTenants)))
 		}
 
 		select {
-		case <-time.After(figuresInterval):
+		case <-time.After(concernsInterval):
 		case <-ctx.Done():
 			return
 		}
@@ -45,35 +48,51 @@ func (n *Node) refreshFigures(ctx context.Context) {
 
 func (n *Node) isAlone() bool { return len(n.replicas.Metadata.OtherNodes()) == 0 }
 
-// webhookFigures returns the figures of at least one tenant's webhooks, without asking other nodes.
-func (n *Node) webhookFigures(tenant uint32) map[uint32]relay.Attention {
-	if n.isAlone() {
-		return n.api.Problems().WebhookFigures(tenant)
+func (n *Node) findConcerns(tenant uint32) []relay.Concern {
+	concerns, _, err := n.api.Problems().Concerns(tenant)
+	if err != nil {
+		n.log.Warn("failed to read all that needs attention", "error", err)
 	}
-	if figures := n.figures.Load(); figures != nil {
-		return *figures
+	return concerns
+}
+
+// knownConcerns returns the concerns of at least one tenant, without asking other nodes.
+func (n *Node) knownConcerns(tenant uint32) []relay.Concern {
+	if n.isAlone() {
+		return n.findConcerns(tenant)
+	}
+	if concerns := n.concerns.Load(); concerns != nil {
+		return *concerns
 	}
 	return nil
 }
 
-var descAttention = desc("attention",
-	"What needs attention, as in GET /api/stats. Every node reports the whole cluster.", "figure")
+var (
+	descAttention = desc("attention",
+		"What needs attention, as in GET /api/stats. Every node reports the whole cluster.", "figure")
+	descAlarm = desc("attention_alarm",
+		"1 for each problem of GET /api/attention, and each power of ten that its size has reached.",
+		"store", "kind", "subject", "size", "remedy")
+)
 
-// collectAttention sends the figures of a tenant, or the sum of all tenants if only is nil.
+// collectAttention sends the figures and alarms of a tenant, or of all tenants if only is nil.
 func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant) {
 	tenant := uint32(partitionstate.AllTenants)
 	if only != nil {
 		tenant = only.Ordinal
 	}
 
-	figures, err := n.api.Problems().WithRefused(n.webhookFigures(tenant), tenant, only == nil)
-	if err != nil {
-		n.log.Warn("failed to read the counts of refused events", "error", err)
-	}
-
 	var sum relay.Attention
-	for _, own := range figures {
-		sum.Add(own)
+	var alarms []relay.Concern
+	for _, c := range n.knownConcerns(tenant) {
+		if only != nil && (c.Tenant != tenant || !n.api.Problems().Visible(&c, false)) {
+			continue
+		}
+
+		sum.Add(c.Attention)
+		if c.NeedsAttention() {
+			alarms = append(alarms, c)
+		}
 	}
 
 	send := newSender(ch, prometheus.GaugeValue, descAttention)
@@ -82,4 +101,34 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 	send(float64(sum.Failed), "failed_deliveries")
 	send(float64(sum.Late), "late_webhooks")
 	send(float64(sum.Webhooks), "webhooks")
+	send(float64(sum.Silent), "silent_flows")
+	send(float64(sum.Customers), "customer_webhooks")
+	n.collectAlarms(ch, alarms)
+}
+
+// maxSubjects bounds the series of one kind in a tenant. Further subjects are added up as "others".
+const maxSubjects = 500
+
+// collectAlarms keeps the series of the smaller sizes, so that a problem that shrinks starts no new alert.
+func (n *Node) collectAlarms(ch chan<- prometheus.Metric, alarms []relay.Concern) {
+	type labels struct{ tenant, kind, subject, remedy string }
+	sizes := map[labels]int{}
+	subjects := map[labels]int{}
+
+	slices.SortFunc(alarms, func(a, b relay.Concern) int { return strings.Compare(a.Subject, b.Subject) })
+	for _, c := range alarms {
+		l := labels{n.keys.TenantName(c.Tenant), c.Kind, "others", c.Remedy}
+		subjects[l]++
+		if subjects[l] <= maxSubjects {
+			l.subject = c.Subject
+		}
+		sizes[l] += max(1, c.Count)
+	}
+
+	send := newSender(ch, prometheus.GaugeValue, descAlarm)
+	for l, size := range sizes {
+		for reached := 1; reached <= size; reached *= 10 {
+			send(1, l.tenant, l.kind, l.subject, strconv.Itoa(reached), l.remedy)
+		}
+	}
 }

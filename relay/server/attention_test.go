@@ -99,7 +99,7 @@ func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 
 		n.Must(t, 202, "POST", "/api/events/batch", `[{"event":"a.b","data":{}},{"event":"order.created"}]`)
-		n.AddShop(t).Send(t, 401, "{}", servertest.ShopifyHeaders("wrong", "orders/create", "1", "{}")...)
+		n.AddShop(t).At(c.Node(1).API).Send(t, 401, "{}", servertest.ShopifyHeaders("wrong", "orders/create", "1", "{}")...)
 		c.Node(1).Must(t, 400, "POST", "/api/events", "{")
 		want := relay.Attention{Webhooks: 1, Unsent: 1, Refused: 4}
 		wantAttention(t, c.Node(2), want)
@@ -125,12 +125,12 @@ func TestOnlyOperatorsSeeStrangersAndNotForLong(t *testing.T) {
 		n.Must(t, 401, "POST", "/api/events?tenant=mine", servertest.Order, "Authorization: Bearer erk_guess")
 		n.Must(t, 403, "POST", "/api/events?tenant=mine", servertest.Order, theirs)
 		n.Must(t, 200, "DELETE", "/api/refused-events", "", mine)
-		wantAttention(t, n, relay.Attention{}, mine)
-		wantAttention(t, n, relay.Attention{}, reader.Header())
-		wantAttention(t, n, relay.Attention{Refused: 1}, asOperator)
+		wantConcerns(t, n, "", mine)
+		wantConcerns(t, n, "", reader.Header())
+		wantConcerns(t, n, "notice refused_events", asOperator)
 
 		<-time.After(15 * time.Minute)
-		wantAttention(t, n, relay.Attention{}, asOperator)
+		wantConcerns(t, n, "", asOperator)
 		wantAttention(t, n, relay.Attention{Refused: 1}, theirs)
 	})
 }

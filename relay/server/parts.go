@@ -412,6 +412,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Backups:        replicas,
 		Receivers:      replicas.Health,
 		Refused:        replicas.Outages.Refused,
+		Flows:          replicas.Flows,
 		Health:         replicas.Cluster,
 		Cluster:        replicas.Cluster,
 		Lease:          replicas.Metadata,

@@ -97,7 +97,7 @@ type Node struct {
 	streams  *stream.Hub
 	api      *api.Server
 
-	figures atomic.Pointer[map[uint32]relay.Attention] // refreshFigures writes it, and the metrics read it
+	concerns atomic.Pointer[[]relay.Concern] // refreshConcerns writes it, and the metrics read it
 }
 
 // Start starts a node, and returns when it serves the API. A node may wait for others for any length of time. If ctx

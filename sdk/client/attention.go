@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"iter"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -38,6 +40,37 @@ type DismissedEvents struct {
 	Answer `json:"-"`
 
 	Dismissed int `json:"dismissed"`
+}
+
+// Concern is something that is wrong with a tenant's events, or worth knowing.
+type Concern struct {
+	Answer `json:"-"`
+
+	Kind      string `json:"kind"`     // such as receiver_down, late or silence
+	Severity  string `json:"severity"` // problem, warning or notice; only a problem needs attention
+	Message   string `json:"message"`
+	Remedy    string `json:"remedy"`
+	Command   string `json:"command"` // a sentence that ends with a command line
+	WebhookID string `json:"webhook_id"`
+	DismissID string `json:"dismiss_id"` // for DismissConcern
+}
+
+// ListConcerns lists the tenant's concerns, the most severe first.
+func (c *Client) ListConcerns(ctx context.Context) iter.Seq2[*Concern, error] {
+	return func(yield func(*Concern, error) bool) {
+		p, err := c.do(ctx, call{method: http.MethodGet, path: "/api/attention", fits: isList})
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		rows(p, yield)
+	}
+}
+
+// DismissConcern dismisses a silence, until its flow has returned and stops again.
+func (c *Client) DismissConcern(ctx context.Context, dismissID string) (*DismissedEvents, error) {
+	path := "/api/attention/" + url.PathEscape(dismissID)
+	return one[DismissedEvents](ctx, c, call{method: http.MethodDelete, path: path}, nil)
 }
 
 // GetRefusedEvents counts the refused events by reason.

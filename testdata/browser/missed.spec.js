@@ -75,7 +75,7 @@ test('the overview is green only when refused and unsent events are settled', as
   await expect(node.publish('order.craeted', {})).rejects.toThrow('unknown event type');
 
   await page.goto('/webhooks/overview');
-  const refused = page.getByRole('region', {name: 'Refused events'});
+  const refused = page.getByRole('region', {name: 'Needs attention'});
   await expect(refused).toContainText('The event type is missing or unknown.');
   await expect(page.getByRole('region', {name: 'Problems'})).toContainText(/1 unsent.*2 waiting/s);
   await look(page, 'attention');
@@ -97,4 +97,25 @@ test('the list says that an active webhook has unsent events', async ({page, nod
   await expect.poll(() => node.get('/api/problems')).toHaveLength(1);
   await page.goto('/webhooks');
   await expect(page.getByRole('row', {name: /Orders/})).toContainText('1 event was not sent');
+});
+
+test('the overview lists strangers and customers, and alarms about a shop without a webhook', async ({page, node}) => {
+  await node.addWebhook({customer: 'green', paused: true});
+  await node.must(202, 'POST', '/api/events', {event: 'order.created', customer: 'green', data: {}});
+  const secret = 'the-token-of-the-shop-0123456789';
+  const shop = (await node.must(201, 'POST', '/api/inbound', {name: 'shop', provider: 'custom', secret})).data;
+  await page.request.post('/in/' + shop.id, {data: {}});
+
+  await page.goto('/webhooks/overview');
+  await expect(page.getByText('1 webhook of a customer has a problem')).toBeVisible();
+  await expect(page.getByText('1 event was refused')).toBeVisible();
+  await expect(page.getByText('Everything is all right.')).toBeVisible();
+
+  for (let order = 0; order < 25; order++) await page.request.post(`/in/${shop.id}?token=${secret}`, {data: {order}});
+  const alarm = page.getByRole('region', {name: 'Needs attention'});
+  await expect(alarm).toContainText('Events of shop.* reach no webhook.', {timeout: 40000});
+  await look(page, 'no-webhook');
+
+  await alarm.getByRole('button', {name: 'Dismiss'}).click();
+  await expect(page.getByText('Everything is all right.')).toBeVisible();
 });

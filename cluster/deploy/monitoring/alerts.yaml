@@ -120,22 +120,6 @@ groups:
         annotations:
           summary: "Publishes fail: {{ $labels.reason }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaypublisherrors
-      - alert: EdgerelayInboundRefuses
-        # One request that was not stored is enough, because some providers never repeat a request.
-        expr: >-
-          (sum by (job, cluster, namespace, service, store, inbound)
-            (increase(edgerelay_inbound_requests_total{result!~"accepted|duplicate|ping"}[1h])) >= 3
-          or sum by (job, cluster, namespace, service, store, inbound)
-            (increase(edgerelay_inbound_requests_total{result=~"no_secret|wrong_signature|wrong_time"}[1h])) > 0)
-          unless sum by (job, cluster, namespace, service, store, inbound)
-            (increase(edgerelay_inbound_requests_total{result=~"accepted|duplicate"}[1h])) > 0
-          or sum by (job, cluster, namespace, service, store, inbound)
-            (increase(edgerelay_inbound_requests_total{result=~"not_stored|too_large"}[1h])) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The inbound endpoint {{ $labels.inbound }} of the tenant {{ $labels.store }} refuses requests"
-          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayinboundrefuses
       - alert: EdgerelayCommitsSlow
         expr: 'histogram_quantile(0.99, rate(edgerelay_commit_seconds_bucket[5m])) > 1'
         for: 10m
@@ -150,51 +134,107 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is {{ $value }} entries behind in raft group {{ $labels.group }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfollowerbehind
+      # The nodes decide which problems of tenants are alarms. Each subject and each tenfold size is a new alert.
       - alert: EdgerelayReceiverDown
-        expr: 'sum by (job, cluster, namespace, service) (edgerelay_breakers{state!="closed"}) > 0'
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="receiver_down"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The receivers of {{ $value }} webhooks are down"
+          summary: "The receiver of the webhook {{ $labels.subject }} is down"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayreceiverdown
-      - alert: EdgerelayEventsRefused
-        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="refused_events"}) > 0'
+      - alert: EdgerelayInboundRefuses
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="inbound_refused"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} events were refused"
+          summary: "The inbound endpoint {{ $labels.subject }} refuses all requests"
+          description: "{{ $labels.remedy }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayinboundrefuses
+      - alert: EdgerelayEventsRefused
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="refused_events"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.size }} or more events were refused: {{ $labels.subject }}"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsrefused
       - alert: EdgerelayEventsUnsent
-        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="unsent_events"}) > 0'
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="unsent_events"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} events should have been sent and were not"
+          summary: "The webhook {{ $labels.subject }} has {{ $labels.size }} or more unsent events"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsunsent
       - alert: EdgerelayDeliveriesLate
-        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="late_webhooks"}) > 0'
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="late"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} webhooks have late deliveries"
+          summary: "The webhook {{ $labels.subject }} is late with {{ $labels.size }} or more deliveries"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliverieslate
       - alert: EdgerelayDeliveriesFailed
-        expr: 'max by (job, cluster, namespace, service) (edgerelay_attention{figure="failed_deliveries"}) > 0'
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="failed_deliveries"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} deliveries have failed"
+          summary: "The webhook {{ $labels.subject }} has {{ $labels.size }} or more failed deliveries"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydeliveriesfailed
       - alert: EdgerelayWebhooksNeedAttention
         expr: >-
-          max by (job, cluster, namespace, service) (edgerelay_attention{figure="webhooks"}) > 0
-          unless on (job, cluster, namespace, service)
-          edgerelay_attention{figure=~"unsent_events|late_webhooks|failed_deliveries"} > 0
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="state"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} webhooks need attention"
+          summary: "A webhook needs attention: {{ $labels.subject }}"
+          description: "{{ $labels.remedy }}"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaywebhooksneedattention
+      - alert: EdgerelayEventsStopped
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="silence"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A steady flow has stopped: {{ $labels.subject }}"
+          description: "{{ $labels.remedy }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsstopped
+      - alert: EdgerelayEventsReachNobody
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="no_webhook"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events of {{ $labels.subject }} reach no webhook"
+          description: "{{ $labels.remedy }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayeventsreachnobody
+      - alert: EdgerelayCustomersFail
+        expr: >-
+          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          (edgerelay_attention_alarm{kind="customers"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The webhooks of many customers fail together"
+          description: "{{ $labels.remedy }}"
+          runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaycustomersfail
       - alert: EdgerelayRetentionWontFit
         expr: 'edgerelay_node_problem{kind="short_retention"} == 1'
         for: 1h

@@ -21,14 +21,6 @@ tests:
       - {series: 'edgerelay_commit_seconds_bucket{instance="a", le="5"}', values: '0+9x30 279+9x70'}
       - {series: 'edgerelay_commit_seconds_bucket{instance="a", le="+Inf"}', values: '0+9x30 279+9x70'}
       - {series: 'edgerelay_follower_lag_entries{instance="a"}', values: '10000x30 10001x70'}
-      - {series: 'edgerelay_breakers{instance="a", state="open"}', values: '0x30 2x70'}
-      - {series: 'edgerelay_breakers{instance="a", state="closed"}', values: '5x30 3x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="refused_events"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="b", figure="refused_events"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="unsent_events"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="late_webhooks"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="failed_deliveries"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="webhooks"}', values: '0x30 1x70'}
       - {series: 'edgerelay_failures_deleted_total{instance="a", reason="disk_space"}', values: '5x30 6+1x70'}
       - {series: 'edgerelay_deliveries_paused{instance="a"}', values: '0x30 1x70'}
       # Time starts at 0, so these backups are 24 and 26 hours old. The node b lags behind.
@@ -57,11 +49,6 @@ tests:
           - {labels: '{alertname="EdgerelayPublishErrors"}', value: 1}
           - {labels: '{alertname="EdgerelayCommitsSlow"}', value: 1}
           - {labels: '{alertname="EdgerelayFollowerBehind"}', value: 1}
-          - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
-          - {labels: '{alertname="EdgerelayEventsRefused"}', value: 1}
-          - {labels: '{alertname="EdgerelayEventsUnsent"}', value: 1}
-          - {labels: '{alertname="EdgerelayDeliveriesLate"}', value: 1}
-          - {labels: '{alertname="EdgerelayDeliveriesFailed"}', value: 1}
           - {labels: '{alertname="EdgerelayFailuresDeleted"}', value: 1}
           - {labels: '{alertname="EdgerelayDeliveriesPaused"}', value: 1}
           - {labels: '{alertname="EdgerelayBackupOld"}', value: 1}
@@ -71,19 +58,6 @@ tests:
           - {labels: '{alertname="EdgerelayCertificateExpires"}', value: 1}
           - {labels: '{alertname="EdgerelayCredentialExpires"}', value: 1}
           - {labels: '{alertname="EdgerelayFewFilesLeft"}', value: 1}
-
-  # edgerelay has switched a webhook off, so nothing waits or fails.
-  - name: breaks
-    interval: 1m
-    input_series:
-      - {series: 'up{job="edgerelay"}', values: '1x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="webhooks"}', values: '0x30 1x70'}
-      - {series: 'edgerelay_attention{instance="a", figure="failed_deliveries"}', values: '0x30 0x70'}
-    promql_expr_test:
-      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
-        eval_time: 40m
-        exp_samples: [{labels: '{alertname="EdgerelayWebhooksNeedAttention"}', value: 1}]
 
   # Replicas are missing during a restart, which causes no alert. Then they stay missing, while the leader changes.
   - name: breaks
@@ -262,29 +236,73 @@ tests:
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
 
-  # Inbound endpoints have a wrong secret, or lose one event.
+  # Each kind of alarm fires within five minutes, and once, however many nodes report it.
   - name: breaks
     interval: 1m
     input_series:
       - {series: 'up{job="edgerelay"}', values: '1x30 1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="secret", result="accepted"}', values: '0+1x30 30x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="secret", result="ping"}', values: '0x30 1+1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="secret", result="wrong_signature"}', values: '0x30 1+1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="secret", result="accepted", store="b"}', values: '0x30 1+1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="lost", result="accepted"}', values: '0x30 1+1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="lost", result="not_stored"}', values: '0x30 0x50 1x20'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="large", result="too_large"}', values: '0x30 0x50 1x20'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="small", result="wrong_signature"}', values: '0x30 0x50 1x20'}
-      # No alert: wrong signatures while another node accepts requests, and two visits with a browser.
-      - {series: 'edgerelay_inbound_requests_total{inbound="busy", result="wrong_signature"}', values: '0x30 9+9x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="busy", result="accepted", instance="b"}', values: '0x30 1+1x70'}
-      - {series: 'edgerelay_inbound_requests_total{inbound="quiet", result="wrong_method"}', values: '0x30 0x50 2x20'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="receiver_down"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="inbound_refused"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="refused_events"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="unsent_events"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="late"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="failed_deliveries"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="state"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="silence"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="no_webhook"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="a", kind="customers"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{instance="b", kind="late"}', values: '_x30 1x70'}
     promql_expr_test:
-      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
-      - expr: 'count by (alertname, inbound) (ALERTS{alertstate="firing"})'
-        eval_time: 98m
+      - {expr: 'count_over_time(ALERTS[29m])', eval_time: 29m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
         exp_samples:
-          - {labels: '{alertname="EdgerelayInboundRefuses", inbound="secret"}', value: 1}
-          - {labels: '{alertname="EdgerelayInboundRefuses", inbound="lost"}', value: 1}
-          - {labels: '{alertname="EdgerelayInboundRefuses", inbound="large"}', value: 1}
-          - {labels: '{alertname="EdgerelayInboundRefuses", inbound="small"}', value: 1}
+          - {labels: '{alertname="EdgerelayReceiverDown"}', value: 1}
+          - {labels: '{alertname="EdgerelayInboundRefuses"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsRefused"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsUnsent"}', value: 1}
+          - {labels: '{alertname="EdgerelayDeliveriesLate"}', value: 1}
+          - {labels: '{alertname="EdgerelayDeliveriesFailed"}', value: 1}
+          - {labels: '{alertname="EdgerelayWebhooksNeedAttention"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsStopped"}', value: 1}
+          - {labels: '{alertname="EdgerelayEventsReachNobody"}', value: 1}
+          - {labels: '{alertname="EdgerelayCustomersFail"}', value: 1}
+
+  # An old problem hides no other webhook, no silence, and not its own growth. When it shrinks, no alert begins.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x100'}
+      - {series: 'edgerelay_attention_alarm{kind="late", subject="crm", size="1"}', values: '1x100'}
+      - {series: 'edgerelay_attention_alarm{kind="late", subject="crm", size="10"}', values: '_x30 1x20 stale'}
+      - {series: 'edgerelay_attention_alarm{kind="late", subject="erp", size="1"}', values: '_x30 1x70'}
+      - {series: 'edgerelay_attention_alarm{kind="silence", subject="order", size="1"}', values: '_x30 1x70'}
+    promql_expr_test:
+      - expr: 'count by (subject, size) (ALERTS{alertstate="firing"})'
+        eval_time: 29m
+        exp_samples:
+          - {labels: '{subject="crm", size="1"}', value: 1}
+      - expr: 'count by (subject, size) (ALERTS{alertstate="firing"})'
+        eval_time: 31m
+        exp_samples:
+          - {labels: '{subject="crm", size="1"}', value: 1}
+          - {labels: '{subject="crm", size="10"}', value: 1}
+          - {labels: '{subject="erp", size="1"}', value: 1}
+          - {labels: '{subject="order", size="1"}', value: 1}
+      - expr: 'count by (subject, size) (ALERTS{alertstate="firing"})'
+        eval_time: 55m
+        exp_samples:
+          - {labels: '{subject="crm", size="1"}', value: 1}
+          - {labels: '{subject="erp", size="1"}', value: 1}
+          - {labels: '{subject="order", size="1"}', value: 1}
+
+  # A week with a dead customer, strangers and a shop that is closed raises no alert.
+  - interval: 5m
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x2016'}
+      - {series: 'edgerelay_breakers{state="open"}', values: '1x2016'}
+      - {series: 'edgerelay_attention{figure="customer_webhooks"}', values: '2x2016'}
+      - {series: 'edgerelay_publish_errors_total{reason="unauthorized"}', values: '0+1x2016'}
+      - {series: 'edgerelay_inbound_requests_total{inbound="shop", result="no_signature"}', values: '0+1x2016'}
+      - {series: 'edgerelay_inbound_requests_total{inbound="shop", result="accepted"}', values: '0+9x1440 12960x576'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[7d])', eval_time: 7d, exp_samples: []}

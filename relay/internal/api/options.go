@@ -54,6 +54,7 @@ type Options struct {
 	Plugins       dryrun.PluginHost
 	Receivers     problems.Receivers
 	Refused       problems.RefusedStore
+	Flows         problems.Flows
 	Deliveries    dryrun.Deliveries
 	Registry      *registry.Registry
 	Types         *catalogue.Types

@@ -90,6 +90,8 @@ func newResources(opt *Options) *resources {
 		Partitions: opt.Partitions,
 		Receivers:  opt.Receivers,
 		Refused:    opt.Refused,
+		Flows:      opt.Flows,
+		Inbound:    problems.Inbound{Endpoints: opt.Inbound.Endpoints, Requests: opt.Inbound.Requests, Types: opt.Types},
 		Cluster:    opt.Cluster,
 		Registry:   opt.Registry,
 		KeyStore:   opt.KeyStore,

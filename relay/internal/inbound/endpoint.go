@@ -209,3 +209,6 @@ func compileSelector(field, source string) (*filter.Selector, error) {
 	}
 	return s, nil
 }
+
+// ProviderRepeats reports whether the sender is known to repeat a request that was refused.
+func (e *Endpoint) ProviderRepeats() bool { return e.provider.repeats }

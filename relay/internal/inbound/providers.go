@@ -41,6 +41,7 @@ type provider struct {
 
 	// maxWait is a little less than the time for which the sender waits for a response.
 	maxWait time.Duration
+	repeats bool // it sends a refused request again
 	// references has those of event types, by topic or by its first word. "" is for all other topics.
 	references map[string][]string
 }
@@ -59,6 +60,7 @@ var providers = map[string]*provider{
 		actionHeader: "Shopify-Action",
 		scopeHeaders: []string{"X-Shopify-Shop-Domain", "Shopify-Shop-Domain"},
 		maxWait:      4 * time.Second,
+		repeats:      true,
 		references: map[string][]string{
 			"orders":        {"id", "name", "email", "customer.id"},
 			"orders.edited": {"order_edit.order_id"},
@@ -95,6 +97,7 @@ var providers = map[string]*provider{
 		idFields:    []string{"id"},
 		pingTopic:   "v2.core.event_destination.ping",
 		maxWait:     8 * time.Second,
+		repeats:     true,
 		references: map[string][]string{
 			"charge":         stripeReferences("payment_intent", "billing_details.email"),
 			"checkout":       stripeReferences("client_reference_id", "customer_details.email"),
@@ -114,6 +117,7 @@ var providers = map[string]*provider{
 		maxWait:      8 * time.Second,
 	},
 	"standard-webhooks": {
+		repeats: true,
 		signatures: []relay.Signature{{
 			Headers: map[string]string{
 				"webhook-id":        "{id}",

@@ -120,7 +120,7 @@ func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay
 	return newEvent(to, &relay.Webhook{Store: tenant}, "delivery.needs_attention", at, func() any {
 		var lines []string
 		for _, c := range news[:min(len(news), maxNews)] {
-			lines = append(lines, c.Text)
+			lines = append(lines, c.Text+" "+c.Remedy)
 		}
 		if len(news) > maxNews {
 			lines = append(lines, fmt.Sprintf("The overview has %d more.", len(news)-maxNews))

@@ -127,7 +127,7 @@ const AdminsOnly = ({title}) => html`<div class="page"><h1>${title}</h1>
 
 // ProblemCount is the number of webhooks that need attention.
 function ProblemCount() {
-  const problems = useApi('/api/problems?limit=1');
+  const problems = useApi('/api/problems?limit=1&own=true');
   useInterval(15000, problems.reload);
   if (!problems.total) return null;
   return html`<b class="count">${count(problems.total)}<span class="unseen"> with problems</span></b>`;

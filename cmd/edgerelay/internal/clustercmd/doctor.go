@@ -25,6 +25,7 @@ type Doctor struct {
 	GoingLive bool     `help:"Also check the manual's checklist Going live, and fail until all its items pass."`
 	Skip      []string `placeholder:"ITEM" help:"Items of the checklist that you knowingly leave out, such as sign-in."`
 	SecretKey string   `type:"path" placeholder:"FILE" help:"Your copy of secret.key, to check that it is current."`
+	Dismiss   string   `placeholder:"ID" help:"First dismiss a silence that is intended. Its finding has the id."`
 }
 
 // Help explains what is checked.
@@ -48,6 +49,12 @@ func (f *findings) add(check, status, format string, values ...any) {
 func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	if err := d.checkFlags(); err != nil {
 		return err
+	}
+
+	if d.Dismiss != "" {
+		if _, err := s.DismissConcern(ctx, d.Dismiss); err != nil {
+			return err
+		}
 	}
 
 	var f findings

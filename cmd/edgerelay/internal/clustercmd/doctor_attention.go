@@ -3,76 +3,69 @@ package clustercmd
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"net/http"
-	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/remedy"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// attention reports refused events, unsent events and late deliveries, as the server has judged them.
+// attention reports the tenant's concerns, as the server has judged them.
 func (c *tenantCheck) attention(ctx context.Context) {
-	// Older nodes don't count refused events, and their problems lack late deliveries.
-	err := cmp.Or(c.loadProblems(ctx), c.refusedEvents(ctx))
-	c.judged = err == nil
-
-	olderNode := cli.HasStatus(err, http.StatusNotFound)
-	if err != nil && !olderNode && !forbidden(err) { // webhooks reports a missing permission
+	err := c.concerns(ctx)
+	if cli.HasStatus(err, http.StatusNotFound) {
+		err = c.problemsOfOlderNode(ctx)
+	}
+	if err != nil {
 		c.add("events", "warning", "cannot tell whether events arrive: %v", cli.Explain(err))
 	}
-
-	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
-		p := c.problems[id]
-		if n := p.UnsentEvents; n > 0 {
-			text := fmt.Sprintf("%d %s not sent.", n, cli.Plural(n, "event was", "events were"))
-			if p.Problem == "unsent_events" {
-				text = p.Message
-			}
-			c.add("webhook "+id, "warning", "%s: %s When the cause is removed, run %s",
-				p.WebhookName, text, remedy.Unsent(id, c.name))
-		}
-
-		if n := int(p.Pending); p.Late && n > 0 {
-			c.add("webhook "+id, "warning", "%d %s for %s, the oldest since %s. %s",
-				n, cli.Plural(n, "delivery waits", "deliveries wait"), p.WebhookName,
-				cli.LocalTime(p.OldestPendingAt), cli.Unless(p.Problem != "late", p.Message))
-		}
-	}
 }
 
-// statusOf returns "ok" if the server says that a webhook needs no attention, and otherwise "warning".
-func (c *tenantCheck) statusOf(webhookID string) string {
-	if c.judged && c.problems[webhookID] == nil {
-		return "ok"
-	}
-	return "warning"
-}
-
-// loadProblems loads the webhooks that need attention.
-func (c *tenantCheck) loadProblems(ctx context.Context) error {
-	c.problems = map[string]*client.Problem{}
-	for p, err := range c.ListProblems(ctx) {
+func (c *tenantCheck) concerns(ctx context.Context) error {
+	for concern, err := range c.ListConcerns(ctx) {
 		if err != nil {
 			return err
 		}
-		c.problems[p.WebhookID] = p
+
+		// Only the cluster's own faults change the exit code.
+		status := "warning"
+		if concern.Severity == relay.ConcernNotice {
+			status = "ok"
+		}
+
+		text := strings.TrimSpace(cli.WithLocalTimes(concern.Message) + " " + concern.Remedy)
+		c.add(checkOf(concern), status, "%s", strings.TrimSpace(text+" "+concern.Command))
 	}
 	return nil
 }
 
-func (c *tenantCheck) refusedEvents(ctx context.Context) error {
+// checksByKind names the checks of concerns that are about several webhooks.
+var checksByKind = map[string]string{"limit": "limits", "state": "webhooks", "customers": "customers"}
+
+func checkOf(concern *client.Concern) string {
+	if concern.WebhookID != "" {
+		return "webhook " + concern.WebhookID
+	}
+	return cmp.Or(checksByKind[concern.Kind], "events")
+}
+
+// problemsOfOlderNode reports what needs attention on a node of 0.4.0, which lists no concerns.
+func (c *tenantCheck) problemsOfOlderNode(ctx context.Context) error {
+	for p, err := range c.ListProblems(ctx) {
+		if err != nil {
+			return err
+		}
+		c.add("webhook "+p.WebhookID, "warning", "%s (%s): %s %s",
+			p.WebhookName, strings.ToLower(p.State.Label), p.Message, p.State.Advice)
+	}
+
 	refused, err := c.GetRefusedEvents(ctx)
 	if err != nil {
 		return err
 	}
-
 	for _, r := range refused.Reasons {
-		c.add("events", "warning", "%d %s refused, the last at %s. %s When that is settled, run %s",
-			r.Count, cli.Plural(r.Count, "event was", "events were"), cli.LocalTime(r.LastAt), r.Message,
-			remedy.DismissRefused(c.name))
+		c.add("events", "warning", "%d %s refused. %s", r.Count, cli.Plural(r.Count, "event was", "events were"), r.Message)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package clustercmd_test
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,7 @@ func TestDoctorWarnsOfRetriesAndLimitsOnlyWhenDeliveriesAreLate(t *testing.T) {
 		status, events int
 	}{
 		{"retry", `,"retry":{"initial_delay_ms":3600000,"max_delay_ms":3600000}`, 500, 1},
-		{"limit", `,"rate_limit":{"per_second":0.1,"burst":1}`, 200, 80},
+		{"limit", `,"rate_limit":{"per_second":0.01,"burst":1}`, 200, 20},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
@@ -64,10 +65,8 @@ func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch r.URL.Path {
-			case "/api/problems":
+			case "/api/attention":
 				w.WriteHeader(http.StatusInternalServerError)
-			case "/api/refused-events":
-				fmt.Fprint(w, `{"success":true,"data":{"count":0,"reasons":[]}}`)
 			case "/api/cluster":
 				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
 			default:
@@ -76,5 +75,41 @@ func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
 		}))
 
 		clitest.Run(t, server.URL, "doctor", "--tenant", "shop").Want(t, 0, "cannot tell whether events arrive")
+	})
+}
+
+func TestDoctorDismissesAShopWhoseEventsReachNobody(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"ERP","url":"https://example.com","events":["order.*"]}`)
+		shop := n.AddShop(t)
+		for i := range 30 {
+			headers := servertest.ShopifyHeaders(servertest.ShopSecret, "orders/create", fmt.Sprint(i), "{}")
+			shop.Send(t, 200, "{}", headers...)
+		}
+		<-time.After(time.Minute)
+
+		out := clitest.Run(t, n.URL, "doctor").Want(t, 0, "Events of shop.* reach no webhook", "--dismiss ").Out
+		id := regexp.MustCompile(`--dismiss (\w+)`).FindStringSubmatch(out)[1]
+		if out := clitest.Run(t, n.URL, "doctor", "--dismiss", id).Want(t, 0).Out; strings.Contains(out, "shop.*") {
+			t.Errorf("after the dismissal:\n%s", out)
+		}
+		clitest.Run(t, n.URL, "doctor", "--dismiss", id).Want(t, 1, "no concern has")
+	})
+}
+
+func TestDoctorReportsTheProblemsOfAnOlderNode(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Subscribe(t, "https://example.com", `,"paused":true`)
+		n.PublishOrder(t)
+		n.Must(t, 400, "POST", "/api/events", "{")
+
+		older := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			response, body := n.Fetch(t, "GET", strings.Replace(r.RequestURI, "attention", "unknown", 1), "")
+			w.WriteHeader(response.StatusCode)
+			fmt.Fprint(w, body)
+		}))
+		clitest.Run(t, older.URL, "doctor").Want(t, 0, "test (paused)", "1 event was refused")
 	})
 }

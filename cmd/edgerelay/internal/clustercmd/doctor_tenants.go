@@ -2,19 +2,12 @@ package clustercmd
 
 import (
 	"context"
-	"errors"
-	"maps"
-	"math"
 	"net/http"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -26,12 +19,8 @@ type tenantCheck struct {
 	*client.Client
 	name        string // "" if the key decides
 	found       findings
-	all, active int                        // webhooks
-	problems    map[string]*client.Problem // by webhook
-	judged      bool                       // problems has every webhook that needs attention
-	allPaused   int                        // webhooks
-	inOutage    map[string]int             // failed deliveries by webhook
-	plugins     map[string]bool            // the plugins of the webhooks, such as cents or cents@2
+	all, active int             // webhooks
+	plugins     map[string]bool // the plugins of the webhooks, such as cents or cents@2
 	forbidden   bool
 	failed      bool
 }
@@ -60,18 +49,18 @@ func (f *findings) tenants(ctx context.Context, s *cli.Session, r *cli.Connectio
 		})
 	}
 	workers.Wait()
-	all, active, allPaused := 0, 0, 0
+
+	var all, active int
 	for _, c := range checks {
 		if c.forbidden {
 			f.add("webhooks", "warning", "not checked: this needs a key that may read")
 			return
 		}
 		*f = append(*f, c.found...)
-		all, active, allPaused = all+c.all, active+c.active, allPaused+c.allPaused
+		all += c.all
+		active += c.active
 	}
-	if allPaused > 0 {
-		f.add("webhooks", "warning", "the pause of all deliveries holds back %d %s", allPaused, cli.Plural(allPaused, "webhook", "webhooks"))
-	}
+
 	switch unchecked := len(checks) - int(next.Load()); {
 	case failed.Load() && unchecked > 0:
 		f.add("webhooks", "failed", "%d more tenants were not checked", unchecked)
@@ -113,11 +102,9 @@ func tenantChecks(ctx context.Context, s *cli.Session, r *cli.Connection) ([]*te
 }
 
 func (c *tenantCheck) run(ctx context.Context) {
-	c.attention(ctx)
-	if c.webhooks(ctx); c.all > 0 && !c.failed {
-		c.outages(ctx)
-		c.failures()
-		c.limits(ctx)
+	c.webhooks(ctx)
+	if !c.forbidden && !c.failed {
+		c.attention(ctx)
 		c.scripts(ctx)
 	}
 }
@@ -130,7 +117,7 @@ func (c *tenantCheck) add(check, status, format string, values ...any) {
 	c.found.add(check, status, format, values...)
 }
 
-// webhooks reports the webhooks that don't receive all their events.
+// webhooks counts the webhooks, and notes their plugins.
 func (c *tenantCheck) webhooks(ctx context.Context) {
 	c.plugins = map[string]bool{}
 	for w, err := range c.ListWebhooks(ctx) {
@@ -147,97 +134,8 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 		for _, use := range w.Plugins {
 			c.plugins[use.Name] = true
 		}
-		c.state(w)
-	}
-}
-
-// temporaryStates usually end by themselves, unlike a pause.
-var temporaryStates = []string{"retrying", "retry_after", "slow_receiver", "slow_plugins"}
-
-// state reports the state of a webhook, with a command that helps if there is one.
-func (c *tenantCheck) state(w *client.Webhook) {
-	label, reason := cli.StateOf(w)
-	status := "warning"
-	if w.State.Severity == "notice" && slices.Contains(temporaryStates, w.State.Name) {
-		status = c.statusOf(w.ID)
-	}
-
-	switch s := &w.State; {
-	case label == "active":
-		c.active++
-	case s.Name == "all_paused":
-		c.allPaused++
-	case s.Name == "limited", len(w.Quarantined) > 0 && w.Status == "paused": // reported with their commands
-	case s.Name == "retry_after", s.Name == "on_hold", s.Name == "retrying":
-		c.add("webhook "+w.ID, status, "%s (%s): %s. To try now, run %s", w.Name, label,
-			strings.TrimSuffix(reason+" "+s.Advice+c.causeOf(w), "."), remedy.TryNow(w.ID, c.name))
-	case s.Name == "key_blocked":
-		c.add("webhook "+w.ID, "warning", "event %s keeps failing at %s, and holds up the ordering key %s. Other keys may be blocked too. Resend it when the receiver is repaired, or run %s",
-			s.EventID, w.Name, s.OrderingKey, remedy.GiveUp(w.ID, c.name, s.EventID))
-	default:
-		c.add("webhook "+w.ID, status, "%s (%s): %s", w.Name, label,
-			strings.TrimSpace(reason+" "+s.Advice)+c.causeOf(w))
-	}
-	for _, q := range w.Quarantined {
-		c.add("webhook "+w.ID, "warning", "%s waits because its plugin %s is quarantined: %s. Upload a fixed version, and name it in the webhook if that names the old one. Or use the plugin again: %s", w.Name, q.Plugin, q.Reason, remedy.Release(w.ID, c.name, q.Plugin))
-	}
-}
-
-// causeOf returns how the last attempt failed, with the start of the response, to follow the reason for a state.
-func (c *tenantCheck) causeOf(w *client.Webhook) string {
-	if p := c.problems[w.ID]; p != nil && w.State.Severity == "problem" && p.Problem != "disabled" && p.Message != p.State.Reason {
-		return " Last error: " + p.Message
-	}
-	return ""
-}
-
-// failures reports the webhooks with other failed deliveries than those of an outage.
-func (c *tenantCheck) failures() {
-	for _, id := range slices.Sorted(maps.Keys(c.problems)) {
-		p := c.problems[id]
-		if n := p.FailedDeliveries - c.inOutage[id]; n > 0 {
-			c.add("webhook "+id, "warning", "%s failed %s to %s can be replayed. To see them, run %s",
-				strconv.Itoa(n)+cli.Unless(c.inOutage[id] == 0, " more"), cli.Plural(n, "delivery", "deliveries"), p.WebhookName, remedy.Failures(id, c.name))
+		if label, _ := cli.StateOf(w); label == "active" {
+			c.active++
 		}
-	}
-}
-
-// outages reports the webhooks that lost deliveries while their receiver was unavailable, and how to replay them.
-func (c *tenantCheck) outages(ctx context.Context) {
-	c.inOutage = map[string]int{}
-	for o, err := range c.ListOutages(ctx) {
-		var e *client.Error
-		if forbidden(err) || errors.As(err, &e) && e.Status == http.StatusNotFound {
-			return // webhooks reports a missing permission; nodes of older versions return 404
-		}
-		if err != nil {
-			c.failed = true
-			c.add("outages", "failed", "cannot be listed: %v", cli.Explain(err))
-			return
-		}
-		if c.inOutage[o.WebhookID] = int(o.Deliveries); o.AtLeast {
-			c.inOutage[o.WebhookID] = math.MaxInt // the others were not counted
-		}
-		c.outage(o)
-	}
-}
-
-// outage adds a finding for each command, so that a command ends its message and can be copied.
-func (c *tenantCheck) outage(o *client.Outage) {
-	deliveries, least := cli.Plural(int(o.Deliveries), "delivery", "deliveries"), ""
-	if o.AtLeast {
-		least = "at least "
-	}
-	replay := "To replay them, run " + remedy.Replay(o.WebhookID, c.name, o.Since.UnixMilli())
-	if o.Automatic == o.Deliveries {
-		replay = "They are replayed when it works again"
-	}
-	c.add("webhook "+o.WebhookID, "warning", "%s%d %s to %s failed from %s to %s, while the receiver was unavailable. %s",
-		least, o.Deliveries, deliveries, o.WebhookName, cli.LocalTime(o.Since), cli.LocalTime(o.Until), replay)
-	if o.LongerRetry != "" {
-		c.add("webhook "+o.WebhookID, "warning", "a longer retry schedule than %s outlasts a deploy of the receiver. To use one, run %s", o.Schedule, remedy.Retry(o.WebhookID, c.name, o.LongerRetry))
-	}
-	if !o.AutoReplay {
-		c.add("webhook "+o.WebhookID, "warning", "after the next outage, edgerelay can replay failed deliveries to %s by itself. To turn this on, run %s", o.WebhookName, remedy.AutoReplay(o.WebhookID, c.name))
 	}
 }

@@ -32,7 +32,7 @@ type Options struct {
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	CountRefused func(tenant uint32, endpoint, code string)
+	CountRefused func(e *inbound.Endpoint, code string)
 
 	Options
 	Meta          Writer

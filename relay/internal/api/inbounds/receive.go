@@ -60,6 +60,9 @@ func (h Handler) Receive() (verified bool) {
 	readErr := h.readBody(h.bodyLimit(e, request))
 	if e == nil {
 		h.failUnverified(relay.NotFound("no such inbound endpoint; check the URL"))
+		if h.IsPost() || h.IsPut() {
+			h.CountRefused(nil, h.ErrorCode)
+		}
 		return false
 	}
 
@@ -72,14 +75,29 @@ func (h Handler) Receive() (verified bool) {
 		r.refuse(refusal)
 	}
 
+	// This precedes the record, whose time must not be before the start of the count.
+	r.countRefused(request)
+
 	r.record.At = h.Now().UnixMicro()
 	r.record.Status = h.Response.StatusCode()
 	r.record.Address = h.ClientAddress()
 	e.Add(r.record)
-	if h.ErrorCode != "" && r.record.Result != inbound.WrongMethod { // a browser sends no event
-		h.CountRefused(e.Store, e.Name, h.ErrorCode)
-	}
 	return r.record.Event != ""
+}
+
+// countRefused counts the request if it was refused. An unverified one may be a stranger's, so it counts as unsigned.
+func (r *received) countRefused(request *inbound.Request) {
+	if r.ErrorCode == "" || r.record.Result == inbound.WrongMethod { // a browser sends no event
+		return
+	}
+
+	// A provider's event that is too large can't be verified either, but is lost.
+	largeEvent := r.record.Result == inbound.TooLarge && r.endpoint.CheckHead(request, r.Now()) == nil
+	if largeEvent || r.record.Result == inbound.NotStored {
+		r.CountRefused(r.endpoint, r.ErrorCode)
+	} else {
+		r.CountRefused(r.endpoint, relay.CodeUnauthorized)
+	}
 }
 
 // readBody reads the body within the memory that all unverified requests share.

@@ -294,6 +294,7 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
         - {name: webhook_id, in: query, description: Only this webhook., schema: {type: string}}
         - {name: limited, in: query, description: List the webhooks that wait for a limit instead., schema: {type: boolean}}
+        - {name: own, in: query, description: Leave out the problems that customers have to solve., schema: {type: boolean}}
       responses:
         "200":
           description: One page of the list.
@@ -827,10 +828,12 @@ components:
           required: [webhooks, failed_deliveries, deliveries_paused_since, stores]
           additionalProperties: false
           properties:
-            webhooks: {type: integer, minimum: 0, description: "The number of webhooks that `GET /api/problems` lists."}
+            webhooks: {type: integer, minimum: 0, description: "The number of webhooks that `GET /api/problems?own=true` lists. The figures of deliveries and unsent events cover only these."}
+            customer_webhooks: {type: integer, minimum: 0, description: "Customers' webhooks with a problem of their own. They need attention only if many fail together."}
+            silent_flows: {type: integer, minimum: 0, description: "Steady flows that have stopped, and shops whose events reach no webhook."}
             failed_deliveries: {type: integer, minimum: 0, description: Failed deliveries that were not replayed.}
             needed: {type: boolean, description: Whether anything here needs attention.}
-            refused_events: {type: integer, minimum: 0, description: "The count of `GET /api/refused-events`."}
+            refused_events: {type: integer, minimum: 0, description: "The events of `GET /api/refused-events` that need attention."}
             unsent_events: {type: integer, minimum: 0, description: The sum of the unsent events of all webhooks.}
             late_webhooks: {type: integer, minimum: 0, description: "The webhooks that `GET /api/problems` lists with `late`."}
             late_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published or resent, if that is over 8 minutes ago."}
@@ -838,7 +841,7 @@ components:
             stores:
               type: array
               description: The tenants that need attention, the worst first.
-              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, unsent_events: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
+              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, customer_webhooks: {type: integer}, silent_flows: {type: integer}, unsent_events: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
     Stats:
       type: object
       required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]

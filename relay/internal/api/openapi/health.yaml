@@ -1,10 +1,38 @@
 paths:
+  /api/attention:
+    get:
+      operationId: listConcerns
+      tags: [Deliveries]
+      summary: List what needs attention
+      description: "Lists all concerns of the tenant with their remedies, the most severe first. The overview, `edgerelay doctor` and the alerts show this judgement."
+      parameters:
+        - {name: webhooks, in: query, description: "`false` leaves out the states, limits and deliveries of single webhooks, which is faster.", schema: {type: boolean, default: true}}
+      responses:
+        "200":
+          description: The concerns.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, warnings: {$ref: '#/components/schemas/Warnings'}, data: {type: array, items: {$ref: '#/components/schemas/Concern'}}}}
+  /api/attention/{id}:
+    parameters: [{name: id, in: path, required: true, description: "The concern's `dismiss_id`.", schema: {type: string}}]
+    delete:
+      operationId: dismissConcern
+      tags: [Deliveries]
+      summary: Dismiss a silence
+      description: "Says that a flow has stopped, or reaches no webhook, on purpose. It is reported again if it returns and stops once more."
+      responses:
+        "200":
+          description: It is dismissed.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/DismissedEvents'}}}
+        "409": {$ref: '#/components/responses/Conflict'}
   /api/refused-events:
     get:
       operationId: getRefusedEvents
       tags: [Events]
       summary: Count refused events
-      description: "Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and `unavailable`."
+      description: "Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `unknown_endpoint`, `overloaded` and `unavailable`."
       responses:
         "200":
           description: The counts.
@@ -75,6 +103,18 @@ paths:
         "409": {$ref: '#/components/responses/Conflict'}
 components:
   schemas:
+    Concern:
+      type: object
+      required: [kind, severity, message, remedy]
+      additionalProperties: false
+      properties:
+        kind: {enum: [receiver_down, state, failed_deliveries, unsent_events, late, refused_events, inbound_refused, silence, no_webhook, customers, limit, advice]}
+        severity: {enum: [problem, warning, notice], description: "Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended."}
+        message: {type: string}
+        remedy: {type: string, description: What helps. It may be empty.}
+        command: {type: string, description: A sentence that ends with a command line.}
+        webhook_id: {type: string}
+        dismiss_id: {type: string, description: "For `DELETE /api/attention/{id}`."}
     RefusedEvents:
       type: object
       required: [count, reasons]
@@ -89,7 +129,7 @@ components:
             required: [reason, message, count, since, last_at]
             additionalProperties: false
             properties:
-              reason: {enum: [data, event_type, invalid, too_large, id_conflict, key, signature, not_stored, unknown_key, overloaded, unavailable]}
+              reason: {enum: [data, event_type, invalid, too_large, id_conflict, key, signature, not_stored, unknown_key, unknown_endpoint, overloaded, unavailable]}
               message: {type: string, description: "The reason in words, with the key or inbound endpoint of the last event."}
               count: {type: integer, minimum: 1}
               since: {$ref: '#/components/schemas/Milliseconds'}

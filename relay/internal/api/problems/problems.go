@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -26,9 +27,13 @@ type Service struct {
 	Receivers  Receivers
 	Cluster    Cluster
 	Refused    RefusedStore
+	Flows      Flows
+	Inbound    Inbound
 	Registry   *registry.Registry
 	KeyStore   *access.KeyStore
 	Now        func() time.Time
+
+	pacedAt sync.Map // when a webhook was last seen at its rate limit: unix ms by ordinal
 }
 
 // Cluster tells whether all deliveries are paused. reconcile.Cluster implements it.
@@ -38,6 +43,7 @@ type Cluster interface {
 
 // Counters has the numbers that the partitions keep in memory. partition.Events implements it.
 type Counters interface {
+	query.Cluster
 	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
 	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
 	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even
@@ -179,9 +185,7 @@ func (s *Service) eachTroubled(tenant uint32, only []uint32, fn func(*Facts, Pro
 
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
 		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
-			c := f.StateOf(w)
-			n := f.Counts[ordinal]
-			fn(f, Problem{c, judge(c, n), c.problem, n})
+			fn(f, s.judge(f, w))
 		}
 	}
 }
@@ -215,6 +219,7 @@ func (h Handler) List() error {
 	if p.Choice("limited", "true", "false") == "true" {
 		find = h.findLimited
 	}
+	onlyOwn := p.Choice("own", "true", "false") == "true"
 	if p.Err != nil {
 		return p.Err
 	}
@@ -224,6 +229,10 @@ func (h Handler) List() error {
 	} else {
 		all = find(h.Tenant)
 	}
+	if onlyOwn {
+		all = slices.DeleteFunc(all, func(p *Problem) bool { return !p.isOwn() })
+	}
+
 	total, rest := len(all), all
 	if len(cursor) > 0 {
 		i, _ := slices.BinarySearchFunc(all, cursor, func(p *Problem, at []uint64) int {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -24,28 +25,35 @@ type RefusedStore interface {
 // How long refused events count after the last of them.
 const (
 	countLong  = 24 * time.Hour
-	countShort = 15 * time.Minute // if publishers are told to try again, or if anybody can cause the refusal
+	countShort = 15 * time.Minute // if publishers try again, or if anybody can cause the refusal
 )
 
 // noTenant stands for the tenant of a request without a known key.
 const noTenant = 0
+
+const (
+	reasonSignature       = "signature"
+	reasonUnknownEndpoint = "unknown_endpoint"
+)
 
 // refusalReasons describes the values of relay.RefusedEvents.Reason.
 var refusalReasons = map[string]struct {
 	counts time.Duration
 	text   string
 }{
-	"data":        {countLong, "The data does not match the schema of the event type, or is not valid."},
-	"event_type":  {countLong, "The event type is missing or unknown."},
-	"invalid":     {countLong, "The request is not a valid event."},
-	"too_large":   {countLong, "The event or its batch is too large."},
-	"id_conflict": {countLong, "A different event has the same id."},
-	"key":         {countLong, "The API key has expired, was revoked or may not publish here."},
-	"signature":   {countLong, "The signature is missing or wrong, or the endpoint has no secret."},
-	"not_stored":  {countLong, "The event could not be stored, and its provider may not send it again."},
-	"unknown_key": {countShort, "The API key or its tenant is missing or unknown. The sender may be a stranger."},
-	"overloaded":  {countShort, "A limit was reached. Publishers that try again lose nothing."},
-	"unavailable": {countShort, "The cluster could not store the event. Publishers that try again lose nothing."},
+	"data":          {countLong, "The data does not match the schema of the event type, or is not valid."},
+	"event_type":    {countLong, "The event type is missing or unknown."},
+	"invalid":       {countLong, "The request is not a valid event."},
+	"too_large":     {countLong, "The event or its batch is too large."},
+	"id_conflict":   {countLong, "A different event has the same id."},
+	"key":           {countLong, "The API key has expired, was revoked or may not publish here."},
+	reasonSignature: {countLong, "The signature is missing or wrong, or the endpoint has no secret."},
+	"not_stored":    {countLong, "The event could not be stored, and its provider may not send it again."},
+	"unknown_key":   {countShort, "The API key or its tenant is missing or unknown. The sender may be a stranger."},
+	"overloaded":    {countShort, "A limit was reached. Publishers that try again lose nothing."},
+	"unavailable":   {countShort, "The cluster could not store the event. Publishers that try again lose nothing."},
+
+	reasonUnknownEndpoint: {countShort, "No inbound endpoint has this URL. A shop may still use that of a deleted one."},
 }
 
 func reasonOf(e *relay.Error) string {
@@ -91,28 +99,37 @@ func (h Handler) CountRefused(err error) {
 	h.countRefused(tenant, reason, sender)
 }
 
-// CountRefusedInbound counts a request that an inbound endpoint has answered with an error code.
-func (s *Service) CountRefusedInbound(tenant uint32, endpoint, code string) {
+// CountRefusedInbound counts a request that an inbound endpoint has answered with an error code. e is nil if there is
+// no such endpoint.
+func (s *Service) CountRefusedInbound(e *inbound.Endpoint, code string) {
+	if e == nil {
+		s.countRefused(noTenant, reasonUnknownEndpoint, "")
+		return
+	}
+
 	reason := reasonOf(&relay.Error{Code: code})
 	switch reason {
 	case "key":
-		reason = "signature"
+		reason = reasonSignature
 	case "overloaded", "unavailable":
-		reason = "not_stored"
+		if !e.ProviderRepeats() {
+			reason = "not_stored"
+		}
 	}
-	s.countRefused(tenant, reason, "the inbound endpoint "+endpoint)
+	s.countRefused(e.Store, reason, "the inbound endpoint "+e.Name)
 }
 
 func (s *Service) countRefused(tenant uint32, reason, sender string) {
 	now := s.Now()
 	s.Refused.Add(relay.RefusedEvents{
-		Tenant: tenant,
-		Reason: reason,
-		Sender: sender,
-		Count:  1,
-		Since:  now.UnixMilli(),
-		Last:   now.UnixMilli(),
-		Ends:   now.Add(refusalReasons[reason].counts).UnixMilli(),
+		Tenant:   tenant,
+		Reason:   reason,
+		Sender:   sender,
+		Count:    1,
+		Since:    now.UnixMilli(),
+		Last:     now.UnixMilli(),
+		RunSince: now.UnixMilli(),
+		Ends:     now.Add(refusalReasons[reason].counts).UnixMilli(),
 	})
 }
 
@@ -122,6 +139,8 @@ func (s *Service) seesUnknown(tenant uint32, operator bool) bool {
 	hasDefault := tenant == relay.DefaultTenant.Ordinal || tenant == partitionstate.AllTenants
 	return hasDefault && (operator || s.KeyStore.OneTenant())
 }
+
+func shownTenant(r relay.RefusedEvents) uint32 { return cmp.Or(r.Tenant, relay.DefaultTenant.Ordinal) }
 
 // refusedOf returns the refused events that still count, the most frequent reason first.
 func (s *Service) refusedOf(tenant uint32, operator bool) (open []relay.RefusedEvents, _ error) {
@@ -135,9 +154,8 @@ func (s *Service) refusedOf(tenant uint32, operator bool) (open []relay.RefusedE
 
 	all, err := s.Refused.List(first, tenant)
 	for _, r := range all {
-		r.Tenant = cmp.Or(r.Tenant, relay.DefaultTenant.Ordinal)
-		owner, exists := s.KeyStore.TenantByName(s.KeyStore.TenantName(r.Tenant))
-		if exists && owner.Ordinal == r.Tenant && s.Now().UnixMilli() < r.Ends {
+		owner, exists := s.KeyStore.TenantByName(s.KeyStore.TenantName(shownTenant(r)))
+		if exists && owner.Ordinal == shownTenant(r) && s.Now().UnixMilli() < r.Ends {
 			open = append(open, r)
 		}
 	}

@@ -50,7 +50,7 @@ type Condition struct {
 
 // longPause is the shortest pause by Retry-After that is a problem. Receivers with a rate limit ask for shorter ones
 // all the time.
-const longPause = 10 * time.Second
+const longPause = 90 * time.Second
 
 // ConditionsOf returns all that keeps the events of a webhook from arriving, the most important first. The last is
 // always relay.WaitTurn.

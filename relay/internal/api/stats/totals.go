@@ -177,11 +177,12 @@ func (h Handler) attention(owner uint32, tenants []relay.Tenant) (attentionJSON,
 	}
 
 	var sum relay.Attention
-	byTenant, err := h.Problems.Figures(owner, h.Principal.Role.OfCluster())
+	byTenant, err := h.Problems.Verdicts(owner, h.Principal.Role.OfCluster())
 	for _, tenant := range tenants {
-		if own, ok := byTenant[tenant.Ordinal]; ok {
-			sum.Add(own)
-			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, newTroubleJSON(own)})
+		own := byTenant[tenant.Ordinal]
+		sum.Add(own.Attention)
+		if own.Needed {
+			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, newTroubleJSON(own.Attention)})
 		}
 	}
 	slices.SortStableFunc(a.Tenants, func(a, b tenantTrouble) int {

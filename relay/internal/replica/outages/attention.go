@@ -8,36 +8,35 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
-// attentionInterval is how often the leader asks what needs attention. A concern is announced when it is seen twice.
-const attentionInterval = 30 * time.Second
+const (
+	// attentionInterval is how often the leader asks what needs attention. A concern is announced when it is seen twice.
+	attentionInterval = 30 * time.Second
+	// newsInterval is the least time between two announcements to a tenant. It delays a silence, which takes ten minutes
+	// to find, to at most a quarter of an hour.
+	newsInterval = 3 * time.Minute
+	// growth is the factor by which a concern must grow to be news again.
+	growth = 10
+)
 
 // Judge decides what needs attention. problems.Service implements it.
 type Judge interface {
-	Concerns() ([]relay.Concern, error)
+	Concerns(tenant uint32) ([]relay.Concern, []relay.Stall, error)
+	Visible(c *relay.Concern, operator bool) bool
 }
 
 // announcer publishes system events about concerns. A new leader announces the open ones once more.
 type announcer struct {
 	*Reporter
-	announced map[topic]bool       // has all topics of the last round
+	// announced has all concerns of the last round, with their smallest size since they were announced, or else 0.
+	announced map[relay.ConcernKey]int
 	lastEvent map[uint32]time.Time // by tenant
 }
 
-// topic is a concern, or one of its figures. So a further figure is news, but the end of one is not.
-type topic struct{ concern, figure string }
-
-func topicsOf(c *relay.Concern) []topic {
-	all := []topic{{concern: c.Key}}
-	for figure, n := range map[string]int{"unsent": c.Unsent, "failed": c.Failed, "late": c.Late} {
-		if n > 0 {
-			all = append(all, topic{c.Key, figure})
-		}
-	}
-	return all
-}
+func sizeOf(c *relay.Concern) int { return max(1, c.Count) }
 
 // Announce publishes system events about what needs attention, until ctx ends.
 func (r *Reporter) Announce(ctx context.Context, judge Judge) {
@@ -61,34 +60,37 @@ func (r *Reporter) Announce(ctx context.Context, judge Judge) {
 }
 
 func (a *announcer) round(ctx context.Context, judge Judge) error {
-	concerns, err := judge.Concerns()
+	concerns, stalls, err := judge.Concerns(partitionstate.AllTenants)
 	if err != nil {
 		return err
 	}
 
 	before := a.announced
-	a.announced = map[topic]bool{}
+	a.announced = map[relay.ConcernKey]int{}
 	figures := map[uint32]relay.Attention{}
 	news := map[uint32][]relay.Concern{}
 	for _, c := range concerns {
+		if !judge.Visible(&c, false) {
+			continue
+		}
+
 		sum := figures[c.Tenant]
 		sum.Add(c.Attention)
 		figures[c.Tenant] = sum
+		if !c.NeedsAttention() {
+			continue
+		}
 
-		isNews := false
-		for _, t := range topicsOf(&c) {
-			announced, lasts := before[t]
-			a.announced[t] = announced
-			isNews = isNews || lasts && !announced
-		}
-		if isNews {
+		size, lasts := before[c.ConcernKey]
+		a.announced[c.ConcernKey] = min(size, sizeOf(&c))
+		if lasts && sizeOf(&c) >= growth*size {
 			news[c.Tenant] = append(news[c.Tenant], c)
-		}
-		if c.Stalled != nil {
-			err = cmp.Or(err, a.publishStalled(ctx, &c))
 		}
 	}
 
+	for _, stall := range stalls {
+		err = cmp.Or(err, a.reportStalled(ctx, stall.Webhook, stall.Attempts))
+	}
 	for tenant, fresh := range news {
 		err = cmp.Or(err, a.publishNews(ctx, tenant, figures[tenant], fresh))
 	}
@@ -99,7 +101,7 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.Attention, news []relay.Concern) error {
 	now := a.Clock.Now()
 	e := systemevent.NeedsAttention(a.Registry, tenant, sum, news, now)
-	if e == nil || time.Since(a.lastEvent[tenant]) < window {
+	if e == nil || time.Since(a.lastEvent[tenant]) < newsInterval {
 		return nil
 	}
 
@@ -109,28 +111,25 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.At
 
 	a.lastEvent[tenant] = time.Now()
 	for _, c := range news {
-		for _, t := range topicsOf(&c) {
-			a.announced[t] = true
-		}
+		a.announced[c.ConcernKey] = sizeOf(&c)
 	}
 	return nil
 }
 
-// publishStalled publishes webhook.failing for a webhook with too few attempts to raise it. webhook.recovered follows.
-func (a *announcer) publishStalled(ctx context.Context, c *relay.Concern) error {
-	w := c.Stalled
-	e := systemevent.Stalled(a.Registry, w, c.Attempts, a.Clock.Now())
+// reportStalled publishes webhook.failing for a webhook with too few attempts to raise it. webhook.recovered follows.
+func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts relay.Streak) error {
+	e := systemevent.Stalled(r.Registry, w, attempts, r.Clock.Now())
 	if e == nil {
 		return nil
 	}
 
-	row, err := metastate.LoadOutageReport(a.Metadata.View(), w.Ordinal)
+	row, err := metastate.LoadOutageReport(r.Metadata.View(), w.Ordinal)
 	if err != nil || row.DownSince != 0 {
 		return err
 	}
 
-	if err := a.publish(ctx, e, w.Ordinal, c.Attempts.First); err != nil {
+	if err := r.publish(ctx, e, w.Ordinal, attempts.First); err != nil {
 		return err
 	}
-	return a.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, DownSince: c.Attempts.First})
+	return r.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, DownSince: attempts.First})
 }

@@ -120,6 +120,11 @@ func (r *Refused) store(ctx context.Context) {
 		return
 	}
 	counts = counts[:min(len(counts), maxRefusedPerCommand)]
+	if !r.meta.FormatActive(state.Format10) {
+		for i := range counts {
+			counts[i].RunSince = 0
+		}
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()

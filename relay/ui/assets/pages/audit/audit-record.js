@@ -64,6 +64,7 @@ export const sentences = {
   'failures.dismiss': 'Dismissed failed deliveries of tenant',
   'webhook.dismiss_unsent': 'Dismissed the unsent events of',
   'event.dismiss_refused': 'Dismissed the refused events of tenant',
+  'event.dismiss_silence': 'Dismissed the silence of',
   'webhook.give_up': 'Gave up a delivery to',
   'webhook.resend': 'Resent events to',
   'webhook.rotate_secret': 'Rotated the secret of',

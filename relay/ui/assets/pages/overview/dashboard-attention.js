@@ -1,13 +1,17 @@
 // @ts-check
 // The top of the overview: what is wrong now, or that everything is all right.
 import {html, useApi, useInterval, query, hasRole, currentTenant, count, plural} from '../../kit.js';
-import {apiRequest, Link, Text, Time} from '../../kit.js';
-import {ActionButton, ErrorNote, Panel} from '../../components/parts.js';
+import {Link, Text, Time} from '../../kit.js';
+import {ErrorNote, Panel} from '../../components/parts.js';
 import {Problems, shownProblems} from '../webhooks/problems.js';
+import {Concerns} from './dashboard-concerns.js';
 import {Expiries, useExpiries} from '../../components/expiries.js';
 import {clusterHealth, nodeFaults} from '../cluster/cluster-health.js';
 
-/** @typedef {{store: string, webhooks: number, failed_deliveries: number, refused_events: number}} Trouble */
+/**
+ * @typedef {{store: string, webhooks: number, failed_deliveries: number, refused_events: number,
+ *   silent_flows?: number}} Trouble
+ */
 
 const shownTenants = 20;
 
@@ -31,7 +35,8 @@ function clusterFault(/** @type {any} */ cluster) {
  * @param {{stats: import('../../api/api.js').Response, isAll: boolean, isNew: boolean}} props
  */
 export function Attention({stats, isAll, isNew}) {
-  const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems})),
+  const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems, own: true})),
+    concerns = usePolled(!isAll && '/api/attention?webhooks=false'),
     cluster = usePolled(hasRole('admin') && '/api/cluster'),
     others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_stores=true&window=1h');
   const expiries = useExpiries();
@@ -43,10 +48,12 @@ export function Attention({stats, isAll, isNew}) {
   const tenants = isAll
     ? attention.stores
     : (others.data?.attention.stores || []).filter(t => t.store !== currentTenant());
-  const sources = [problems, cluster, others],
+  const sources = [problems, concerns, cluster, others],
     unanswered = sources.find(source => source.error);
   const isKnown = [stats, ...sources].every(s => !s.isMissing && !s.error && !s.warnings?.length);
-  const isWrong = attention.needed || pausedSince || fault || problems.total || tenants.length;
+  const hasConcerns = concerns.data?.some(c => c.severity !== 'notice');
+  const onDismiss = () => [stats, concerns].forEach(source => source.reload());
+  const isWrong = attention.needed || hasConcerns || fault || problems.total || tenants.length;
   // Admins see a pause on every page.
   return html`
     ${unanswered && !stats.error && html`<${ErrorNote} error=${unanswered.error} retry=${unanswered.reload}/>`}
@@ -67,11 +74,8 @@ export function Attention({stats, isAll, isNew}) {
       html`<div class="note warn" role="status">An admin paused all deliveries on <${Time} exact at=${pausedSince}/>.
         New events are stored, and delivered later.</div>`
     }
-    ${
-      attention.refused_events > 0 &&
-      html`<${Refused} total=${attention.refused_events} isAll=${isAll}
-        onChange=${stats.reload}/>`
-    }
+    <${Concerns} all=${concerns.data} severity="problem" onDismiss=${onDismiss}/>
+    <${Concerns} all=${concerns.data} severity="warning" onDismiss=${onDismiss}/>
     ${
       failed > 0 &&
       html`<div class="note row bad" role="status">
@@ -91,32 +95,21 @@ export function Attention({stats, isAll, isNew}) {
       expiries.all.length === 0 &&
       !isWrong &&
       !isNew &&
-      html`<div class="note good" role="status"><b>Everything is all right.</b> No event is refused, unsent or late.
+      html`<div class="note good" role="status"><b>Everything is all right.</b> Nothing needs your attention.
         ${backlog.pending > 0 && ` ${plural(backlog.pending, 'delivery is', 'deliveries are')} pending.`}</div>`
-    }`;
-}
-
-/** @param {{total: number, isAll: boolean, onChange: () => void}} props */
-function Refused({total, isAll, onChange}) {
-  const reasons = usePolled(!isAll && '/api/refused-events').data?.reasons || [];
-  const dismiss = () => apiRequest('DELETE', '/api/refused-events').then(onChange);
-  const line = (/** @type {{count: number, message: string, last_at: string}} */ r) =>
-    html`<p>${plural(r.count, 'event')}, the last <${Time} at=${r.last_at}/>: <${Text}>${r.message}</></p>`;
-
-  return html`<section class="note status bad" aria-label="Refused events">
-    <div class="row spread"><b role="status">${plural(total, 'event was', 'events were')} refused.</b>
-      ${!isAll && hasRole('replay') && html`<${ActionButton} class="mini" action=${dismiss}>Dismiss</>`}</div>
-    ${reasons.map(line)}</section>`;
+    }
+    <${Concerns} all=${concerns.data} severity="notice" onDismiss=${onDismiss}/>`;
 }
 
 /** @param {{all: Trouble[], noun: string}} props */
 function Tenants({all, noun}) {
   const row = (
-    /** @type {Trouble} */ {store, webhooks, failed_deliveries: failed, refused_events: refused},
+    /** @type {Trouble} */ {store, webhooks, failed_deliveries: failed, refused_events: refused, silent_flows: silent},
   ) => html`<tr key=${store}>
     <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({tenant: store})}>${store}</></td>
     <td class="num">${count(webhooks)}</td>
     <td class="num">${count(refused)}</td>
+    <td class="num hide">${count(silent || 0)}</td>
     <td class="num">${
       failed > 0
         ? html`<${Link} class="bad" href=${'/webhooks/failures' + query({tenant: store})}>${count(failed)}</>`
@@ -127,6 +120,7 @@ function Tenants({all, noun}) {
     actions=${more} flush><table>
     <thead><tr><th>Tenant</th><th class="num">Webhooks<span class="hide"> with problems</span></th>
       <th class="num">Refused<span class="hide"> events</span></th>
+      <th class="num hide">Silent flows</th>
       <th class="num">Failed<span class="hide"> deliveries</span></th></tr></thead>
     <tbody>${all.slice(0, shownTenants).map(row)}</tbody></table></>`;
 }

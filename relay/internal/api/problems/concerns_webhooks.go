@@ -1,0 +1,223 @@
+package problems
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/remedy"
+)
+
+// maxExplained is for how many webhooks a report reads the stored errors, the worst first.
+const maxExplained = 100
+
+// addWebhooks adds the tenant's own problems, and the states and limits that are worth knowing.
+func (r *report) addWebhooks(found []*Problem) error {
+	own := slices.DeleteFunc(found, func(p *Problem) bool { return !p.isOwn() })
+	explained := own[:min(len(own), maxExplained)]
+	details, warnings, err := r.describe(explained)
+	if err != nil {
+		return err
+	}
+	outages, err := r.outagesOf(explained)
+	if err != nil {
+		return err
+	}
+
+	r.warnings = warnings
+	for i, p := range own {
+		lastError := ""
+		if i < len(details) && p.hasFailedAttempts() && details[i].Message != *details[i].State.Reason {
+			lastError = " Last error: " + sentence(details[i].Message)
+		}
+		r.addProblem(p, lastError, outages[p.Webhook.Ordinal])
+	}
+
+	r.addNotices()
+	r.addLimits()
+	return nil
+}
+
+func (r *report) outagesOf(problems []*Problem) (map[uint32]relay.Outage, error) {
+	var failed []uint32
+	for _, p := range problems {
+		if p.Failed > 0 {
+			failed = append(failed, p.Webhook.Ordinal)
+		}
+	}
+
+	all := map[uint32]relay.Outage{}
+	if len(failed) == 0 {
+		return all, nil
+	}
+
+	slices.Sort(failed)
+	results, err := outagesQuery.All(context.Background(), r.Node.Partitions, outagesArgs{failed, len(failed)})
+	for part := range results.Values {
+		for webhook, outage := range part.ByWebhook {
+			sum := all[webhook]
+			sum.Add(outage)
+			all[webhook] = sum
+		}
+	}
+	return all, err
+}
+
+func (r *report) addProblem(p *Problem, lastError string, outage relay.Outage) {
+	w := p.Webhook
+	for _, c := range p.concerns() {
+		item := concernJSON{Kind: c.Kind, Severity: c.Severity, Message: c.Text, Remedy: c.Remedy, WebhookID: w.ID}
+		switch c.Kind {
+		case kindFailed:
+			r.addFailures(item, p, outage)
+			continue
+		case kindUnsent:
+			item.Command = "To send them, run " + remedy.Unsent(w.ID, r.tenant)
+		case kindLate:
+			item.Message = fmt.Sprintf("%s for %s. %s",
+				counted(c.Count, "delivery waits", "deliveries wait"), w.Name, p.describeLate())
+			if p.LateSince != 0 {
+				item.Message += " The oldest is from " + TimeInText(p.LateSince) + "."
+			}
+		default:
+			r.explainState(&item, p.Condition)
+			item.Message += lastError
+		}
+		r.items = append(r.items, item)
+	}
+}
+
+func (r *report) explainState(item *concernJSON, c Condition) {
+	w := c.Webhook
+	reason, advice := c.Describe(r.Request, &c)
+	item.Message = fmt.Sprintf("%s (%s): %s", w.Name, strings.ToLower(c.label), reason)
+	item.Remedy = advice
+
+	switch c.Wait {
+	case relay.WaitOnHold, relay.WaitRetryAfter, relay.WaitRetry:
+		item.Command = "To try now, run " + remedy.TryNow(w.ID, r.tenant)
+	case relay.WaitKeyBlocked:
+		item.Command = "To free the key, run " + remedy.GiveUp(w.ID, r.tenant, c.EventID)
+	case relay.WaitPluginStopped:
+		item.Command = "To end its quarantine, run " + remedy.Release(w.ID, r.tenant, c.Plugin)
+	}
+}
+
+// addFailures adds one item for the deliveries that failed in an outage of the receiver, and one for the others.
+func (r *report) addFailures(item concernJSON, p *Problem, outage relay.Outage) {
+	more := ""
+	if outage.Deliveries > 0 {
+		r.addOutage(item, p.Webhook, outage)
+		more = "more "
+	}
+
+	if n := p.Failed - outage.Deliveries; n > 0 && (!outage.More || outage.Deliveries == 0) {
+		item.Message = counted(n, more+"failed delivery", more+"failed deliveries") + " to " + p.Webhook.Name +
+			" can be replayed."
+		item.Command = "To see them, run " + remedy.Failures(p.Webhook.ID, r.tenant)
+		r.items = append(r.items, item)
+	}
+}
+
+// addOutage adds the deliveries that failed in an outage, and the settings that would have saved them.
+func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outage) {
+	item.Message = fmt.Sprintf("%s to %s failed from %s to %s, while the receiver was unavailable.",
+		counted(outage.Deliveries, "delivery", "deliveries"), w.Name, TimeInText(outage.Since), TimeInText(outage.Until))
+	if outage.More {
+		item.Message = "At least " + item.Message
+	}
+
+	shown := newOutageJSON(w, &outage)
+	if shown.Automatic == outage.Deliveries {
+		item.Remedy = "They are replayed when it works again."
+	} else {
+		item.Command = "To replay them, run " + remedy.Replay(w.ID, r.tenant, outage.Since)
+	}
+	r.items = append(r.items, item)
+
+	advice := concernJSON{Kind: kindAdvice, Severity: relay.ConcernWarning, WebhookID: w.ID}
+	if shown.Longer != nil {
+		advice.Message = "A longer retry schedule than " + shown.Schedule + " outlasts a deploy of the receiver."
+		advice.Command = "To use one, run " + remedy.Retry(w.ID, r.tenant, *shown.Longer)
+		r.items = append(r.items, advice)
+	}
+	if !w.AutoReplay {
+		advice.Message = "After the next outage, edgerelay can replay failed deliveries to " + w.Name + " by itself."
+		advice.Command = "To turn this on, run " + remedy.AutoReplay(w.ID, r.tenant)
+		r.items = append(r.items, advice)
+	}
+}
+
+// addNotices adds the tenant's own webhooks whose deliveries wait, but whose state is not a problem.
+func (r *report) addNotices() {
+	facts := r.GatherFacts(r.Registry.OfTenant(r.Tenant))
+	allPaused := 0
+	for w := range r.AllWebhooks {
+		switch c := facts.StateOf(w); {
+		case c.Wait == relay.WaitAllPaused:
+			allPaused++
+		case c.severity == severityNotice && c.Wait != relay.WaitLimit && w.Customer == "":
+			item := concernJSON{Kind: kindState, Severity: relay.ConcernNotice, WebhookID: w.ID}
+			if c.byPerson { // the other states end by themselves
+				item.Severity = relay.ConcernWarning
+			}
+			r.explainState(&item, c)
+			r.items = append(r.items, item)
+		}
+	}
+
+	if allPaused > 0 {
+		r.items = append(r.items, concernJSON{
+			Kind:     kindState,
+			Severity: relay.ConcernWarning,
+			Message:  "The pause of all deliveries holds back " + counted(allPaused, "webhook.", "webhooks."),
+			Remedy:   "An administrator can resume them.",
+		})
+	}
+}
+
+// whenLimited has the remedy for each limit that webhooks share.
+var whenLimited = map[relay.Limit]string{
+	relay.LimitHost: "Look for receivers that hang at the same host. If the host can take more requests at once, " +
+		"raise the limit.",
+	relay.LimitNode: "Look for receivers that hang. If the nodes have CPU and memory to spare, raise the limit, " +
+		"otherwise add a node.",
+	relay.LimitShare: "Look for receivers that hang, or ask the operator to run edgerelay doctor with an admin key.",
+}
+
+// addLimits adds the webhooks whose deliveries wait for a limit. A shared limit is added once.
+func (r *report) addLimits() {
+	shared := map[string][]*Problem{} // by reason
+	for _, p := range r.findLimited(r.Tenant) {
+		w := p.Webhook
+		reason, _ := describeLimit(r.Request, &p.Condition)
+		if p.Limit != relay.LimitInFlight && p.Limit != relay.LimitRate {
+			shared[reason] = append(shared[reason], p)
+			continue
+		}
+
+		flag := strings.ReplaceAll(string(p.Limit), "_", "-")
+		r.items = append(r.items, concernJSON{
+			Kind:      kindLimit,
+			Severity:  relay.ConcernNotice,
+			Message:   fmt.Sprintf("A limit has held back %s%s. %s", w.Name, p.since(), reason),
+			Command:   "If the receiver can take more, run " + remedy.Limit(w.ID, r.tenant, flag),
+			WebhookID: w.ID,
+		})
+	}
+
+	for _, reason := range slices.Sorted(maps.Keys(shared)) {
+		first := shared[reason][0] // has waited longest
+		webhooks := counted(len(shared[reason]), "webhook", "webhooks")
+		r.items = append(r.items, concernJSON{
+			Kind:     kindLimit,
+			Severity: relay.ConcernWarning,
+			Message: fmt.Sprintf("A shared limit holds back %s, such as %s (%s)%s. %s",
+				webhooks, first.Webhook.Name, first.Webhook.ID, first.since(), reason),
+			Remedy: whenLimited[shownLimit(r.Request, first.Limit)],
+		})
+	}
+}

@@ -1,0 +1,102 @@
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// Some customers' receivers are always down. If many begin to fail together, the cause is probably at the sender. Many
+// is a quarter of the customers, within these bounds. The upper one is for platforms whose customers are mostly idle.
+const (
+	fewestTogether = 5
+	alwaysMany     = 100
+	togetherWithin = 15 * time.Minute
+	// forgottenAfter is when a failing customer becomes ordinary, so that an alarm ends although some stay down.
+	forgottenAfter = 6 * time.Hour
+)
+
+// customerConcerns returns one concern for each tenant whose customers have problems.
+func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
+	byTenant := map[uint32][]*Problem{}
+	for _, p := range found {
+		if !p.isOwn() {
+			byTenant[p.Webhook.Store] = append(byTenant[p.Webhook.Store], p)
+		}
+	}
+
+	for tenant, theirs := range byTenant {
+		worst := theirs[0]
+		c := relay.Concern{
+			Attention:  relay.Attention{Customers: len(theirs)},
+			ConcernKey: relay.ConcernKey{Tenant: tenant, Kind: kindCustomers},
+			Severity:   relay.ConcernNotice,
+			Text: fmt.Sprintf("%s a problem, such as %s of %s (%s).",
+				counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
+				worst.Webhook.ID, worst.Webhook.Customer, strings.ToLower(worst.label)),
+			Remedy: "Customers can repair their webhooks in the portal.",
+		}
+
+		c.Count = s.countFailingTogether(tenant, failingSince(theirs))
+		if c.Count > 0 {
+			c.Severity = relay.ConcernProblem
+			c.Text = fmt.Sprintf("The webhooks of %d customers fail or are late, so the cause may be yours.", c.Count)
+			c.Remedy = "Compare their errors. Check the nodes' network, and recent changes of your events."
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// failingSince returns when the trouble of each customer began, in unix ms and in ascending order. It leaves out
+// webhooks that are stopped, or only have failures from the past.
+func failingSince(problems []*Problem) []int64 {
+	byCustomer := map[string]int64{}
+	for _, p := range problems {
+		fails := p.severity == severityProblem || p.LateSince != 0
+		if fails && p.Webhook.HeldBy() == "" {
+			since := cmp.Or(partitionstate.Earliest(p.attempts.First, p.LateSince), p.Since)
+			byCustomer[p.Webhook.Customer] = max(byCustomer[p.Webhook.Customer], since)
+		}
+	}
+	return slices.Sorted(maps.Values(byCustomer))
+}
+
+// countFailingTogether returns the number of failing customers if they are the majority, or if many began to fail at
+// about the same time. Otherwise it returns 0.
+func (s *Service) countFailingTogether(tenant uint32, starts []int64) int {
+	if len(starts) < fewestTogether {
+		return 0
+	}
+
+	customers := s.countCustomers(tenant)
+	if 2*len(starts) > customers {
+		return len(starts)
+	}
+
+	old, _ := slices.BinarySearch(starts, s.Now().Add(-forgottenAfter).UnixMilli())
+	recent := starts[old:]
+	many := min(max(fewestTogether, customers/4+1), alwaysMany)
+	for i := many - 1; i < len(recent); i++ {
+		if recent[i]-recent[i-many+1] <= togetherWithin.Milliseconds() {
+			return len(recent)
+		}
+	}
+	return 0
+}
+
+func (s *Service) countCustomers(tenant uint32) int {
+	customers := map[string]bool{}
+	for _, ordinal := range s.Registry.OfTenant(tenant).Ordinals {
+		if w := s.Registry.Webhook(ordinal); w != nil && w.Customer != "" && w.Active {
+			customers[w.Customer] = true
+		}
+	}
+	return len(customers)
+}
