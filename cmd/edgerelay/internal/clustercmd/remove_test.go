@@ -29,49 +29,73 @@ func TestRemovalThroughANodeThatEnds(t *testing.T) {
 	})
 }
 
-func TestRemovalAndDoctorNameAZoneWithAMajority(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		first := servertest.FreeAddress()
-		n := servertest.Start(t, "--node-id", "a1", "--zone", "a", "--cluster-addr", first)
-		added := map[string]*servertest.Node{}
-		for _, id := range []string{"b1", "c1", "a2"} {
-			added[id] = servertest.Start(t, "--node-id", id, "--zone", id[:1], "--join", first)
-			n.Settled(t, min(len(n.Cluster(t).Nodes), 3))
-		}
-		if warnings := n.Cluster(t).Warnings; len(warnings) > 0 {
-			t.Errorf("with three zones: %v", warnings)
-		}
+// zonedCluster has nodes whose names begin with their zone. Its first node is a1.
+type zonedCluster struct {
+	address string
+	nodes   map[string]*servertest.Node
+}
 
-		for _, command := range []string{"cluster remove c1", "cluster status", "doctor"} {
-			clitest.Run(t, n.URL, strings.Fields(command)...).Want(t, 0, "zone a (a1, a2) holds a majority")
-		}
-		_ = added["c1"].Failure() // a removed node ends with an error
+func startZoned(t *testing.T, others ...string) *zonedCluster {
+	c := &zonedCluster{address: servertest.FreeAddress(), nodes: map[string]*servertest.Node{}}
+	c.nodes["a1"] = servertest.Start(t, "--node-id", "a1", "--zone", "a", "--cluster-addr", c.address)
+	c.join(t, others...)
+	return c
+}
+
+func (c *zonedCluster) join(t *testing.T, ids ...string) {
+	for _, id := range ids {
+		c.nodes[id] = servertest.Start(t, "--node-id", id, "--zone", id[:1], "--join", c.address)
+		c.nodes["a1"].Settled(t, min(len(c.nodes), 3))
+	}
+}
+
+func (c *zonedCluster) remove(t *testing.T, id string, output ...string) {
+	clitest.Run(t, c.nodes["a1"].URL, "cluster", "remove", id).Want(t, 0, output...)
+	_ = c.nodes[id].Failure() // a removed node ends with an error
+	delete(c.nodes, id)
+}
+
+// waitAdvice waits for a warning with a text, or with "" until there is no warning.
+func (c *zonedCluster) waitAdvice(t *testing.T, text string) {
+	t.Helper()
+	servertest.Eventually(t, fmt.Sprintf("the advice %q", text), func() bool {
+		_, warning, _ := strings.Cut(clitest.Run(t, c.nodes["a1"].URL, "cluster", "status").Want(t, 0).Out, "warning: ")
+		return warning == text || text != "" && strings.Contains(warning, text)
 	})
 }
 
 func TestAdviceSpreadsTheVotesOverZones(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		first := servertest.FreeAddress()
-		n := servertest.Start(t, "--node-id", "a1", "--zone", "a", "--cluster-addr", first)
-		added := map[string]*servertest.Node{}
-		join := func(ids ...string) {
-			for _, id := range ids {
-				added[id] = servertest.Start(t, "--node-id", id, "--zone", id[:1], "--join", first)
-				n.Settled(t, min(len(n.Cluster(t).Nodes), 3))
-			}
-		}
-		waitAdvice := func(text string) {
-			servertest.Eventually(t, text, func() bool { return strings.Contains(fmt.Sprint(n.Cluster(t).Warnings), text) })
-		}
+		c := startZoned(t, "b1", "a2")
+		c.waitAdvice(t, "add a node in a third zone")
+		c.join(t, "c1")
+		c.waitAdvice(t, "cluster remove a2")
 
-		join("b1", "c1", "a2", "a3")
-		waitAdvice("add a node in another zone")
-		join("b2")
-		waitAdvice("cluster remove a3")
+		c.remove(t, "a2")
+		c.join(t, "a2")
+		c.waitAdvice(t, "")
 
-		clitest.Run(t, n.URL, "cluster", "remove", "a3").Want(t, 0)
-		_ = added["a3"].Failure() // a removed node ends with an error
-		join("a3")
-		servertest.Eventually(t, "no warning", func() bool { return len(n.Cluster(t).Warnings) == 0 })
+		c.remove(t, "c1", "zone a (a1, a2) holds a majority")
+		clitest.Run(t, c.nodes["a1"].URL, "doctor").Want(t, 0, "zone a (a1, a2) holds a majority")
+	})
+}
+
+func TestOnlyFourVotersDependOnAZoneFromThreeNodesToSixAndBack(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := startZoned(t, "b1", "c1")
+		for _, id := range []string{"a2", "a3", "b2"} {
+			c.join(t, id)
+			c.waitAdvice(t, "")
+		}
+		c.remove(t, "a3")
+		c.waitAdvice(t, "")
+
+		c.remove(t, "b2", "zone a (a1, a2) holds half of the votes", "add a node in another zone")
+		c.join(t, "c2")
+		c.waitAdvice(t, "")
+
+		c.remove(t, "c2", "cluster remove a2")
+		c.remove(t, "a2")
+		c.waitAdvice(t, "")
 	})
 }

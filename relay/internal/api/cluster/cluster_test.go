@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-func TestZoneWithAMajorityIsNamed(t *testing.T) {
+func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 	// Nodes have the names 1, 2 and so on.
 	for _, c := range []struct{ zones, voters, replicas, want string }{
 		{"a,b,c", "123", "123", ""},
@@ -26,6 +26,11 @@ func TestZoneWithAMajorityIsNamed(t *testing.T) {
 		{"a,b,c,a,a", "12345", "123", "^zone a .*metadata.*add a node in another zone"},
 		{"a,b,c,a,a,b,a", "12345", "123", "^zone a .*metadata.*cluster remove 5"},
 		{"a,b,c,a", "123", "124", "^zone a .*1 of 1 partitions.*wait until"},
+		{"a,b,c,d", "1234", "123", ""},
+		{"a,b,c,a", "1234", "123", "^zone a .1, 4. holds half.*add a node in another zone, or .*cluster remove 4$"},
+		{"a,b,a,b", "1234", "123", "^zone a .*third zone.*zone b .*third zone$"},
+		{"a,b,c,a", "123", "1234", "^zone a .*1 of 1 partitions.*add a node in another zone$"},
+		{"a,b,c,a", "1234", "1234", "^zone a .*metadata.*add a node in another zone$"},
 	} {
 		var nodes []relay.NodeStatus
 		for i, zone := range strings.Split(c.zones, ",") {
@@ -37,6 +42,9 @@ func TestZoneWithAMajorityIsNamed(t *testing.T) {
 			})
 		}
 		placed := &relay.Placement{Partitions: []relay.PartitionPlacement{{Replicas: strings.Split(c.replicas, "")}}}
+		if len(c.replicas) > 3 {
+			placed.Replicas = 5
+		}
 
 		got := ""
 		for _, w := range warnings(nodes, placed) {

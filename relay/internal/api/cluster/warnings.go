@@ -47,7 +47,7 @@ func refusalWarnings(nodes []relay.NodeStatus) (all []warningJSON) {
 	return all
 }
 
-// zoneWarnings returns a warning for each zone that holds the majority of a raft group.
+// zoneWarnings returns a warning for each zone whose loss would leave a raft group without a majority.
 func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warningJSON) {
 	zones := map[string][]string{}
 	for _, n := range nodes {
@@ -68,19 +68,24 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warn
 		zone := zones[name]
 		partitions := 0
 		for _, p := range placed.Partitions {
-			if majorityIn(p.Replicas, zone) {
+			if dependsOn(p.Replicas, zone) {
 				partitions++
 			}
 		}
 
-		var groups, advice string
+		var risk, advice string
 		switch {
-		case majorityIn(voters, zone):
-			groups = "the metadata group, so its loss stops the cluster"
-			advice = voterAdvice(voters, zone, len(nodes))
+		case dependsOn(voters, zone):
+			risk = "a majority"
+			if 2*len(inZone(voters, zone)) == len(voters) {
+				risk = "half of the votes"
+			}
+			risk += " in the metadata group, so its loss stops the cluster"
+			advice = voterAdvice(voters, zone, len(nodes), placed.WantedReplicas())
 		case partitions > 0:
-			groups = fmt.Sprintf("%d of %d partitions, so its loss stops them", partitions, len(placed.Partitions))
-			advice = "wait until replicas have moved to the other zones, whose nodes must be ready and have disk space"
+			risk = fmt.Sprintf("at least half of the replicas of %d of %d partitions, so its loss stops them",
+				partitions, len(placed.Partitions))
+			advice = replicaAdvice(len(nodes)-len(zone), placed.WantedReplicas())
 		default:
 			continue
 		}
@@ -88,7 +93,7 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warn
 			advice = "add a node in a third zone"
 		}
 
-		message := fmt.Sprintf("zone %s (%s) holds a majority in %s", name, strings.Join(zone, ", "), groups)
+		message := fmt.Sprintf("zone %s (%s) holds %s", name, strings.Join(zone, ", "), risk)
 		all = append(all, warningJSON{Kind: "zone", Message: message, Advice: advice})
 	}
 	return all
@@ -96,21 +101,34 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warn
 
 // voterAdvice returns the next step that takes a vote from a zone. A voter keeps its vote until it is removed, and its
 // successor is from the zone with the fewest votes.
-func voterAdvice(voters, zone []string, nodes int) string {
+func voterAdvice(voters, zone []string, nodes, replicas int) string {
 	local := inZone(voters, zone)
 	allOthersVote := nodes-len(zone) == len(voters)-len(local)
-	if allOthersVote {
+	remove := "run edgerelay cluster remove " + local[len(local)-1]
+	canRemove := nodes > replicas
+
+	switch {
+	case canRemove && !allOthersVote:
+		return "move a vote to another zone: " + remove + ", then let that node join again with an empty data directory"
+	case canRemove && nodes == 4: // the three others are in three zones
+		return "add a node in another zone, or go to three nodes: " + remove
+	default:
 		return "add a node in another zone"
 	}
-
-	return "move a vote to another zone: run edgerelay cluster remove " + local[len(local)-1] +
-		", then let that node join again with an empty data directory"
 }
 
-// majorityIn reports whether most of a group's members are in a zone. A group of one or two lacks replicas,
-// which no choice of zones would help.
-func majorityIn(members, zone []string) bool {
-	return len(members) >= relay.DefaultReplicas && len(inZone(members, zone)) > len(members)/2
+// replicaAdvice returns the next step that takes replicas from a zone.
+func replicaAdvice(nodesElsewhere, replicas int) string {
+	if nodesElsewhere <= replicas/2 {
+		return "add a node in another zone"
+	}
+	return "wait until replicas have moved to the other zones, whose nodes must be ready and have disk space"
+}
+
+// dependsOn reports whether a group has no majority without a zone. A group of one or two lacks replicas, which no
+// choice of zones would help.
+func dependsOn(members, zone []string) bool {
+	return len(members) >= relay.DefaultReplicas && 2*len(inZone(members, zone)) >= len(members)
 }
 
 func inZone(members, zone []string) []string {

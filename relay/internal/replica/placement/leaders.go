@@ -119,18 +119,32 @@ func (p *plan) moveAlong(path map[string]int, to string) {
 
 // ChooseVoters returns the nodes that should vote in the metadata group. Current voters stay unless they leave the
 // cluster. Others are added, from as many zones as possible, until there are three, or five in a cluster of at least
-// five nodes.
-func ChooseVoters(nodes []Node, now []string) []string {
+// five nodes. replicas is the number of replicas that each partition should have.
+func ChooseVoters(nodes []Node, replicas int, now []string) []string {
 	p := newPlan(nodes, [][]string{now}, []uint64{0})
 	for _, n := range now {
 		if _, stays := p.nodes[n]; !stays {
 			p.drop(0, n)
 		}
 	}
-	want := 3
-	if len(p.nodeIDs) >= 5 {
-		want = 5
+
+	few := p.addVoters(3)
+	if len(p.nodeIDs) < 5 {
+		return few
 	}
+
+	// A vote can't be taken back, so more voters must not make the cluster depend on one zone. With five replicas,
+	// however, the operator has asked that any two nodes may fail.
+	fewSurvive := p.votersSurviveZoneLoss()
+	many := p.addVoters(5)
+	if replicas < 5 && fewSurvive && !p.votersSurviveZoneLoss() {
+		return few
+	}
+	return many
+}
+
+// addVoters adds healthy nodes to the plan's only group until it has want members, and returns the members.
+func (p *plan) addVoters(want int) []string {
 	for len(p.replicas[0]) < want {
 		to := p.bestNode(0, func(Node) bool { return true })
 		if to == "" {
@@ -138,5 +152,11 @@ func ChooseVoters(nodes []Node, now []string) []string {
 		}
 		p.add(0, to)
 	}
-	return p.replicas[0]
+	return slices.Clone(p.replicas[0])
+}
+
+// votersSurviveZoneLoss reports whether each zone has less than half of the plan's only group.
+func (p *plan) votersSurviveZoneLoss() bool {
+	voters := p.replicas[0]
+	return !slices.ContainsFunc(voters, func(id string) bool { return 2*p.inZone(0, p.nodes[id].Zone) >= len(voters) })
 }

@@ -140,10 +140,20 @@ func TestVotersAreSpreadOverZones(t *testing.T) {
 	for _, c := range []struct{ nodes, now, want string }{
 		{"a b c", "abc", "abc"}, {"a b c d", "abc", "abc"}, {"a b c d e", "abc", "abcde"}, {"a b -c d", "abc", "abd"}, {"a b c d e f g", "abcdg", "abcdg"},
 		{"a b !c d", "ab", "abd"}, {"a", "a", "a"}, {"a/1 b/1 c/1 d/2", "ab", "abd"}, {"a b c -d -e", "abcde", "abc"},
+		{"a/1 b/2 c/3 d/1 e/1", "abc", "abc"},
+		{"a/1 b/2 c/3 d/1 !e/2", "abc", "abc"},
+		{"a/1 b/2 c/3 d/1 e/2", "abc", "abcde"},
+		{"a/1 b/2 c/3 d/1 e/1 f/2", "abcd", "abcdf"},
 	} {
-		if got := strings.Join(ChooseVoters(nodes(c.nodes), strings.Split(c.now, "")), ""); got != c.want {
+		if got := strings.Join(ChooseVoters(nodes(c.nodes), 3, strings.Split(c.now, "")), ""); got != c.want {
 			t.Errorf("%s, now %s: %s, not %s", c.nodes, c.now, got, c.want)
 		}
+	}
+}
+
+func TestFiveReplicasGetFiveVotersInAnyZones(t *testing.T) {
+	if got := ChooseVoters(nodes("a/1 b/2 c/3 d/1 e/1"), 5, []string{"a", "b", "c"}); len(got) != 5 {
+		t.Errorf("the voters are %v", got)
 	}
 }
 

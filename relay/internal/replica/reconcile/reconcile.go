@@ -101,7 +101,7 @@ func (r *Reconciler) reconcileStep(ctx context.Context) (changes bool, err error
 		return true, r.activateNextSet(ctx, placed)
 	}
 	candidates := r.placementNodes(nodes)
-	if err := r.reconcileMetadata(ctx, metaGroupNodes(candidates, nodes, placed)); err != nil {
+	if err := r.reconcileMetadata(ctx, metaGroupNodes(candidates, nodes, placed), placed.WantedReplicas()); err != nil {
 		return true, err
 	}
 	if awaitsSources(placed) { // the lists of replicas name the nodes to wait for, so they must stay
@@ -253,7 +253,7 @@ func anyGroup(nodes []relay.NodeStatus, group uint32, is func(*relay.GroupStatus
 
 // reconcileMetadata takes the next membership step of the metadata group. Every node has a replica, and three or five
 // of them vote.
-func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placement.Node) error {
+func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placement.Node, replicas int) error {
 	raft := r.Metadata.Raft()
 	members := raft.Members()
 	var voting, rest []string
@@ -262,7 +262,7 @@ func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placeme
 			voting = append(voting, n.Node)
 		}
 	}
-	voting = placement.ChooseVoters(candidates, voting)
+	voting = placement.ChooseVoters(candidates, replicas, voting)
 	for _, n := range candidates {
 		if !n.Leaving && !slices.Contains(voting, n.ID) {
 			rest = append(rest, n.ID)
