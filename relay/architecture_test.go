@@ -76,7 +76,7 @@ var pure = []string{
 	internal + "state/metastate", internal + "state/partitionstate",
 	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
 	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference", "relay/setting",
-	internal + "inbound", "relay/remedy", "relay/spelling", "cluster/compression",
+	internal + "inbound", "relay/remedy", "relay/spelling", "cluster/compression", "relay/diagnosis",
 }
 
 // parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.

@@ -46,14 +46,14 @@ func TestSingleNodeMissesReplicasOnlyWithJoin(t *testing.T) {
 		servertest.OnOneNode(t, servertest.OwnTopology)
 		n := servertest.Start(t)
 		waitMissing(t, "open", 0, n)
-		if warnings := n.Cluster(t).Warnings; len(warnings) > 0 {
-			t.Errorf("without --join: %v", warnings)
+		if found := fmt.Sprint(n.Cluster(t).Findings); strings.Contains(found, "only one node") {
+			t.Errorf("without --join: %s", found)
 		}
 
 		n = n.Restart("--join", servertest.FreeAddress())
 		waitMissing(t, "open", 2, n)
-		if warnings := n.Cluster(t).Warnings; len(warnings) != 1 || warnings[0].Kind != "replicas" {
-			t.Errorf("with --join: %v", warnings)
+		if found := fmt.Sprint(n.Cluster(t).Findings); !strings.Contains(found, "only one node") {
+			t.Errorf("with --join: %s", found)
 		}
 	})
 }

@@ -26,15 +26,21 @@ type Cluster struct {
 	// LastBackupAt is when the last confirmed backup began; nil if there is none.
 	LastBackupAt *time.Time `json:"last_backup_at"`
 	// SecretKeyID identifies the key in secret.key that encrypts secrets. Older servers leave it empty.
-	SecretKeyID string           `json:"secret_key_id"`
-	Warnings    []ClusterWarning `json:"warnings"`
+	SecretKeyID string `json:"secret_key_id"`
+	// Findings has the results of the server's checks. Availability says in a sentence whether events are accepted, and
+	// whether another node may fail. Servers up to 0.4.0 leave both empty.
+	Findings     []ClusterFinding `json:"findings"`
+	Availability string           `json:"availability"`
 }
 
-// ClusterWarning is a risk in the layout of the cluster, or a receiver that refuses a node.
-type ClusterWarning struct {
-	Kind    string `json:"kind"` // zone replicas refused
-	Message string `json:"message"`
-	Advice  string `json:"advice"` // what the operator should do
+// ClusterFinding is the result of a check of the cluster.
+type ClusterFinding struct {
+	Check    string `json:"check"`    // the subject of Message, such as backup, node-1 or partition 3
+	Severity string `json:"severity"` // ok notice problem critical
+	Message  string `json:"message"`
+	Remedy   string `json:"remedy"`           // what the operator should do; may be empty
+	Node     string `json:"node,omitempty"`   // if the finding is about one node
+	Tenant   string `json:"tenant,omitempty"` // if the finding is about one tenant
 }
 
 // ExceededShare tells that a tenant or one of its customers wanted more than its share of a resource.

@@ -72,7 +72,7 @@ clusterTest(
     const expectUnreachable = async name => {
       await page.reload();
       await expect(row(page, name + '.*Unreachable')).toBeVisible();
-      await expect(page.getByText('Can’t reach').first()).toBeVisible();
+      await expect(page.getByText(name + ': does not respond')).toBeVisible();
     };
 
     await test.step('a leader is transferred, and its disc moves on the map', async () => {
@@ -101,8 +101,8 @@ clusterTest(
 
     await test.step('a drained node is named with what to do', async () => {
       await node.must(200, 'POST', '/api/cluster/nodes/node-3/drain');
-      await expect(page.getByText('node-3 is drained.')).toBeVisible();
-      await expect(row(page, 'node-3.*cluster undrain node-3.*Drained')).toBeVisible();
+      await expect(page.getByText(/node-3: .* drained .*cluster undrain node-3/)).toBeVisible();
+      await expect(row(page, 'node-3.*Drained')).toBeVisible();
       await node.must(200, 'POST', '/api/cluster/nodes/node-3/undrain');
     });
 
@@ -126,6 +126,7 @@ clusterTest(
       await nodes[2].kill();
       await expect.poll(async () => (await fetch(node.url + '/api/webhooks')).status).toBe(503);
       await expectUnreachable('node-2');
+      await expect(page.getByText('No events are accepted.')).toBeVisible();
       await checkAndTakePictures(page, 'no-majority');
     });
 

@@ -70,7 +70,7 @@ test('the overview follows a node from its first webhook to failures', async ({
   });
 });
 
-test('the overview is not green while a partition, a node or disk space is missing', async ({page, node}) => {
+test('the overview is not green while a partition or a node is missing', async ({page, node}) => {
   await node.addWebhook();
   const change = (/** @type {string} */ path, /** @type {(body: any) => void} */ edit) =>
     page.route(path, async route => {
@@ -87,16 +87,10 @@ test('the overview is not green while a partition, a node or disk space is missi
 
   await page.unrouteAll({behavior: 'wait'});
   await change('**/api/cluster', ({data}) => {
-    data.nodes.push({id: 'node-2', status: 'unreachable'}, {id: 'node-3', status: 'ready'});
+    data.findings.push({check: 'node-2', severity: 'critical', message: 'is down', remedy: 'start it'});
   });
   await page.reload();
-  await expect(page.getByText('node-2 is unreachable.')).toBeVisible();
-  await expect(page.getByText(allRight)).toBeHidden();
-
-  await page.unrouteAll({behavior: 'wait'});
-  await change('**/api/cluster', ({data}) => (data.nodes[0].disk_short = true));
-  await page.reload();
-  await expect(page.getByText('Almost no disk space left')).toBeVisible();
+  await expect(page.getByText('node-2: is down. Start it.')).toBeVisible();
   await expect(page.getByText(allRight)).toBeHidden();
   await page.unrouteAll({behavior: 'ignoreErrors'});
 });

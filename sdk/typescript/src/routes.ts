@@ -262,8 +262,12 @@ export interface Cluster {
   meta_leader: string | null;
   nodes: Node[];
   partitions: Partition[];
-  /** Risks in the layout of the cluster, and receivers that refuse a node. */
-  warnings?: ClusterWarning[];
+  /** The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0. */
+  findings?: ClusterFinding[];
+  /**
+   * A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0.
+   */
+  availability?: string;
   /** How many replicas each partition has if there are enough nodes. */
   replicas: 3 | 5;
   /**
@@ -287,13 +291,19 @@ export interface Cluster {
   last_backup_at: string | null;
 }
 
-export interface ClusterWarning {
-  /** `zone`, `replicas` or `refused`. Later versions may add kinds. */
-  kind: string;
-  /** What is at risk. */
+export interface ClusterFinding {
+  /** The subject of the message, such as `backup`, `node-1` or `partition 3`. */
+  check: string;
+  /** A `notice` is advice. A `problem` needs attention. A `critical` finding also makes `edgerelay doctor` fail. */
+  severity: 'ok' | 'notice' | 'problem' | 'critical';
+  /** The result of the check. Its wording may change. */
   message: string;
-  /** What the operator should do. */
-  advice: string;
+  /** What the operator should do. It may be empty. */
+  remedy: string;
+  /** The node that the finding is about, if any. */
+  node?: string;
+  /** The tenant that the finding is about, if any. */
+  tenant?: string;
 }
 
 export interface ConfirmBackupRequest {

@@ -187,7 +187,8 @@ func TestRestoredNodeMissesReplicasUntilItIsMeantToBeAlone(t *testing.T) {
 		waitMissing := func(replicas, warnings int) {
 			metric := fmt.Sprint(`edgerelay_replicas_missing{state="open"} `, replicas)
 			servertest.Eventually(t, metric, func() bool {
-				return strings.Contains(n.Metrics(t), metric) && len(n.Cluster(t).Warnings) == warnings
+				found := strings.Count(fmt.Sprint(n.Cluster(t).Findings), "only one node")
+				return strings.Contains(n.Metrics(t), metric) && found == warnings
 			})
 		}
 

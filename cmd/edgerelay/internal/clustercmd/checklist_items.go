@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -147,9 +148,9 @@ func (in *installation) checkAlerts() string {
 }
 
 func (in *installation) checkBackup() string {
-	if at := in.cluster.LastBackupAt; at == nil || time.Since(*at) > maxBackupAge {
+	if at := in.cluster.LastBackupAt; at == nil || time.Since(*at) > diagnosis.MaxBackupAge {
 		return fmt.Sprintf("there is no backup from the last %.0f hours: "+
-			"run edgerelay cluster backup --dir DIR every day", maxBackupAge.Hours())
+			"run edgerelay cluster backup --dir DIR every day", diagnosis.MaxBackupAge.Hours())
 	}
 	return ""
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -141,7 +141,7 @@ func errLostNode(ctx context.Context, goesOn string, err error) error {
 func pendingTransfers(c *client.Cluster) (all []string) {
 	setAside := map[string]bool{}
 	for _, n := range c.Nodes {
-		setAside[n.ID] = n.Drained || slices.ContainsFunc(n.Problems, makesUnfit)
+		setAside[n.ID] = n.Drained || slices.ContainsFunc(n.Problems, diagnosis.MakesUnfit)
 	}
 
 	for _, p := range c.Partitions {
@@ -243,14 +243,14 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			cells := []string{
 				cli.StripControl(n.ID), statusText(&n), cli.StripControl(n.Address), cli.StripControl(n.APIAddress),
 				cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free,
-				cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)),
+				cli.StripControl(n.Version), cli.OrDash(diagnosis.ClockSkew(&n)),
 				cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))),
 			}
 			nodes.Row(append(cells, usageCells(n.Usage)...)...)
 		}
 		nodes.Flush() // w is a buffer
 		printProblems(s, w, c.Nodes)
-		printWarnings(w, c.Warnings)
+		printWarnings(w, c.Findings)
 		if c.PausedSince != nil {
 			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run %s\n",
 				cli.LocalTime(*c.PausedSince), s.Command("cluster", "resume"))
@@ -270,11 +270,12 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 		}
 		partitions.Flush()
 		if c.MetaLeader == "" {
-			fmt.Fprintf(w, "\nno metadata leader: %s\n", recoverAdvice)
+			fmt.Fprintf(w, "\nno metadata leader: %s\n", diagnosis.RecoverAdvice)
 		}
 		for _, p := range c.Partitions {
 			if p.MajorityLost != nil {
-				fmt.Fprintf(w, "partition %d has lost its majority: %s\n", p.ID, lostAdvice(c, p.MajorityLost))
+				fmt.Fprintf(w, "partition %d has lost its majority: %s\n", p.ID,
+					cli.StripControl(diagnosis.LostAdvice(c, p.MajorityLost)))
 			}
 		}
 	})
@@ -289,7 +290,7 @@ func statusText(n *client.Node) string {
 	if n.Drained {
 		words = append(words, "drained")
 	}
-	if slices.ContainsFunc(n.Problems, makesUnfit) {
+	if slices.ContainsFunc(n.Problems, diagnosis.MakesUnfit) {
 		words = append(words, "unfit")
 	}
 	return strings.Join(append(words, n.Status), ", ")
@@ -302,32 +303,19 @@ func printProblems(s *cli.Session, w io.Writer, nodes []client.Node) {
 			fmt.Fprintln(w)
 		}
 		for _, p := range n.Problems {
-			fmt.Fprintln(w, cli.StripControl(n.ID+": "+s.CompleteCommands(problemText(p))))
+			fmt.Fprintln(w, cli.StripControl(n.ID+": "+s.CompleteCommands(withRemedy(diagnosis.OfProblem(n.ID, p)))))
 		}
 	}
 }
 
-// printWarnings prints a paragraph for each warning.
-func printWarnings(w io.Writer, warnings []client.ClusterWarning) {
-	for _, warning := range warnings {
-		fmt.Fprintf(w, "\nwarning: %s\n", cli.StripControl(warning.Message+"; "+warning.Advice))
+// printWarnings prints a paragraph for each risk that adding or removing a node can cause.
+func printWarnings(w io.Writer, all []client.ClusterFinding) {
+	for _, f := range all {
+		switch f.Check {
+		case "zone", "replicas", "refused":
+			fmt.Fprintf(w, "\nwarning: %s\n", cli.StripControl(withRemedy(f)))
+		}
 	}
-}
-
-// clockSkew returns how far the clock of a node differs from most others. It returns "" if the difference is unknown or
-// too small to matter.
-func clockSkew(n *client.Node) string {
-	if n.ClockOffsetMS == nil {
-		return ""
-	}
-	off, way := time.Duration(*n.ClockOffsetMS)*time.Millisecond, " ahead"
-	if off < 0 {
-		off, way = -off, " behind"
-	}
-	if off <= relay.MaxClockSkew {
-		return ""
-	}
-	return off.Round(100*time.Millisecond).String() + way
 }
 
 func arrived(percent *int) string {

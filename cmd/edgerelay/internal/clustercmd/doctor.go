@@ -1,7 +1,7 @@
 package clustercmd
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,10 +11,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -62,11 +63,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	switch {
 	case err == nil:
 		f.clock(c.Date)
-		f.cluster(c)
-		if !d.GoingLive { // the checklist has an item for backups
-			f.backup(c)
-		}
-		f.shares(c.ExceededShares, d.Remote.Tenant)
+		f = append(f, d.clusterFindings(c)...)
 	case forbidden(err) && d.GoingLive:
 		return errors.New("--going-live needs an admin key: set EDGERELAY_API_KEY")
 	case forbidden(err):
@@ -145,113 +142,37 @@ func (f *findings) clock(now time.Time) {
 	}
 }
 
-// maxBackupAge suits daily backups. The alert EdgerelayBackupOld has the same limit.
-const maxBackupAge = 26 * time.Hour
+var clusterStatuses = map[string]string{diagnosis.OK: "ok", diagnosis.Critical: "failed"}
 
-// backup only warns, because a cluster works without backups.
-func (f *findings) backup(c *client.Cluster) {
-	switch at := c.LastBackupAt; {
-	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
-	case at == nil:
-		f.add("backup", "warning", "no backup is recorded: run edgerelay cluster backup --dir DIR on a schedule")
-	case time.Since(*at) > maxBackupAge:
-		f.add("backup", "warning", "the last good backup is %d hours old: check the timer or CronJob that makes backups",
-			int(time.Since(*at).Hours()))
-	default:
-		f.add("backup", "ok", "the last good backup is from %s", cli.LocalTime(*at))
+// clusterFindings returns the findings of the server that the flags ask for.
+func (d *Doctor) clusterFindings(c *client.Cluster) (f findings) {
+	all := c.Findings
+	if all == nil { // the node runs 0.4.0 or older
+		all = diagnosis.Findings(c, cmp.Or(c.Date, time.Now()))
 	}
-}
 
-var whyDeleted = map[string]string{
-	relay.DeletedForSpace:    "the data exceeded --retention-bytes. Replay failures sooner, or give the nodes more disk space",
-	relay.DeletedByAge:       "they were older than --retention. Replay failures sooner, or keep them longer",
-	relay.DeletedWithWebhook: "their webhooks were deleted",
-}
-
-func (f *findings) cluster(c *client.Cluster) {
-	if c.MetaLeader == "" {
-		f.add("cluster", "failed", "no metadata leader, so nothing is accepted: %s", recoverAdvice)
-	}
-	if c.PausedSince != nil {
-		f.add("deliveries", "warning", "all deliveries have been paused since %s. To resume them, run edgerelay cluster resume", cli.LocalTime(*c.PausedSince))
-	}
-	for _, d := range c.DeletedFailures {
-		f.add("retention", "warning", "%d failed %s deleted from %s to %s without a replay: %s", d.Count,
-			cli.Plural(d.Count, "delivery was", "deliveries were"), cli.LocalTime(d.Since), cli.LocalTime(d.Until), whyDeleted[d.Reason])
-	}
-	versions, down := map[string]bool{}, map[string]bool{}
-	for _, n := range c.Nodes {
-		if down[n.ID] = n.Status == "unreachable"; !down[n.ID] {
-			versions[n.Version] = true
+	for _, one := range all {
+		inChecklist := d.GoingLive && one.Check == "backup" && one.Node == ""
+		ofOtherTenant := d.Remote.Tenant != "" && one.Tenant != "" && one.Tenant != d.Remote.Tenant
+		if !inChecklist && !ofOtherTenant {
+			f.add(one.Check, cmp.Or(clusterStatuses[one.Severity], "warning"), "%s", withRemedy(one))
 		}
 	}
-	removable := len(c.Nodes) > max(c.Replicas, 3) && !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return p.MajorityLost != nil })
-	for _, n := range c.Nodes {
-		n.CannotReach = slices.DeleteFunc(n.CannotReach, func(id string) bool { return down[id] }) // reported by the finding for the node that is down
-		f.node(&n, c.MetaLeader != "", removable)
-		if n.WithoutJoin && len(c.Nodes) > 1 {
-			f.add(n.ID, "warning", "was started without --join: add it with the addresses of the other nodes, so that it finds them after the loss of its disk")
-		}
-		f.certificates(&n, c.Date)
-	}
-	for _, w := range c.Warnings {
-		f.add(w.Kind, "warning", "%s; %s", w.Message, w.Advice)
-	}
-	f.settings(c.Nodes)
-	if len(versions) > 1 {
-		f.add("versions", "warning", "the nodes run %d different versions: finish the upgrade", len(versions))
-	}
-	if len(c.Nodes) == 2 {
-		f.add("cluster", "warning", "with two nodes, the cluster stops when one of them fails: add a third")
-	}
-	for _, p := range c.Partitions {
-		missing := slices.DeleteFunc(slices.Clone(p.Replicas), func(id string) bool { return !down[id] })
-		switch check := fmt.Sprintf("partition %d", p.ID); {
-		case p.MajorityLost != nil:
-			f.add(check, "failed", "has lost its majority: %s", lostAdvice(c, p.MajorityLost))
-		case p.Leader == "" && len(missing) == 0:
-			f.add(check, "failed", "has no leader, although its nodes run: check the network between %s", strings.Join(p.Replicas, ", "))
-		case p.Leader == "":
-			f.add(check, "failed", "has no leader: start %s", strings.Join(missing, ", "))
-		case p.Moving:
-			f.add(check, "warning", "is being copied to one of %s: do not replace another node's disk until this has finished", strings.Join(p.Replicas, ", "))
-		case len(p.Replicas) < min(c.Replicas, len(c.Nodes)):
-			f.add(check, "warning", "has only %d of %d replicas: start the nodes that are down, or add others", len(p.Replicas), c.Replicas)
-		}
-	}
+	return f
 }
 
-// node checks one node. Without a majority, nodes can't compare their clocks. A node can only be removed if there is a
-// majority, if enough others remain, and if no partition is lost.
-func (f *findings) node(n *client.Node, majority, enough bool) {
-	if off := clockSkew(n); off != "" {
-		f.add("clock of "+n.ID, "failed", "is %s the other nodes: synchronize it with NTP. Until then other nodes take over its partitions", off)
-	}
+// withRemedy returns the message and the remedy of a finding in one line.
+func withRemedy(f client.ClusterFinding) string {
+	separator := ": "
 	switch {
-	case n.Clock == "disputed" && majority:
-		f.add("clock of "+n.ID, "failed", "no majority of the nodes has the same time: synchronize their clocks with NTP. Until then nothing is deleted by age")
-	case n.Clock == "unconfirmed":
-		f.add("clock of "+n.ID, "warning", "has jumped, so data is kept longer. If its time is correct now, run edgerelay cluster confirm-clock")
+	case f.Remedy == "":
+		separator = ""
+	case unicode.IsUpper(rune(f.Remedy[0])):
+		separator = ". "
+	case strings.Contains(f.Message+f.Remedy, separator):
+		separator = "; "
 	}
-	switch {
-	case n.Status == "unreachable" && isCertificateError(n.ConnectionError):
-		f.add(n.ID, "failed", "has no connection because of a certificate: %s", n.ConnectionError)
-	case n.Status == "unreachable" && !majority:
-		f.add(n.ID, "failed", "does not respond at %s: start it", n.Address)
-	case n.Status == "unreachable" && !enough:
-		f.add(n.ID, "failed", "does not respond at %s: start it. If its disk is lost, start it with an empty data directory", n.Address)
-	case n.Status == "unreachable":
-		f.add(n.ID, "failed", "does not respond at %s: start it, or remove it with edgerelay cluster remove %s", n.Address, n.ID)
-	case n.DiskShort:
-		f.add(n.ID, "failed", "has only %.1f GB of free disk space and will soon reject events: free some space, or lower --retention-bytes", float64(n.DiskFreeBytes)/1e9)
-	case n.Status != "ready":
-		f.add(n.ID, "failed", "is not ready: %s/readyz says why", n.APIAddress)
-	case len(n.CannotReach) > 0:
-		f.add(n.ID, "failed", "cannot reach %s: check the network between them and --advertise-addr", strings.Join(n.CannotReach, ", "))
-	case len(n.Problems) == 0:
-		f.add(n.ID, "ok", "ready, edgerelay %s, %.1f GB free", n.Version, float64(n.DiskFreeBytes)/1e9)
-	}
-	f.problems(n)
+	return cli.WithLocalTimes(f.Message) + separator + f.Remedy
 }
 
 func (f findings) print(s *cli.Session) error {

@@ -38,3 +38,19 @@ func TestDoctorComparesSettings(t *testing.T) {
 		}
 	})
 }
+
+func TestDoctorShowsTheFindingsOfTheServerAndAddsNone(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		url := serveCluster(t, `{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready","disk_short":true}],"findings":[
+			{"check":"fan","severity":"critical","message":"has stopped","remedy":"replace it"},
+			{"check":"shares","severity":"notice","message":"of the shop","tenant":"shop"},
+			{"check":"shares","severity":"notice","message":"of the outlet","tenant":"outlet"}]}`)
+
+		s := clitest.Run(t, url, "doctor", "--tenant", "shop", "-o", "json").Want(t, 1,
+			`{"check":"fan","status":"failed","message":"has stopped: replace it"}`,
+			`{"check":"shares","status":"warning","message":"of the shop"}`)
+		if strings.Contains(s.Out, "disk space") || strings.Contains(s.Out, "outlet") {
+			t.Errorf("doctor has applied its own rules, or shows another tenant:\n%s", s.Out)
+		}
+	})
+}

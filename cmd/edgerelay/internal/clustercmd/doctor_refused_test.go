@@ -64,7 +64,7 @@ func TestDoctorNamesTheNodeThatAReceiverRefuses(t *testing.T) {
 				if len(node.Problems) > 0 {
 					t.Errorf("an older doctor fails on %v", node.Problems)
 				}
-				if strings.Contains(fmt.Sprint(c.Warnings), node.ID) {
+				if strings.Contains(fmt.Sprint(c.Findings), "refuses "+node.ID) {
 					named = append(named, node.ID)
 				}
 			}

@@ -35,7 +35,7 @@ func (c *clusterRemoveCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	printWarnings(s.Err, now.Warnings)
+	printWarnings(s.Err, now.Findings)
 	return s.PrintDone("removed", c.Node)
 }
 

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -27,7 +27,7 @@ func (clusterRepairCmd) Help() string {
 func (c *clusterRepairCmd) Run(ctx context.Context, s *cli.Session) error {
 	repair, err := s.RepairCluster(ctx, !c.Yes)
 	if now, statusErr := s.GetCluster(ctx); err != nil && statusErr == nil && now.MetaLeader == "" {
-		return errors.New("no metadata leader: " + recoverAdvice)
+		return errors.New("no metadata leader: " + diagnosis.RecoverAdvice)
 	}
 	if err != nil {
 		return err
@@ -66,22 +66,4 @@ func printRepair(w io.Writer, repair *client.Repair) {
 - Deliveries whose result is lost are sent again.
 - A missing node that returns after the repair deletes its replicas of these partitions.
 `)
-}
-
-// recoverAdvice says what to do about a metadata group without a leader.
-const recoverAdvice = "start the missing nodes. If their disks are lost, see edgerelay cluster recover --help"
-
-// lostAdvice says what to do about a partition that has lost its majority.
-func lostAdvice(c *client.Cluster, lost *client.LostPartition) string {
-	if c.MetaLeader == "" {
-		return "start the missing nodes, as for the metadata group"
-	}
-	down := slices.DeleteFunc(slices.Clone(lost.Missing), func(id string) bool {
-		return slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.ID == id && n.Status != "unreachable" })
-	})
-	if len(down) == 0 {
-		return "disks were lost. Run edgerelay cluster repair"
-	}
-	return fmt.Sprintf("start %s. If the disks are lost, run edgerelay cluster repair",
-		cli.StripControl(strings.Join(down, ", ")))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -47,7 +48,8 @@ func waitReplicated(ctx context.Context, s *cli.Session) (*client.Cluster, error
 		left := 0
 		for _, p := range now.Partitions {
 			if p.MajorityLost != nil {
-				return nil, fmt.Errorf("partition %d has lost its majority: %s", p.ID, lostAdvice(now, p.MajorityLost))
+				return nil, fmt.Errorf("partition %d has lost its majority: %s", p.ID,
+					cli.StripControl(diagnosis.LostAdvice(now, p.MajorityLost)))
 			}
 			if p.Moving || p.Leader == "" {
 				left++

@@ -3,16 +3,20 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
 	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // Service has what the handlers need besides the request.
@@ -136,12 +140,13 @@ type clusterJSON struct {
 	Partitions []partitionJSON `json:"partitions"`
 	Replicas   int             `json:"replicas"` // that each partition should have
 	// PausedSince is when all deliveries were paused; null if they are not.
-	PausedSince     *string               `json:"deliveries_paused_since"`
-	DeletedFailures []deletedFailuresJSON `json:"deleted_failures"`
-	ExceededShares  []exceededShareJSON   `json:"exceeded_shares"`
-	LastBackupAt    *string               `json:"last_backup_at"`
-	SecretKeyID     string                `json:"secret_key_id"`
-	Warnings        []warningJSON         `json:"warnings"`
+	PausedSince     *string                 `json:"deliveries_paused_since"`
+	DeletedFailures []deletedFailuresJSON   `json:"deleted_failures"`
+	ExceededShares  []exceededShareJSON     `json:"exceeded_shares"`
+	LastBackupAt    *string                 `json:"last_backup_at"`
+	SecretKeyID     string                  `json:"secret_key_id"`
+	Findings        []client.ClusterFinding `json:"findings"`
+	Availability    string                  `json:"availability"`
 }
 
 type exceededShareJSON struct {
@@ -185,7 +190,6 @@ func (h Handler) Get() error {
 	}
 	s.LastBackupAt = web.TimeOrNull(lastBackup)
 	s.SecretKeyID = h.Node.Keyring.ID()
-	s.Warnings = web.OrEmpty(warnings(nodes, placed))
 	s.ExceededShares = h.exceededShares(nodes)
 	s.DeletedFailures = make([]deletedFailuresJSON, len(deleted))
 	for i, d := range deleted {
@@ -226,7 +230,28 @@ func (h Handler) Get() error {
 			s.Partitions = append(s.Partitions, p)
 		}
 	}
+
+	if err := s.diagnose(h.Node.Now()); err != nil {
+		return err
+	}
+	s.Findings = web.OrEmpty(append(s.Findings, warnings(nodes, placed)...))
 	return h.Succeed(200, s)
+}
+
+// diagnose sets the findings and the availability. The rules read the response as a client does.
+func (s *clusterJSON) diagnose(now time.Time) error {
+	raw, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	c := &client.Cluster{Answer: client.Answer{Raw: raw}}
+	if err := json.Unmarshal(raw, c); err != nil {
+		return err
+	}
+
+	s.Findings = diagnosis.Findings(c, now)
+	s.Availability = diagnosis.Availability(c)
+	return nil
 }
 
 // willResize reports whether a partition has too many replicas, or too few while a node could take one.

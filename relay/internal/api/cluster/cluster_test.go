@@ -48,7 +48,7 @@ func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 
 		got := ""
 		for _, w := range warnings(nodes, placed) {
-			got += w.Message + "; " + w.Advice
+			got += w.Message + "; " + w.Remedy
 		}
 		if !regexp.MustCompile(cmp.Or(c.want, "^$")).MatchString(got) {
 			t.Errorf("%+v: got %q", c, got)
@@ -64,8 +64,8 @@ func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 func TestRefusedNodeIsAdvisedToDrainOnlyOnce(t *testing.T) {
 	for _, drained := range []bool{false, true} {
 		got := refusalWarnings([]relay.NodeStatus{{Node: relay.Node{Drained: drained}, RefusedBy: []relay.NodeProblem{{}}}})
-		if strings.Contains(got[0].Advice, "drain") == drained {
-			t.Errorf("drained is %v, and the advice is %q", drained, got[0].Advice)
+		if strings.Contains(got[0].Remedy, "drain") == drained {
+			t.Errorf("drained is %v, and the advice is %q", drained, got[0].Remedy)
 		}
 	}
 }

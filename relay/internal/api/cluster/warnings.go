@@ -7,39 +7,37 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/diagnosis"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// warningJSON is a risk in the cluster. Unlike a node's problem, it never makes the doctor of an older release fail.
-type warningJSON struct {
-	Kind    string `json:"kind"`
-	Message string `json:"message"`
-	Advice  string `json:"advice"`
+func notice(check, message, remedy string) client.ClusterFinding {
+	return client.ClusterFinding{Check: check, Severity: diagnosis.Notice, Message: message, Remedy: remedy}
 }
 
-// warnings returns the risks in the cluster.
-func warnings(nodes []relay.NodeStatus, placed *relay.Placement) []warningJSON {
+// warnings returns the findings that package diagnosis can't make, because the response lacks their facts.
+func warnings(nodes []relay.NodeStatus, placed *relay.Placement) []client.ClusterFinding {
 	if placed == nil {
 		return nil
 	}
 
 	if len(nodes) == 1 && placed.ExpectsOtherNodes(nodes[0].WithoutJoin) {
-		return []warningJSON{{
-			Kind:    "replicas",
-			Message: "the cluster has only one node, so each event is on one disk",
-			Advice: "add the other nodes. If this one should stay alone, start it without --join and run: " +
-				"edgerelay cluster partitions 1",
-		}}
+		message := "the cluster has only one node, so each event is on one disk"
+		advice := "add the other nodes. If this one should stay alone, start it without --join and run: " +
+			"edgerelay cluster partitions 1"
+		return []client.ClusterFinding{notice("replicas", message, advice)}
 	}
 	return append(zoneWarnings(nodes, placed), refusalWarnings(nodes)...)
 }
 
 // refusalWarnings returns a warning for each receiver that refuses a node.
-func refusalWarnings(nodes []relay.NodeStatus) (all []warningJSON) {
+func refusalWarnings(nodes []relay.NodeStatus) (all []client.ClusterFinding) {
 	for _, n := range nodes {
 		for _, p := range n.RefusedBy {
-			w := warningJSON{Kind: string(p.Kind), Message: p.Message, Advice: p.Advice}
+			w := notice(string(p.Kind), p.Message, p.Advice)
+			w.Node = n.Node.ID
 			if !n.Node.Drained {
-				w.Advice += ". Until then, run: edgerelay cluster drain " + n.Node.ID
+				w.Remedy += ". Until then, run: edgerelay cluster drain " + n.Node.ID
 			}
 			all = append(all, w)
 		}
@@ -48,7 +46,7 @@ func refusalWarnings(nodes []relay.NodeStatus) (all []warningJSON) {
 }
 
 // zoneWarnings returns a warning for each zone whose loss would leave a raft group without a majority.
-func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warningJSON) {
+func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []client.ClusterFinding) {
 	zones := map[string][]string{}
 	for _, n := range nodes {
 		if n.Node.Leaving { // replicas and votes are about to move, so a warning would be stale
@@ -94,7 +92,7 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []warn
 		}
 
 		message := fmt.Sprintf("zone %s (%s) holds %s", name, strings.Join(zone, ", "), risk)
-		all = append(all, warningJSON{Kind: "zone", Message: message, Advice: advice})
+		all = append(all, notice("zone", message, advice))
 	}
 	return all
 }

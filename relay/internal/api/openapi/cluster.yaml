@@ -218,7 +218,8 @@ components:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
-        warnings: {type: array, items: {$ref: '#/components/schemas/ClusterWarning'}, description: "Risks in the layout of the cluster, and receivers that refuse a node."}
+        findings: {type: array, items: {$ref: '#/components/schemas/ClusterFinding'}, description: "The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0."}
+        availability: {type: string, description: "A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0."}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
@@ -319,14 +320,17 @@ components:
       properties:
         used: {type: number, minimum: 0, description: The amount that the node's process uses.}
         limit: {type: number, minimum: 0, description: The amount that its container or machine allows.}
-    ClusterWarning:
+    ClusterFinding:
       type: object
-      required: [kind, message, advice]
+      required: [check, severity, message, remedy]
       additionalProperties: false
       properties:
-        kind: {type: string, description: "`zone`, `replicas` or `refused`. Later versions may add kinds."}
-        message: {type: string, description: What is at risk.}
-        advice: {type: string, description: What the operator should do.}
+        check: {type: string, description: "The subject of the message, such as `backup`, `node-1` or `partition 3`."}
+        severity: {enum: [ok, notice, problem, critical], description: "A `notice` is advice. A `problem` needs attention. A `critical` finding also makes `edgerelay doctor` fail."}
+        message: {type: string, description: The result of the check. Its wording may change.}
+        remedy: {type: string, description: What the operator should do. It may be empty.}
+        node: {type: string, description: "The node that the finding is about, if any."}
+        tenant: {type: string, description: "The tenant that the finding is about, if any."}
     NodeProblem:
       type: object
       required: [kind, message, advice, unfit]

@@ -17,7 +17,7 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
-"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterWarning", "ConfirmBackupRequest",
+"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "ConfirmBackupRequest",
 "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
 "DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
 "DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
@@ -310,8 +310,11 @@ class Cluster(TypedDict):
     """The leader of the metadata group, which stores webhooks, API keys, event types and plugins."""
     nodes: list[Node]
     partitions: list[Partition]
-    warnings: NotRequired[list[ClusterWarning]]
-    """Risks in the layout of the cluster, and receivers that refuse a node."""
+    findings: NotRequired[list[ClusterFinding]]
+    """The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0."""
+    availability: NotRequired[str]
+    """A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0.
+    """
     replicas: Literal[3, 5]
     """How many replicas each partition has if there are enough nodes."""
     deliveries_paused_since: str | None
@@ -332,13 +335,19 @@ class Cluster(TypedDict):
     """When the last confirmed backup began; null if there is none."""
 
 
-class ClusterWarning(TypedDict):
-    kind: str
-    """`zone`, `replicas` or `refused`. Later versions may add kinds."""
+class ClusterFinding(TypedDict):
+    check: str
+    """The subject of the message, such as `backup`, `node-1` or `partition 3`."""
+    severity: Literal["ok", "notice", "problem", "critical"]
+    """A `notice` is advice. A `problem` needs attention. A `critical` finding also makes `edgerelay doctor` fail."""
     message: str
-    """What is at risk."""
-    advice: str
-    """What the operator should do."""
+    """The result of the check. Its wording may change."""
+    remedy: str
+    """What the operator should do. It may be empty."""
+    node: NotRequired[str]
+    """The node that the finding is about, if any."""
+    tenant: NotRequired[str]
+    """The tenant that the finding is about, if any."""
 
 
 class ConfirmBackupRequest(TypedDict):

@@ -4,6 +4,7 @@ import {
   useState,
   useApi,
   useInterval,
+  ApiText,
   Text,
   bytes,
   count,
@@ -13,10 +14,11 @@ import {
 } from '../../kit.js';
 import {Badge, Empty, Loaded, Panel} from '../../components/parts.js';
 import {Code} from '../../components/code.js';
-import {clusterHealth, nodeFaults, nodeState, withAdvice} from './cluster-health.js';
+import {clusterFault, clusterNotes, nodeState} from './cluster-health.js';
 import {dialogs} from './cluster-dialogs.js';
 import {LeaderMap} from './leader-map.js';
 
+const shownNotes = 4;
 const mapKey = html`<span class="soft small">● leads, ○ holds a replica</span>`;
 const actionHead = html`<th><span class="skip">Actions</span></th>`;
 
@@ -37,12 +39,12 @@ export function Cluster() {
     <${Partition} key=${p.id} p=${p} onTransfer=${canChange && (() => setDialog({kind: 'transfer', partition: p}))}/>`;
   return html`<div class="page">
     <div class="head">
-      <div class="grow"><h1>Cluster</h1><p class="sub">Nodes, their load, partition leaders and replication lag</p></div>
+      <div class="grow"><h1>Cluster</h1>
+        <p class="sub">Nodes, their load, partition leaders and replication lag</p></div>
       ${canChange && html`<button onClick=${() => setDialog({kind: 'rebalance'})}>Rebalance</button>`}
     </div>
     <${Loaded} of=${cluster}>${c => html`
       <${Health} cluster=${c}/>
-      ${c.warnings?.map(w => html`<div class="note warn"><${Text}>${withAdvice(w)}</></div>`)}
       <${Panel} title="Nodes" flush><table>
         <thead><tr><th>Node</th><th>Status</th><th class="num hide">CPU</th><th class="num hide">Memory</th>
           <th class="num hide">Events</th><th class="num hide">Deliveries</th><th class="num hide">Leader of</th>
@@ -59,14 +61,21 @@ export function Cluster() {
   </div>`;
 }
 
-// Health says whether events are accepted, and whether another node may fail.
+const Note = ({level, title, text}) => html`<div class=${'note ' + level}>
+  <b><${ApiText}>${title}</></b> <${Text}>${text}</></div>`;
+
+// Health says whether another node may fail, and lists the findings.
 function Health({cluster}) {
-  const health = clusterHealth(cluster);
-  return (
-    health &&
-    html`<div class=${'note ' + health.level} role="status" data-health=${health.level}>
-    <b>${health.title}</b> <${Text}>${health.text}</></div>`
-  );
+  const availability = cluster.nodes.length > 1 && cluster.availability;
+  const level = clusterFault(cluster)?.level ?? 'good';
+  const notes = clusterNotes(cluster).map(note => html`<${Note} ...${note}/>`);
+  const more = notes.slice(shownNotes);
+  const folded = html`<details><summary>${more.length} more</summary><div class="stack">${more}</div></details>`;
+
+  return html`
+    ${availability && html`<div class=${'note ' + level} role="status">${availability}</div>`}
+    ${notes.slice(0, shownNotes)}
+    ${more.length > 0 && folded}`;
 }
 
 const SingleNode = () => html`<${Panel}><${Empty} title="Running on one node">
@@ -96,7 +105,6 @@ function Usage({usage}) {
 const Node = ({n, onRemove}) => html`<tr>
   <td class="rest node-name"><b><${Text}>${n.id}</></b><div class="soft small mono clip"><${Text}>${n.address}</></div>
     <div class="soft small clip"><${Text}>${[n.zone, n.version].filter(Boolean).join(' · ')}</></div>
-    ${nodeFaults(n).map(text => html`<div class="fault">${text}</div>`)}
   </td>
   <td><${Badge} is=${nodeState(n)}/></td>
   <${Usage} usage=${n.usage}/>

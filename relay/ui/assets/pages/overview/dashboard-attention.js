@@ -6,7 +6,7 @@ import {ErrorNote, Panel} from '../../components/parts.js';
 import {Problems, shownProblems} from '../webhooks/problems.js';
 import {Concerns} from './dashboard-concerns.js';
 import {Expiries, useExpiries} from '../../components/expiries.js';
-import {clusterHealth, nodeFaults} from '../cluster/cluster-health.js';
+import {clusterFault} from '../cluster/cluster-health.js';
 
 /**
  * @typedef {{store: string, webhooks: number, failed_deliveries: number, refused_events: number,
@@ -20,14 +20,6 @@ function usePolled(path) {
   const response = useApi(path || null);
   useInterval(5000, response.reload, Boolean(path));
   return {...response, isMissing: Boolean(path) && !response.data};
-}
-
-/** clusterFault returns what is wrong with the cluster, or else with one of its nodes. */
-function clusterFault(/** @type {any} */ cluster) {
-  const health = clusterHealth(cluster);
-  if (health && health.level !== 'good') return health;
-  const node = cluster.nodes.find(n => nodeFaults(n).length > 0);
-  return node && {level: 'warn', title: `${node.id} needs attention.`, text: nodeFaults(node)[0]};
 }
 
 /**

@@ -1,6 +1,7 @@
-package clustercmd
+package diagnosis
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -30,8 +31,21 @@ func (f *findings) settings(nodes []client.Node) {
 		if flag == "retention" || flag == "retention-bytes" {
 			effect = "Until then, the largest one counts"
 		}
-		f.add("settings", "warning", "%s differs between the nodes: %s. Give all nodes the same value. %s",
-			"--"+flag, byFlag[flag], effect)
+		f.add("settings", Notice, fmt.Sprintf("--%s differs between the nodes: %s", flag, byFlag[flag]),
+			"Give all nodes the same value. "+effect)
+	}
+}
+
+func (f *findings) versions(nodes []client.Node) {
+	versions := map[string]bool{}
+	for _, n := range nodes {
+		if n.Status != "unreachable" {
+			versions[n.Version] = true
+		}
+	}
+
+	if len(versions) > 1 {
+		f.add("versions", Notice, fmt.Sprintf("the nodes run %d different versions", len(versions)), "finish the upgrade")
 	}
 }
 

@@ -1,0 +1,102 @@
+// Package diagnosis judges the state of a cluster. A node adds the result to GET /api/cluster. Doctor applies the same
+// rules to the response of a node up to 0.4.0, so they work on the client's types.
+package diagnosis
+
+import (
+	"bytes"
+	"fmt"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+// The severities of findings.
+const (
+	OK       = "ok"
+	Notice   = "notice"   // advice: doctor warns, and the overview leaves it out
+	Problem  = "problem"  // needs attention: doctor warns
+	Critical = "critical" // doctor fails
+)
+
+// MaxBackupAge suits daily backups. The alert EdgerelayBackupOld has the same limit.
+const MaxBackupAge = 26 * time.Hour
+
+// RecoverAdvice says what to do about a metadata group without a leader.
+const RecoverAdvice = "start the missing nodes. If their disks are lost, see edgerelay cluster recover --help"
+
+type findings []client.ClusterFinding
+
+func (f *findings) add(check, severity, message, remedy string) {
+	*f = append(*f, client.ClusterFinding{Check: check, Severity: severity, Message: message, Remedy: remedy})
+}
+
+// Findings returns the results of all checks.
+func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
+	var f findings
+	if c.MetaLeader == "" {
+		f.add("cluster", Critical, "no metadata leader, so nothing is accepted", RecoverAdvice)
+	}
+	if c.PausedSince != nil {
+		f.add("deliveries", Notice, "all deliveries have been paused since "+timeText(*c.PausedSince),
+			"To resume them, run edgerelay cluster resume")
+	}
+	f.deletedFailures(c.DeletedFailures)
+
+	for i := range c.Nodes {
+		f = append(f, nodeFindings(c, &c.Nodes[i], now)...)
+	}
+	f.settings(c.Nodes)
+	f.versions(c.Nodes)
+	if len(c.Nodes) == 2 {
+		f.add("cluster", Problem, "with two nodes, the cluster stops when one of them fails", "add a third")
+	}
+
+	for i := range c.Partitions {
+		f.partition(c, &c.Partitions[i])
+	}
+	f.backup(c, now)
+	f.shares(c.ExceededShares)
+	return f
+}
+
+// timeText returns a time in the form that the CLI and the admin UI convert to the reader's time zone.
+func timeText(t time.Time) string { return relay.FormatTime(t.Unix()) }
+
+// backup gives only advice, because a cluster works without backups.
+func (f *findings) backup(c *client.Cluster, now time.Time) {
+	switch at := c.LastBackupAt; {
+	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
+	case at == nil:
+		f.add("backup", Notice, "no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
+	case now.Sub(*at) > MaxBackupAge:
+		f.add("backup", Notice, fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
+			"check the timer or CronJob that makes backups")
+	default:
+		f.add("backup", OK, "the last good backup is from "+timeText(*at), "")
+	}
+}
+
+type explanation struct{ text, remedy string }
+
+var whyDeleted = map[string]explanation{
+	relay.DeletedForSpace: {
+		"the data exceeded --retention-bytes", "Replay failures sooner, or give the nodes more disk space",
+	},
+	relay.DeletedByAge:       {"they were older than --retention", "Replay failures sooner, or keep them longer"},
+	relay.DeletedWithWebhook: {"their webhooks were deleted", ""},
+}
+
+func (f *findings) deletedFailures(deleted []client.DeletedFailures) {
+	for _, d := range deleted {
+		subject := "deliveries were"
+		if d.Count == 1 {
+			subject = "delivery was"
+		}
+
+		why := whyDeleted[d.Reason]
+		message := fmt.Sprintf("%d failed %s deleted from %s to %s without a replay: %s",
+			d.Count, subject, timeText(d.Since), timeText(d.Until), why.text)
+		f.add("retention", Notice, message, why.remedy)
+	}
+}
