@@ -110,6 +110,13 @@ func (g *Group) AddVoter(ctx context.Context, server string) error {
 	})
 }
 
+// Demote takes the vote from a server other than the leader. The server keeps its replica.
+func (g *Group) Demote(ctx context.Context, server string) error {
+	return g.changeMembers(ctx, func(timeout time.Duration) raft.IndexFuture {
+		return g.raft.DemoteVoter(raft.ServerID(server), 0, timeout)
+	})
+}
+
 // Remove removes a server from the group. The server's node must call RemoveGroup afterwards. The leader cannot remove
 // itself, because it would then count its last follower's answers as a lease of its own.
 func (g *Group) Remove(ctx context.Context, server string) error {

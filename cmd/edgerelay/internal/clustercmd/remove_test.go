@@ -80,7 +80,7 @@ func TestAdviceSpreadsTheVotesOverZones(t *testing.T) {
 	})
 }
 
-func TestOnlyFourVotersDependOnAZoneFromThreeNodesToSixAndBack(t *testing.T) {
+func TestVotersDependOnNoZoneFromThreeNodesToSixAndBack(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := startZoned(t, "b1", "c1")
 		for _, id := range []string{"a2", "a3", "b2"} {
@@ -90,11 +90,9 @@ func TestOnlyFourVotersDependOnAZoneFromThreeNodesToSixAndBack(t *testing.T) {
 		c.remove(t, "a3")
 		c.waitAdvice(t, "")
 
-		c.remove(t, "b2", "zone a (a1, a2) holds half of the votes", "add a node in another zone")
-		c.join(t, "c2")
+		c.remove(t, "b2") // leaves four voters, two of them in zone a
 		c.waitAdvice(t, "")
 
-		c.remove(t, "c2", "cluster remove a2")
 		c.remove(t, "a2")
 		c.waitAdvice(t, "")
 	})

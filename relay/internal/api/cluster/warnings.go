@@ -97,22 +97,17 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []clie
 	return all
 }
 
-// voterAdvice returns the next step that takes a vote from a zone. A voter keeps its vote until it is removed, and its
-// successor is from the zone with the fewest votes.
+// voterAdvice returns the next step that takes a vote from a zone. The successor of a removed voter is
+// from the zone with the fewest votes.
 func voterAdvice(voters, zone []string, nodes, replicas int) string {
 	local := inZone(voters, zone)
 	allOthersVote := nodes-len(zone) == len(voters)-len(local)
-	remove := "run edgerelay cluster remove " + local[len(local)-1]
-	canRemove := nodes > replicas
-
-	switch {
-	case canRemove && !allOthersVote:
-		return "move a vote to another zone: " + remove + ", then let that node join again with an empty data directory"
-	case canRemove && nodes == 4: // the three others are in three zones
-		return "add a node in another zone, or go to three nodes: " + remove
-	default:
+	if allOthersVote || nodes <= replicas {
 		return "add a node in another zone"
 	}
+
+	return "move a vote to another zone: run edgerelay cluster remove " + local[len(local)-1] +
+		", then let that node join again with an empty data directory"
 }
 
 // replicaAdvice returns the next step that takes replicas from a zone.

@@ -119,7 +119,7 @@ func (p *plan) moveAlong(path map[string]int, to string) {
 
 // ChooseVoters returns the nodes that should vote in the metadata group. Current voters stay unless they leave the
 // cluster. Others are added, from as many zones as possible, until there are three, or five in a cluster of at least
-// five nodes. replicas is the number of replicas that each partition should have.
+// five nodes. Only three vote if more would depend on one zone. replicas is how many each partition should have.
 func ChooseVoters(nodes []Node, replicas int, now []string) []string {
 	p := newPlan(nodes, [][]string{now}, []uint64{0})
 	for _, n := range now {
@@ -129,18 +129,36 @@ func ChooseVoters(nodes []Node, replicas int, now []string) []string {
 	}
 
 	few := p.addVoters(3)
-	if len(p.nodeIDs) < 5 {
-		return few
+	all := few
+	if len(p.nodeIDs) >= 5 {
+		all = p.addVoters(5)
 	}
 
-	// A vote can't be taken back, so more voters must not make the cluster depend on one zone. With five replicas,
-	// however, the operator has asked that any two nodes may fail.
-	fewSurvive := p.votersSurviveZoneLoss()
-	many := p.addVoters(5)
-	if replicas < 5 && fewSurvive && !p.votersSurviveZoneLoss() {
+	// With five replicas, the operator has asked that any two nodes may fail.
+	if replicas >= 5 || p.surviveZoneLoss(all) {
+		return all
+	}
+
+	// Three voters in three zones are safer than more that depend on one zone.
+	if p.surviveZoneLoss(few) {
 		return few
 	}
-	return many
+	if spread := p.onePerZone(few); len(spread) == 3 {
+		return spread
+	}
+	return all
+}
+
+// onePerZone returns the first healthy voter of each zone.
+func (p *plan) onePerZone(voters []string) (spread []string) {
+	zones := map[string]bool{}
+	for _, id := range voters {
+		if n := p.nodes[id]; n.Healthy && !zones[n.Zone] {
+			zones[n.Zone] = true
+			spread = append(spread, id)
+		}
+	}
+	return spread
 }
 
 // addVoters adds healthy nodes to the plan's only group until it has want members, and returns the members.
@@ -155,8 +173,15 @@ func (p *plan) addVoters(want int) []string {
 	return slices.Clone(p.replicas[0])
 }
 
-// votersSurviveZoneLoss reports whether each zone has less than half of the plan's only group.
-func (p *plan) votersSurviveZoneLoss() bool {
-	voters := p.replicas[0]
-	return !slices.ContainsFunc(voters, func(id string) bool { return 2*p.inZone(0, p.nodes[id].Zone) >= len(voters) })
+// surviveZoneLoss reports whether each zone has less than half of some voters.
+func (p *plan) surviveZoneLoss(voters []string) bool {
+	votes := map[string]int{}
+	for _, id := range voters {
+		zone := p.nodes[id].Zone
+		votes[zone]++
+		if 2*votes[zone] >= len(voters) {
+			return false
+		}
+	}
+	return true
 }

@@ -144,6 +144,9 @@ func TestVotersAreSpreadOverZones(t *testing.T) {
 		{"a/1 b/2 c/3 d/1 !e/2", "abc", "abc"},
 		{"a/1 b/2 c/3 d/1 e/2", "abc", "abcde"},
 		{"a/1 b/2 c/3 d/1 e/1 f/2", "abcd", "abcdf"},
+		{"a/1 b/2 c/3 d/1", "abcd", "abc"},
+		{"a/1 b/2 c/3 d/1 e/1", "abcde", "abc"},
+		{"a/1 b/2 c/2 d/1", "abcd", "abcd"},
 	} {
 		if got := strings.Join(ChooseVoters(nodes(c.nodes), 3, strings.Split(c.now, "")), ""); got != c.want {
 			t.Errorf("%s, now %s: %s, not %s", c.nodes, c.now, got, c.want)

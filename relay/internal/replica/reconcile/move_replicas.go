@@ -29,6 +29,7 @@ const (
 	stepAdd
 	stepVote
 	stepRemove
+	stepDemote
 )
 
 // aliveWithin is how recently a member must have been in contact to count as alive.
@@ -60,9 +61,11 @@ func nextMemberStep(members []cluster.Member, self string, voters, others []stri
 	wait := catchingUp
 	for _, m := range members {
 		switch {
-		case slices.Contains(voters, m.Server), slices.Contains(others, m.Server):
+		case slices.Contains(voters, m.Server), slices.Contains(others, m.Server) && !m.Voter:
 		case catchingUp && m.Voter && !isReplaced(members, m), m.Server == self, !quorumWithout(members, m.Server, now):
 			wait = true // The server is still needed. If it is the leader itself, it transfers the leadership first.
+		case slices.Contains(others, m.Server):
+			return step{stepDemote, m.Server}
 		default:
 			return step{stepRemove, m.Server}
 		}
@@ -101,6 +104,8 @@ func applyStep(ctx context.Context, g *cluster.Group, s step) error {
 		return g.AddNonvoter(ctx, s.server)
 	case stepVote:
 		return g.AddVoter(ctx, s.server)
+	case stepDemote:
+		return g.Demote(ctx, s.server)
 	case stepRemove:
 		return g.Remove(ctx, s.server)
 	}
@@ -168,7 +173,7 @@ func (r *Reconciler) reconcileMembers(ctx context.Context, p *partition.Partitio
 }
 
 func (k stepKind) String() string {
-	return [...]string{"none", "wait", "add", "vote", "remove"}[k]
+	return [...]string{"none", "wait", "add", "vote", "remove", "demote"}[k]
 }
 
 // errReplicaNeeded means that the group still depends on the replica.
