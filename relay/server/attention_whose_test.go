@@ -66,7 +66,8 @@ func TestStrangersAtAnEndpointRaiseNoAlarmAndHideNoWrongSecret(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		shop := n.AddShop(t)
-		n.Subscribe(t, servertest.Respond(t, 200, ""), "")
+		url := servertest.Respond(t, 200, "")
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"ERP","url":"`+url+`","events":["shop.*"]}`)
 		send := func(status int, secret string) {
 			<-time.After(time.Second)
 			id := fmt.Sprint(time.Now().UnixMilli())

@@ -88,6 +88,7 @@ func newResources(opt *Options) *resources {
 	s.jobs = &jobs.Service{Jobs: opt.Jobs}
 	s.problems = &problems.Service{
 		Partitions: opt.Partitions,
+		Queries:    opt.Partitions,
 		Receivers:  opt.Receivers,
 		Refused:    opt.Refused,
 		Flows:      opt.Flows,

@@ -55,6 +55,7 @@ func TestSupportKeysReadAndReplayOnly(t *testing.T) {
 		"DELETE /api/jobs/{id}",
 		"POST /api/webhooks/{id}/try-now", "POST /api/webhooks/{id}/dismiss", "POST /api/failures/dismiss",
 		"POST /api/webhooks/{id}/unsent/resend", "DELETE /api/webhooks/{id}/unsent", "DELETE /api/refused-events",
+		"DELETE /api/attention/{id}",
 	}
 	for _, to := range routes(&Options{}, &resources{}) {
 		want := to.method == "GET" && to.permits(relay.RoleRead) || slices.Contains(replays, to.method+" "+to.path)

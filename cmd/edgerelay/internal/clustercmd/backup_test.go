@@ -23,7 +23,7 @@ import (
 
 // momentaryPaths has the routes whose responses don't depend on stored data alone.
 var momentaryPaths = []string{
-	"/api/refused-events", "/api/webhooks/{id}/unsent",
+	"/api/attention", "/api/refused-events", "/api/webhooks/{id}/unsent",
 	"/healthz", "/readyz", "/metrics", "/api/cluster", "/api/cluster/backup", "/api/problems", "/api/events/stream",
 	"/api/docs", "/api/docs/page.js", "/api/docs/page.css", "/api/openapi.json", "/docs", "/docs/{name}",
 	"/api/inbound/{id}/requests",

@@ -88,20 +88,16 @@ func TestDoctorReportsProblems(t *testing.T) {
 
 func TestDoctorReportsQuarantineOnce(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			switch r.URL.Path {
-			case "/api/cluster":
-				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}],"partitions":[]}}`)
-			case "/api/webhooks":
-				fmt.Fprint(w, `{"success":true,"next_cursor":null,"data":[{"id":"w1","name":"Orders","status":"paused",
-				"status_reason":"plugin greet@1 is in quarantine","quarantined":[{"plugin":"greet@1","reason":"it crashed"}]}]}`)
-			case "/api/stores":
-				fmt.Fprint(w, `{"success":true,"data":[{"name":"default"}],"next_cursor":null}`)
-			default:
-				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
-			}
-		}))
-		s := clitest.Run(t, server.URL, "doctor").Want(t, 0, "greet@1 is quarantined: it crashed", "plugins release w1 greet")
+		n := servertest.Start(t)
+		n.Push(t, "name=greet", servertest.Guest(0, 1, 0x00)) // it traps
+		id := n.Subscribe(t, servertest.Respond(t, 200, ""), `,"plugins":[{"name":"greet"}]`).ID
+		servertest.Eventually(t, "the quarantine", func() bool {
+			publishOrders(t, n, 10)
+			<-time.After(time.Second)
+			return strings.Contains(n.Must(t, 200, "GET", "/api/problems", "").Raw, "plugin_stopped")
+		})
+
+		s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "greet@1 was stopped", "plugins release "+id+" greet@1")
 		if strings.Count(s.Out, "quarantine") != 1 {
 			t.Error(s.Out)
 		}

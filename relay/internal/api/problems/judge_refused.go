@@ -80,7 +80,7 @@ func (s *Service) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedE
 	}
 
 	// A partition that doesn't answer accepts nothing either.
-	results, _ := acceptedQuery.All(context.Background(), s.Partitions, lasting)
+	results, _ := acceptedQuery.All(context.Background(), s.Queries, lasting)
 	blocking := map[relay.RefusedEvents]bool{}
 	for i, r := range lasting {
 		var sum accepted

@@ -24,6 +24,7 @@ import (
 // Service has what the handlers need besides the request.
 type Service struct {
 	Partitions Counters
+	Queries    query.Cluster
 	Receivers  Receivers
 	Cluster    Cluster
 	Refused    RefusedStore
@@ -43,7 +44,6 @@ type Cluster interface {
 
 // Counters has the numbers that the partitions keep in memory. partition.Events implements it.
 type Counters interface {
-	query.Cluster
 	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
 	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
 	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even
