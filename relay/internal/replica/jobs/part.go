@@ -288,9 +288,15 @@ func (p *part) sendsAgain(d partitionstate.Delivery) bool {
 	case relay.Succeeded:
 		return p.job.Delivered
 	case relay.Filtered:
-		return p.job.Delivered && p.job.Customer == ""
+		return resendsDropped(p.job)
 	}
 	return d.Missed()
+}
+
+// resendsDropped reports whether a job lets the current plugins decide again on the deliveries that plugins have
+// dropped. A customer's job must not, because the tenant has kept these events from the customer.
+func resendsDropped(job *relay.ReplayJob) bool {
+	return job.Kind == relay.JobResend && job.Customer == ""
 }
 
 // keptFromCustomer reports whether a customer's job must leave out an event, because the filter or the channels that

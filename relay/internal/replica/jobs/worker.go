@@ -173,7 +173,7 @@ func (w *worker) step(
 		From:         row.Cursor,
 		To:           row.Cursor,
 		CountResults: true,
-		Settled:      j.Delivered || j.Unsent || j.Dismissed || j.Failures != nil,
+		Settled:      j.Delivered || resendsDropped(j) || j.Dismissed || j.Failures != nil,
 	}
 	if !row.Counted {
 		if complete, err := s.countSome(ctx); err != nil || !complete {
