@@ -175,7 +175,7 @@ func (f *Failure) Open() bool { return f.State == Dead && !f.Dismissed }
 const GivenUp = string(AttemptGivenUp) + ": a user gave it up"
 
 // DeletedFailures counts failures that were deleted although nobody had replayed them, so their events never arrive.
-// The count starts again after a day without such a deletion.
+// It includes Unsent events. The count starts again after a day without such a deletion.
 type DeletedFailures struct {
 	Reason string `json:"reason"`
 	Count  int    `json:"count"`

@@ -22,6 +22,17 @@ func (h Handler) ResendUnsent(w *relay.Webhook) error {
 
 	j := h.resendJob(w, &c)
 	j.Unsent = true
-	j.Since = max(j.Since, w.CreatedAt*1000-registry.ChangeMargin, w.UnsentDismissedAt)
+	j.Since = max(j.Since, h.unsentSince(w))
 	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j))
+}
+
+// unsentSince returns from when on a job must read events to find the unsent ones, in unix ms.
+func (h Handler) unsentSince(w *relay.Webhook) int64 {
+	since := max(w.CreatedAt*1000-registry.ChangeMargin, w.UnsentDismissedAt)
+
+	// An older event may have become unsent since, for example because its delivery was still waiting.
+	if counted := h.Problems.UnsentOf(w); counted.Total() > 0 {
+		return min(since, counted.Since)
+	}
+	return since
 }

@@ -76,6 +76,9 @@ func (c *Counts) Of(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	return all
 }
 
+// HasUnsent reports whether any event counts as unsent.
+func (c *Counts) HasUnsent() bool { return len(c.unsent.byWebhook()) > 0 }
+
 // Deliveries is Of with only the numbers of pending and failed deliveries.
 func (c *Counts) Deliveries(webhooks relay.WebhookSet) map[uint32]relay.DeliveryCounts {
 	return c.deliveries.byWebhook(webhooks)

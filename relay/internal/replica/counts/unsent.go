@@ -10,35 +10,39 @@ import (
 )
 
 // WhyUnsent returns a count of one if a webhook should have got an event, and has no delivery of it that waits, has
-// failed or has succeeded. The event needs no data.
+// failed or has succeeded. e may be only a header. The caller must check that the event still has its data.
 func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (relay.Unsent, error) {
 	var none relay.Unsent
 	webhooks := c.opt.Registry
 
-	open := e.Store == w.Store && e.ErasedAt == 0 && e.AcceptedAt > w.UnsentDismissedAt
-	if !open || !registry.Matches(w, e.Type, e.Channels, e.Customer) || !webhooks.Offers(w, e.Type) {
+	open := e.Store == w.Store && e.ErasedAt == 0 && registry.Matches(w, e.Type, e.Channels, e.Customer)
+	if !open || !webhooks.Offers(w, e.Type) {
 		return none, nil
 	}
 
 	one := relay.Unsent{Since: e.AcceptedAt}
 	switch {
 	case e.HasTarget(w.Ordinal):
-		if !webhooks.DropsOnError(w.Ordinal) {
-			return none, nil
-		}
-		if dropped, err := partitionstate.DroppedByError(r, e, w.Ordinal); !dropped {
+		if failed, err := c.pluginFailed(r, w, e); !failed {
 			return none, err
 		}
 		one.PluginFailed = 1
 	case slices.Contains(e.FilterErrors, w.Ordinal):
+		if e.AcceptedAt <= w.UnsentDismissedAt {
+			return none, nil
+		}
 		one.FilterFailed = 1
 	case slices.ContainsFunc(timesOff(w), func(off period) bool { return off.contains(e.AcceptedAt) }):
+		if e.AcceptedAt <= missedAfter(w) {
+			return none, nil
+		}
 		one.SwitchedOff = 1
 	default:
 		return none, nil
 	}
 
-	metCurrentFilter := e.AcceptedAt > w.Subscription().Since+registry.ChangeMargin
+	// An event that was resent by its id has reached the plugins without meeting the filter.
+	metCurrentFilter := one.PluginFailed == 0 && e.AcceptedAt > w.Subscription().Since+registry.ChangeMargin
 	if metCurrentFilter {
 		return one, nil
 	}
@@ -46,7 +50,7 @@ func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (re
 	if everFiltered(w) {
 		var err error
 		e, err = partitionstate.LoadEvent(r, e.Sequence)
-		if e == nil || err != nil || c.filtersOut(w, e) {
+		if e == nil || err != nil || e.Data == nil || c.filtersOut(w, e) {
 			return none, err
 		}
 	}
@@ -58,12 +62,50 @@ func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (re
 	return one, nil
 }
 
-// filtersOut reports whether the webhook's current filter returns false for an event.
-func (c *Counts) filtersOut(w *relay.Webhook, e *relay.Event) bool {
-	if e.Data == nil {
-		return false
+// pluginFailed reports whether the error of a plugin has dropped a delivery since the webhook's last dismissal.
+func (c *Counts) pluginFailed(r state.Reader, w *relay.Webhook, e *relay.Event) (bool, error) {
+	if !c.opt.Registry.DropsOnError(w.Ordinal) {
+		return false, nil
 	}
 
+	drop, err := partitionstate.LoadDrop(r, e, w.Ordinal)
+	if err != nil || drop.Cause != partitionstate.DropAfterError {
+		return false, err
+	}
+
+	// No dismissal would cover a drop that a wrong clock has put into the future. The times of events get corrected.
+	if drop.At > c.opt.Now().UnixMilli()+registry.ChangeMargin {
+		drop.At = e.AcceptedAt
+	}
+	return drop.At > w.UnsentDismissedAt, nil
+}
+
+// missedAfter returns the time up to which events are dismissed that a webhook missed while it was switched off. These
+// count only once it is on again, so a dismissal while it is still off doesn't cover them.
+func missedAfter(w *relay.Webhook) int64 {
+	after := w.UnsentDismissedAt
+	for _, s := range slices.Backward(w.Subscriptions()) {
+		if s.Since > w.UnsentDismissedAt {
+			continue
+		}
+		if !s.Off {
+			break
+		}
+		after = s.Since - registry.ChangeMargin
+	}
+	return after
+}
+
+// unsentAfter returns a time up to which no accepted event is unsent for a webhook.
+func (c *Counts) unsentAfter(w *relay.Webhook) int64 {
+	if c.opt.Registry.DropsOnError(w.Ordinal) {
+		return 0 // an event of any age may be dropped after a dismissal
+	}
+	return missedAfter(w)
+}
+
+// filtersOut reports whether the webhook's current filter returns false for an event.
+func (c *Counts) filtersOut(w *relay.Webhook, e *relay.Event) bool {
 	passed, failed, _ := c.opt.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 	return len(passed)+len(failed) == 0
 }

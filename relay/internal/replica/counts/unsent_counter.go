@@ -2,8 +2,8 @@ package counts
 
 import (
 	"cmp"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -22,17 +22,21 @@ type unsentCounter struct {
 	marked  map[uint64]map[uint32]bool // by chunk, the webhooks to count; 0: those that have a count there
 	totals  map[uint32]relay.Unsent    // by webhook; replaced, never changed
 
+	evicted atomic.Bool // data was deleted for space since the last round
+
 	// Only the goroutine of CountUnsent uses these.
-	chunks     map[uint64]map[uint32]relay.Unsent
-	switchedOn []uint32              // webhooks that the next events may still miss
-	status     partitionstate.Status // at the last round
+	chunks     map[uint64]map[uint32]*chunkCount
+	deleted    map[string]DeletedUnsent // by reason, since TakeDeletedUnsent
+	switchedOn []uint32                 // webhooks that the next events may still miss
+	status     partitionstate.Status    // at the last round
 }
 
 func newUnsentCounter() *unsentCounter {
 	return &unsentCounter{
 		changed: map[uint32]bool{},
 		marked:  map[uint64]map[uint32]bool{},
-		chunks:  map[uint64]map[uint32]relay.Unsent{},
+		chunks:  map[uint64]map[uint32]*chunkCount{},
+		deleted: map[string]DeletedUnsent{},
 	}
 }
 
@@ -66,6 +70,9 @@ func (c *unsentCounter) applied(r *partitionstate.Result) {
 		}
 	}
 
+	if r.Evicted {
+		c.evicted.Store(true)
+	}
 	for _, e := range r.ErasedEvents {
 		c.mark(e.Sequence/chunkEvents, 0)
 	}
@@ -90,11 +97,11 @@ func takeAny[K comparable, V any](mu *sync.Mutex, m map[K]V) (key K, value V, ok
 
 // CountUnsent brings the counts up to date, as far as it gets before the deadline.
 func (c *Counts) CountUnsent(r state.Reader, deadline time.Time) error {
-	status, err := partitionstate.LoadStatus(r)
+	err := c.unsent.follow(r)
 	if err != nil {
+		c.unsent.webhookChanged(0)
 		return err
 	}
-	c.unsent.follow(status)
 
 	// All webhooks are marked first, so that a chunk is read once for all of them.
 	for time.Now().Before(deadline) {
@@ -117,14 +124,21 @@ func (c *Counts) CountUnsent(r state.Reader, deadline time.Time) error {
 
 	if err != nil {
 		c.unsent.webhookChanged(0)
-	} else if counted {
+	}
+	if counted {
 		c.unsent.sum()
 	}
 	return err
 }
 
 // follow marks what new and deleted events may have changed.
-func (c *unsentCounter) follow(status partitionstate.Status) {
+func (c *unsentCounter) follow(r state.Reader) error {
+	evicted := c.evicted.Swap(false) // first, so that the status includes the eviction
+	status, err := partitionstate.LoadStatus(r)
+	if err != nil {
+		return err
+	}
+
 	if status.Sequence != c.status.Sequence {
 		for _, webhook := range c.switchedOn {
 			c.webhookChanged(webhook)
@@ -132,15 +146,18 @@ func (c *unsentCounter) follow(status partitionstate.Status) {
 		c.switchedOn = nil
 	}
 
-	deleted := max(status.ExpiredThrough, status.EvictedThrough)
-	if deleted != max(c.status.ExpiredThrough, c.status.EvictedThrough) {
-		for chunk := range c.chunks {
-			if chunk <= deleted/chunkEvents {
-				c.mark(chunk, 0)
+	if evicted || status.ExpiredThrough != c.status.ExpiredThrough {
+		for chunk, counts := range c.chunks {
+			for webhook, n := range counts {
+				mayLackDetails := evicted && n.PluginFailed > 0 // which drops from before format 10 need
+				if chunk <= status.Deleted().Bodies/chunkEvents || mayLackDetails {
+					c.mark(chunk, webhook)
+				}
 			}
 		}
 	}
 	c.status = status
+	return nil
 }
 
 // markWebhook marks the chunks in which a webhook has or may have unsent events.
@@ -152,7 +169,7 @@ func (c *Counts) markWebhook(r state.Reader, webhook uint32) error {
 
 	if c.unsent.totals[webhook].Total() > 0 {
 		for chunk, counts := range c.unsent.chunks {
-			if counts[webhook].Total() > 0 {
+			if counts[webhook] != nil {
 				c.unsent.mark(chunk, webhook)
 			}
 		}
@@ -170,6 +187,7 @@ func (c *Counts) markWebhook(r state.Reader, webhook uint32) error {
 
 	withErrors, err := c.timesWithErrors(r, w)
 	for _, t := range append(off, withErrors...) {
+		t.since = max(t.since, c.unsentAfter(w))
 		err = cmp.Or(err, c.unsent.markPeriod(r, w, t))
 	}
 	return err
@@ -215,7 +233,7 @@ func (c *Counts) timesWithErrors(r state.Reader, w *relay.Webhook) (all []period
 }
 
 func (c *unsentCounter) markPeriod(r state.Reader, w *relay.Webhook, t period) error {
-	first, err := partitionstate.FirstEventSince(r, max(t.since, w.UnsentDismissedAt))
+	first, err := partitionstate.FirstEventSince(r, t.since)
 	if err != nil {
 		return err
 	}
@@ -231,72 +249,11 @@ func (c *unsentCounter) markPeriod(r state.Reader, w *relay.Webhook, t period) e
 	return nil
 }
 
-// audience is a tenant's own webhooks, or those of one of its customers.
-type audience struct {
-	tenant   uint32
-	customer string
-}
-
-// countChunk replaces the counts of the marked webhooks in a chunk.
-func (c *Counts) countChunk(r state.Reader, chunk uint64, marked map[uint32]bool) error {
-	counts := map[uint32]relay.Unsent{}
-	for webhook, n := range c.unsent.chunks[chunk] {
-		if marked[0] || marked[webhook] {
-			marked[webhook] = true
-		} else {
-			counts[webhook] = n
-		}
-	}
-	delete(marked, 0)
-
-	end := (chunk+1)*chunkEvents - 1
-	last, err := partitionstate.LoadHeader(r, end)
-	if err != nil {
-		return err
-	}
-
-	open := map[audience][]*relay.Webhook{}
-	for webhook := range marked {
-		w := c.opt.Registry.Webhook(webhook)
-		if w != nil && (last == nil || last.AcceptedAt > w.UnsentDismissedAt) {
-			to := audience{w.Store, w.Customer}
-			open[to] = append(open[to], w)
-		}
-	}
-
-	count := func(e *relay.Event) error {
-		webhooks := open[audience{tenant: e.Store}]
-		if e.Customer != "" {
-			webhooks = slices.Concat(webhooks, open[audience{e.Store, e.Customer}])
-		}
-
-		for _, w := range webhooks {
-			one, err := c.WhyUnsent(r, w, e)
-			if err != nil {
-				return err
-			}
-			if one.Total() > 0 {
-				counts[w.Ordinal] = counts[w.Ordinal].Plus(one)
-			}
-		}
-		return nil
-	}
-	if len(open) > 0 {
-		err = partitionstate.EachHeader(r, chunk*chunkEvents, end, count)
-	}
-
-	c.unsent.chunks[chunk] = counts
-	if len(counts) == 0 {
-		delete(c.unsent.chunks, chunk)
-	}
-	return err
-}
-
 func (c *unsentCounter) sum() {
 	totals := map[uint32]relay.Unsent{}
 	for _, counts := range c.chunks {
 		for webhook, n := range counts {
-			totals[webhook] = totals[webhook].Plus(n)
+			totals[webhook] = totals[webhook].Plus(n.Unsent)
 		}
 	}
 

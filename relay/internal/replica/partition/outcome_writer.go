@@ -256,6 +256,7 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 		Outcomes:     batch,
 		SystemEvents: w.p.systemEventsOf(&reserved, batch),
 		InRuns:       len(batch) >= runsFrom,
+		DropCauses:   true,
 	}
 	w.p.meta.OmitInactive(&c)
 	data := c.Encode()

@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -64,6 +65,8 @@ type Partitions struct {
 
 	olderCounts *peer.Cache[[]partitionCounts] // only used before format 10
 
+	deletedUnsent chan counts.DeletedUnsent // from each partition's survey
+
 	erased atomic.Int64 // events, by all replicas on this node
 	purges sync.Map     // *purgeRun in progress, by *Partition
 }
@@ -75,6 +78,8 @@ func New(ctx context.Context, opt Options) *Partitions {
 		olderCounts: peer.NewCache[[]partitionCounts](opt.Metadata.Peers, peer.MethodDeliveryCounts),
 		buildingIDs: peer.NewMutex(),
 		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
+
+		deletedUnsent: make(chan counts.DeletedUnsent),
 	}
 }
 

@@ -2,6 +2,8 @@ package partition
 
 import (
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 )
 
 const (
@@ -29,6 +31,7 @@ func (p *Partition) survey() {
 			return
 		case <-unsent.C:
 			err = p.Counts.CountUnsent(p.localReader(), p.surveyDeadline())
+			p.passOnDeletedUnsent()
 		case <-late.C:
 			err = p.Counts.FindLate(p.localReader(), p.surveyDeadline())
 		}
@@ -37,6 +40,24 @@ func (p *Partition) survey() {
 			p.opt.Logger.Warn("failed to look for unsent events and late deliveries", "partition", p.ID, "error", err)
 		}
 		failing = err != nil
+	}
+}
+
+// DeletedUnsent returns the deletions of unsent events in the partitions that this node leads. retention.Keeper
+// receives and reports them.
+func (p *Partitions) DeletedUnsent() <-chan counts.DeletedUnsent { return p.deletedUnsent }
+
+// passOnDeletedUnsent discards the deletions on a follower, because every replica finds the same ones.
+func (p *Partition) passOnDeletedUnsent() {
+	for _, deleted := range p.Counts.TakeDeletedUnsent() {
+		if !p.Leads() {
+			return
+		}
+
+		select {
+		case p.partitions.deletedUnsent <- deleted:
+		case <-p.stop:
+		}
 	}
 }
 

@@ -224,6 +224,10 @@ func (s *Status) isDrained(p *partition.Partition) (bool, error) {
 	if !p.IsClosed() || !p.Leads() {
 		return false, nil
 	}
+	if p.Counts.HasUnsent() {
+		return false, nil // if they have just expired, their deletion is not reported yet
+	}
+
 	since, ok := s.Partitions.KeptSince()
 	if !ok {
 		return false, nil

@@ -12,13 +12,13 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// deletedFailures counts the failures that this node has deleted since its start, by reason.
+// deletedFailures counts the failures and unsent events that this node has deleted since its start, by reason.
 type deletedFailures struct {
 	mu       sync.Mutex
 	byReason map[string]int
 }
 
-// DeletedFailures returns how many failures this node has deleted that nobody had replayed, by reason.
+// DeletedFailures returns how many open failures and unsent events this node has deleted, by reason.
 func (k *Keeper) DeletedFailures() map[string]int {
 	k.deleted.mu.Lock()
 	defer k.deleted.mu.Unlock()
@@ -48,14 +48,49 @@ func (k *Keeper) deleteFailures(p *partition.Partition, reason string, command [
 	}
 	k.Logger.Warn("deleted failed deliveries that were never replayed",
 		"reason", reason, "deliveries", result.Dropped, "partition", p.ID, "webhooks", webhooks)
-	k.deleted.mu.Lock()
-	k.deleted.byReason[reason] += result.Dropped
-	k.deleted.mu.Unlock()
-	if k.Metadata.FormatActive(state.Format8) {
-		note := &metastate.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: result.Dropped}
-		if _, err := k.Metadata.Propose(ctx, note); err != nil {
-			k.Logger.Warn("failed to record deleted failures for edgerelay doctor", "error", err)
+	k.countDeleted(reason, result.Dropped)
+	return result, nil
+}
+
+// reportDeletedUnsent reports deleted unsent events like deleted failures, until the node stops.
+func (k *Keeper) reportDeletedUnsent() {
+	for {
+		select {
+		case <-k.ctx.Done():
+			return
+		case deleted := <-k.Partitions.DeletedUnsent():
+			var count int
+			var webhooks []string
+			for ordinal, n := range deleted.ByWebhook {
+				count += n
+				if w := k.Registry.Webhook(ordinal); w != nil && len(webhooks) < maxLoggedWebhooks {
+					webhooks = append(webhooks, w.ID)
+				}
+			}
+
+			k.Logger.Warn("deleted unsent events that were never resent",
+				"reason", deleted.Reason, "deliveries", count, "webhooks", webhooks)
+			k.countDeleted(deleted.Reason, count)
 		}
 	}
-	return result, nil
+}
+
+// countDeleted adds deliveries that will never arrive to the metrics and to the metadata group.
+func (k *Keeper) countDeleted(reason string, count int) {
+	k.deleted.mu.Lock()
+	k.deleted.byReason[reason] += count
+	k.deleted.mu.Unlock()
+
+	if !k.Metadata.FormatActive(state.Format8) {
+		return
+	}
+
+	note := &metastate.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: count}
+	err := k.withTimeout(func(ctx context.Context) error {
+		_, err := k.Metadata.Propose(ctx, note)
+		return err
+	})
+	if err != nil {
+		k.Logger.Warn("failed to record deleted failures for edgerelay doctor", "error", err)
+	}
 }

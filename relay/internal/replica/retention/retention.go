@@ -81,6 +81,7 @@ func (k *Keeper) Run() {
 	var wg sync.WaitGroup
 	wg.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
 	wg.Go(k.keepWithinSize)
+	wg.Go(k.reportDeletedUnsent)
 	defer wg.Wait()
 
 	k.repeat(retainEvery, k.runRound)

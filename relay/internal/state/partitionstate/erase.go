@@ -194,7 +194,7 @@ func (a *applier) cancelDeliveryRow(stamp int64, e *relay.Event, r *storedDelive
 func (a *applier) cancelled(o *relay.Outcome, ends *finalOutcomes) {
 	a.fsm.status.LastAttempt++
 	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
-	ends.add(a.fsm.status.LastAttempt, o, o.Attempt)
+	ends.add(a.fsm.status.LastAttempt, o, o.Attempt, Drop{})
 	a.result.Outcomes = append(a.result.Outcomes, o)
 }
 

@@ -9,6 +9,7 @@ import (
 // evict never passes the cursor, like expire. It changes no pending or failed delivery.
 func (a *applier) evict(c *Evict) {
 	a.advance(c.Stamp)
+	a.result.Evicted = true
 	cursor := a.fsm.status.Cursor
 
 	a.dropDetails(c.Details)
@@ -115,6 +116,8 @@ func readEvictFailures(d *codec.Reader) *EvictFailures {
 
 func (a *applier) evictFailures(c *EvictFailures) {
 	a.advance(c.Stamp)
+	a.result.Evicted = true
+
 	s := &a.fsm.status
 	to := min(c.To, s.Cursor)
 	if c.From > to {

@@ -118,7 +118,8 @@ func (a *applier) failPending(stamp int64, r *storedDelivery, reason string, end
 		a.deadLetter(stamp, o, r.DeliveryRow)
 	}
 	a.countResult(r.Job, o.State)
-	ends.add(a.fsm.status.LastAttempt, o, o.Attempt) // still has the state if the failure is deleted before the event
+	// The final outcome still has the state if the failure is deleted before the event.
+	ends.add(a.fsm.status.LastAttempt, o, o.Attempt, Drop{})
 	a.result.Outcomes = append(a.result.Outcomes, o)
 	return o.State == relay.Dead
 }

@@ -37,6 +37,7 @@ type Result struct {
 	Dropped  int              // failures that were deleted, without those that were replayed
 	GiveUp   *EndWait         // for the dispatcher, if the delivery has no row
 	Failed   map[uint32]int   // changes of the number of failed deliveries, by webhook
+	Evicted  bool             // by Evict and EvictFailures
 	Closed   bool             // by ClosePartition
 	Cursor   uint64
 	Time     int64 // the partition's time, unix ms
@@ -126,6 +127,7 @@ type applier struct {
 	err            error
 	tally          *tally
 	runs           map[uint32]*attemptRun // by webhook; nil: each attempt gets a row
+	dropCauses     bool                   // RecordOutcomes.DropCauses
 	body           codec.Reader           // of the command
 	firstAttempt   uint64                 // the first log index of this entry's outcomes
 	lastEvent      uint64                 // the sequence of the last event before these outcomes

@@ -16,7 +16,8 @@ type RecordOutcomes struct {
 	Cursor       uint64
 	Outcomes     []*relay.Outcome
 	SystemEvents []SystemEvent // ascending by Outcome
-	InRuns       bool          `since:"7,gateway"` // attempts may share rows: attempt_runs.go
+	InRuns       bool          `since:"7,gateway"`  // attempts may share rows: attempt_runs.go
+	DropCauses   bool          `since:"10,gateway"` // the final outcomes of dropped deliveries get their Drop
 }
 
 // SystemEvent is an event that an outcome raises. It is accepted if the outcome takes effect.
@@ -54,7 +55,9 @@ func (r *RecordOutcomes) Encode() []byte {
 	for _, o := range r.Outcomes {
 		b = appendOutcome(b, o)
 	}
-	if len(r.SystemEvents) == 0 && !r.InRuns {
+
+	flags := codec.Flags(r.InRuns, r.DropCauses)
+	if len(r.SystemEvents) == 0 && flags == 0 {
 		return b // the encoding of releases without system events
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.SystemEvents)))
@@ -62,8 +65,8 @@ func (r *RecordOutcomes) Encode() []byte {
 		b = binary.AppendUvarint(b, uint64(r.SystemEvents[i].Outcome))
 		b = appendNewEvent(b, &r.SystemEvents[i].NewEvent)
 	}
-	if r.InRuns {
-		b = append(b, codec.Flags(r.InRuns))
+	if flags != 0 {
+		b = append(b, flags)
 	}
 	return b
 }
@@ -112,7 +115,7 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 		}
 	}
 	if len(d.Rest()) > 0 {
-		d.Flags(&c.InRuns)
+		d.Flags(&c.InRuns, &c.DropCauses)
 	}
 	return c
 }

@@ -61,6 +61,12 @@ func LoadData(r state.Reader, sequence uint64) (data []byte, err error) {
 	return data, err
 }
 
+// HasData reports whether an event still has its data.
+func HasData(r state.Reader, sequence uint64) (bool, error) {
+	span := BodySpan(sequence-1, sequence)
+	return state.HasKeys(r, span.Lower, span.Upper)
+}
+
 // FindEvents returns the sequences of a tenant's events with an id, at most 100. Older releases accepted one id under
 // several ordering keys. The event without a key comes first.
 func FindEvents(r state.Reader, tenant uint32, id string) (sequences []uint64, err error) {
@@ -91,6 +97,8 @@ type Delivery struct {
 	StatusCode int
 	NextAt     int64 // unix ms, while retrying
 	Dismissed  bool  // only if it is dead
+
+	Drop Drop // as stored; LoadDrop completes it
 }
 
 // Deliveries returns the state of each of an event's deliveries, in the order of its targets.
@@ -174,7 +182,16 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 func eachFinalOutcome(v []byte, fn func(Delivery)) error {
 	d := codec.NewRow(v)
 	for len(d.Rest()) > 0 {
-		e := Delivery{Webhook: d.Uint32(), State: relay.State(d.Byte()), Attempts: d.Int(), StatusCode: d.Int()}
+		e := Delivery{Webhook: d.Uint32()}
+		stateAndCause := d.Byte()
+		e.State = relay.State(stateAndCause & (1<<dropCauseShift - 1))
+		e.Drop.Cause = DropCause(stateAndCause >> dropCauseShift)
+		e.Attempts = d.Int()
+		e.StatusCode = d.Int()
+		if e.Drop.Cause == DropAfterError {
+			e.Drop.At = d.Sint()
+		}
+
 		if !d.Malformed() {
 			fn(e)
 		}

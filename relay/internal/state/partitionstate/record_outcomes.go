@@ -18,6 +18,7 @@ func (a *applier) recordOutcomes(term uint64, c *RecordOutcomes) {
 	}
 	ends, systemEvents := finalOutcomes{}, c.SystemEvents
 	a.firstAttempt, a.lastEvent = a.fsm.status.LastAttempt+1, a.fsm.status.Sequence
+	a.dropCauses = c.DropCauses
 	if c.InRuns {
 		a.runs = map[uint32]*attemptRun{}
 	}
@@ -46,7 +47,7 @@ type eventOutcomes struct {
 	value              []byte
 }
 
-func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int) {
+func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int, drop Drop) {
 	i := len(*f) - 1
 	for ; i >= 0 && (*f)[i].sequence != o.Sequence; i-- {
 		if i < len(*f)-64 { // another row is cheaper than a longer search
@@ -58,8 +59,14 @@ func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int) {
 		*f = append(*f, eventOutcomes{o.Sequence, logIndex, append(make([]byte, 0, 64), 0)})
 		i = len(*f) - 1
 	}
-	b := append(binary.AppendUvarint((*f)[i].value, uint64(o.Webhook)), byte(o.State))
-	(*f)[i].value = codec.AppendUints(b, uint64(attempts), uint64(o.StatusCode))
+
+	b := binary.AppendUvarint((*f)[i].value, uint64(o.Webhook))
+	b = append(b, byte(o.State)|byte(drop.Cause)<<dropCauseShift)
+	b = codec.AppendUints(b, uint64(attempts), uint64(o.StatusCode))
+	if drop.Cause == DropAfterError {
+		b = binary.AppendVarint(b, drop.At)
+	}
+	(*f)[i].value = b
 }
 
 // deliveryDead is the type of a dead letter's system event. It is not accepted if scrubErased has changed the outcome
@@ -117,14 +124,14 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 	case relay.Dead:
 		a.deadLetter(stamp, o, was)
 		a.countResult(was.Job, o.State)
-		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts))
+		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts), Drop{})
 	default:
 		if replay {
 			a.setFailure(o.Webhook, was.Failure, func(f *relay.Failure) { f.State = relay.Succeeded })
 		}
 		a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
 		a.countResult(was.Job, o.State)
-		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts))
+		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts), a.dropOf(stamp, o))
 	}
 	a.result.Outcomes = append(a.result.Outcomes, o)
 	return true

@@ -1,7 +1,6 @@
 package partitionstate
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -47,28 +46,4 @@ func BucketsWith(r state.Reader, webhook uint32, counters []Counter) (starts []i
 		return err
 	})
 	return starts, err
-}
-
-// DroppedByError reports whether the delivery of an event to one of its targets was dropped because a plugin failed.
-func DroppedByError(r state.Reader, e *relay.Event, webhook uint32) (bool, error) {
-	delivery, err := deliveryTo(r, e, webhook)
-	if err != nil || delivery.State != relay.Filtered {
-		return false, err
-	}
-
-	newest, err := LatestDetails(r, e.Sequence)
-	if err != nil {
-		return false, err
-	}
-
-	details, err := LoadDetails(r, newest[webhook])
-	return EndsWithPluginError(details), err
-}
-
-// EndsWithPluginError reports whether the last plugin in encoded relay.AttemptDetails has failed. It doesn't decode
-// them, because it runs for every dropped delivery. No text in them can match, since its quotes are escaped.
-func EndsWithPluginError(details []byte) bool {
-	const field = `"decision":"`
-	i := bytes.LastIndex(details, []byte(field))
-	return i >= 0 && bytes.HasPrefix(details[i+len(field):], []byte(relay.DecisionError))
 }

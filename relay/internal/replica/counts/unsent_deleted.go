@@ -1,0 +1,79 @@
+package counts
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// DeletedUnsent counts events that were deleted while they counted as unsent.
+type DeletedUnsent struct {
+	Reason    string // relay.DeletedByAge or relay.DeletedForSpace
+	ByWebhook map[uint32]int
+}
+
+// TakeDeletedUnsent returns the deletions that CountUnsent has found since the last call. Only the goroutine of
+// CountUnsent may call it.
+func (c *Counts) TakeDeletedUnsent() []DeletedUnsent {
+	all := slices.Collect(maps.Values(c.unsent.deleted))
+	clear(c.unsent.deleted)
+	return all
+}
+
+// findDeleted notes the events that have left a webhook's count because they were deleted. after may be nil.
+func (c *unsentCounter) findDeleted(r state.Reader, chunk uint64, webhook uint32, before, after *chunkCount) error {
+	status, err := partitionstate.LoadStatus(r) // again, because events may have been deleted during the count
+	if err != nil {
+		return err
+	}
+
+	beyondDeletions := chunk > status.Deleted().Bodies/chunkEvents && before.PluginFailed == 0
+	if beyondDeletions {
+		return nil
+	}
+
+	for i := range before.events.BitLen() {
+		if before.events.Bit(i) == 0 || after != nil && after.events.Bit(i) == 1 {
+			continue
+		}
+
+		sequence := chunk*chunkEvents + uint64(i)
+		if sequence <= status.ExpiredThrough {
+			c.noteDeleted(relay.DeletedByAge, webhook)
+			continue
+		}
+
+		evicted, err := wasEvicted(r, &status, sequence, webhook)
+		if err != nil {
+			return err
+		}
+		if evicted {
+			c.noteDeleted(relay.DeletedForSpace, webhook)
+		}
+	}
+	return nil
+}
+
+// wasEvicted reports whether the size limit has deleted an unsent event, its data, or the only record of its drop.
+func wasEvicted(r state.Reader, status *partitionstate.Status, sequence uint64, webhook uint32) (bool, error) {
+	e, err := partitionstate.LoadHeader(r, sequence)
+	if e == nil || e.ErasedAt != 0 {
+		return e == nil, err
+	}
+	if deleted, err := lacksData(r, status, sequence); deleted || err != nil {
+		return deleted, err
+	}
+
+	drop, err := partitionstate.LoadDrop(r, e, webhook)
+	return drop.Cause == partitionstate.DropUnknown, err
+}
+
+func (c *unsentCounter) noteDeleted(reason string, webhook uint32) {
+	if _, ok := c.deleted[reason]; !ok {
+		c.deleted[reason] = DeletedUnsent{reason, map[uint32]int{}}
+	}
+	c.deleted[reason].ByWebhook[webhook]++
+}
