@@ -1,12 +1,28 @@
 package servertest
 
-import "github.com/cockroachdb/pebble/v2/vfs"
+import (
+	"cmp"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
 
 // memoryDisk is the disk of a node. It reports plenty of free space.
-type memoryDisk struct{ *vfs.MemFS }
+type memoryDisk struct {
+	*vfs.MemFS
+	size *atomic.Uint64 // 0: 100 GiB
+}
 
-func (memoryDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: 100 << 30, UsedBytes: 10 << 30}, nil
+func (d memoryDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: cmp.Or(d.size.Load(), 100<<30), UsedBytes: 10 << 30}, nil
+}
+
+// ExceedSizeLimit makes the default of --retention-bytes smaller than any data, until the node restarts. The node
+// notices that within a minute.
+func (n *Node) ExceedSizeLimit() {
+	if !n.onMembers((*Node).ExceedSizeLimit) {
+		n.diskSize.Store(1000)
+	}
 }
 
 func (d memoryDisk) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {

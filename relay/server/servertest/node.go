@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ type Node struct {
 	server   *server.Node
 	host     host
 	disk     *vfs.MemFS // nil: the databases are in Dir
+	diskSize atomic.Uint64
 	flags    []string
 	log      logBuffer
 	stopOnce sync.Once
@@ -107,7 +109,7 @@ func (n *Node) start() error {
 		EagerCompiler: true,
 	}
 	if n.disk != nil {
-		machine.Disk = memoryDisk{n.disk}
+		machine.Disk = memoryDisk{n.disk, &n.diskSize}
 	}
 	ctx, cancel := context.WithTimeout(n.t.Context(), Timeout)
 	defer cancel()
