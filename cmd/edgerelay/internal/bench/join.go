@@ -30,7 +30,10 @@ func (c *joinCmd) Run(ctx context.Context) error {
 	if _, err := publish(ctx, nodes.Nodes, 4, 20, "--events", strconv.FormatInt(c.Bytes/pad*3/4, 10), "--pad", strconv.Itoa(pad)); err != nil {
 		return err
 	}
-	before, meanwhile, after := joinPhase{name: "before"}, joinPhase{name: "while it is copied"}, joinPhase{name: "after"}
+
+	before := joinPhase{name: "before"}
+	meanwhile := joinPhase{name: "while it is copied"}
+	after := joinPhase{name: "after"}
 	if err := c.measure(ctx, nodes, &before, 3); err != nil {
 		return err
 	}
