@@ -83,7 +83,8 @@ func Write(to io.Writer, h *Header, sections []io.Reader) error {
 		return err
 	}
 	if h.Compressed {
-		if w.encoder, err = newEncoder(); err != nil {
+		w.encoder, err = newEncoder()
+		if err != nil {
 			return err
 		}
 	}
@@ -178,7 +179,8 @@ func NewReader(from io.Reader) (*Reader, error) {
 	}
 
 	if r.Header.Compressed {
-		if r.decoder, err = newDecoder(); err != nil {
+		r.decoder, err = newDecoder()
+		if err != nil {
 			return nil, err
 		}
 		r.decompressed = make([]byte, 0, maxFrame)
@@ -267,7 +269,8 @@ func (s *section) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 		var err error
-		if s.rest, err = s.r.chunk(); err != nil {
+		s.rest, err = s.r.chunk()
+		if err != nil {
 			return 0, err
 		}
 		s.ended = len(s.rest) == 0
