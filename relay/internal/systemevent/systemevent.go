@@ -156,11 +156,26 @@ func Disabled(to Matcher, w *relay.Webhook, reason string, at time.Time) *relay.
 // Summary summarizes the deliveries of a webhook that failed in a window.
 type Summary struct {
 	Count       int
+	AtLeast     bool // counting was cut off; First and Last are the limits of the window
 	First, Last time.Time
 	Cause       relay.Failure   // one that failed for the most frequent reason
 	CauseCount  int             // how many did
 	Examples    []relay.Failure // the newest
 	Page        string          // of the admin UI with these failures, or ""
+}
+
+// reason describes the most frequent cause.
+func (s *Summary) reason(w *relay.Webhook) string {
+	cause := "failed with " + shownError(w, s.Cause.Error)
+	switch {
+	case s.AtLeast && s.CauseCount == 0:
+		return "the webhook has too many failed deliveries to count them"
+	case s.AtLeast:
+		return fmt.Sprintf("at least %d %s", s.CauseCount, cause)
+	case s.CauseCount < s.Count:
+		return fmt.Sprintf("%d of %d %s", s.CauseCount, s.Count, cause)
+	}
+	return cause
 }
 
 // example identifies a failed delivery.
@@ -173,23 +188,21 @@ type example struct {
 // DeliveriesFailed returns a webhook.deliveries_failed event: one for all deliveries that failed in a window.
 func DeliveriesFailed(to Matcher, w *relay.Webhook, s *Summary, at time.Time) *relay.Event {
 	return newEvent(to, w, "webhook.deliveries_failed", at, func() any {
-		reason := "failed with " + shownError(w, s.Cause.Error)
-		if s.CauseCount < s.Count {
-			reason = fmt.Sprintf("%d of %d %s", s.CauseCount, s.Count, reason)
-		}
 		examples := make([]example, len(s.Examples))
 		for i, f := range s.Examples {
 			examples[i] = example{f.ID, f.EventID, f.EventType}
 		}
 		return struct {
 			subject
-			Count int    `json:"failed_deliveries"`
-			First string `json:"first_failed_at"`
-			Last  string `json:"last_failed_at"`
+			Count   int    `json:"failed_deliveries"`
+			AtLeast bool   `json:"at_least"`
+			First   string `json:"first_failed_at"`
+			Last    string `json:"last_failed_at"`
 			last
 			Examples []example `json:"examples"`
 			Page     *string   `json:"page_url"`
-		}{subjectOf(w, reason), s.Count, relay.FormatTime(s.First.Unix()), relay.FormatTime(s.Last.Unix()),
+		}{subjectOf(w, s.reason(w)), s.Count, s.AtLeast,
+			relay.FormatTime(s.First.Unix()), relay.FormatTime(s.Last.Unix()),
 			lastOf(w, s.Cause.StatusCode, s.Cause.Error), examples, orNull(s.Page)}
 	})
 }

@@ -30,6 +30,11 @@ func TestSystemEventsAreReadable(t *testing.T) {
 			"Orders works again\nIt was down for 12 min 34 s, since 2025-01-16 10:30:00 UTC.\nhttps://webhooks.example.com/webhooks/w1\n"},
 		{"webhook.deliveries_failed", `"reason":"10 of 12 failed with status_503","failed_deliveries":12,"first_failed_at":"2025-01-16T10:30:00Z","last_failed_at":"2025-01-16T10:34:00Z","examples":[{"event":"order.created","event_id":"evt_2"}]}`,
 			"Orders: 12 deliveries have failed\n10 of 12 failed with status_503.\nFirst at 2025-01-16 10:30:00 UTC, last at 2025-01-16 10:34:00 UTC.\n• order.created evt_2\nhttps://webhooks.example.com/webhooks/w1/failures\n"},
+		{"webhook.deliveries_failed", `"failed_deliveries":20000,"at_least":true,` +
+			`"first_failed_at":"2025-01-16T10:30:00Z","last_failed_at":"2025-01-16T10:35:00Z"}`,
+			"Orders: at least 20000 deliveries have failed\n" +
+				"Between 2025-01-16 10:30:00 UTC and 2025-01-16 10:35:00 UTC.\n" +
+				"https://webhooks.example.com/webhooks/w1/failures\n"},
 		{"delivery.dead", `"reason":"the last of 3 attempts failed","event":"order.created","event_id":"evt_2","last_error":"status_500"}`,
 			"A delivery to Orders has failed\norder.created evt_2\nThe last of 3 attempts failed.\nLast error: status_500\nhttps://webhooks.example.com/webhooks/w1/failures\n"},
 	} {

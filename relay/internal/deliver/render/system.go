@@ -23,6 +23,7 @@ type systemData struct {
 	EventID  string `json:"event_id"`
 	Error    string `json:"last_error"`
 	Failed   int    `json:"failed_deliveries"`
+	AtLeast  bool   `json:"at_least"`
 	First    string `json:"first_failed_at"`
 	Last     string `json:"last_failed_at"`
 	DownFor  int64  `json:"down_seconds"`
@@ -101,7 +102,10 @@ func describe(event string, d *systemData) *Message {
 		return &Message{Title: d.Name + " works again", Lines: []string{"It was down for " + Duration(down) + ", since " + clock(d.Since) + "."}}
 	case "webhook.deliveries_failed":
 		m := &Message{Title: d.Name + ": " + countOf(d.Failed), Lines: nonEmpty(sentence(d.Reason))}
-		if d.Failed > 1 {
+		if d.AtLeast {
+			m.Title = d.Name + ": at least " + countOf(d.Failed)
+			m.Lines = append(m.Lines, "Between "+clock(d.First)+" and "+clock(d.Last)+".")
+		} else if d.Failed > 1 {
 			m.Lines = append(m.Lines, "First at "+clock(d.First)+", last at "+clock(d.Last)+".")
 		}
 		for _, x := range d.Examples {

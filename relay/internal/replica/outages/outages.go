@@ -232,8 +232,7 @@ func (r *Reporter) beginSummaries(ctx context.Context) error {
 
 // publishSummary publishes the last summary of a webhook, unless all its deliveries have succeeded since.
 func (r *Reporter) publishSummary(ctx context.Context, w *relay.Webhook, row *metastate.OutageReport, f *findings) error {
-	if f.Open {
-		s := f.summary()
+	if s := f.summary(row); s != nil {
 		if r.PublicURL != "" {
 			s.Page = render.PageOf(r.PublicURL, w.ID, true)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/outages"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
@@ -138,6 +139,46 @@ func TestRecoveryIsReportedOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got := raised(r, "webhook.recovered"); len(got) != 1 || got[0]["webhook_id"] != w.ID || got[0]["down_seconds"].(float64) < 600 || got[0]["down_seconds"].(float64) > 605 {
 			r.Errorf("raised %v", got)
+		}
+	})
+}
+
+// Wherever counting stops, a summary is exact or says "at least", and its times include all failures of its window.
+func TestSummaryThatWasCutOffSaysSo(t *testing.T) {
+	replicatest.DeadEvery.Store(1)
+	defer replicatest.DeadEvery.Store(0)
+	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
+		const events = 20
+		n := r.Nodes["n1"]
+		fail := func(prefix string) {
+			for i := range events {
+				r.Publish(n, fmt.Sprint(prefix, i))
+				<-time.After(time.Second)
+			}
+		}
+
+		row := &metastate.OutageReport{Webhook: r.Put(n, "orders").Ordinal, From: time.Now().UnixMilli() - 1}
+		fail("evt_within")
+		row.Until = time.Now().UnixMilli() - 1
+		fail("evt_after")
+
+		readers, err := replicatest.CurrentReaders(r.Context(), n.Service.Partitions)
+		if err != nil {
+			r.Fatal(err)
+		}
+		exact, err := outages.Summarize(readers, row, 2*events)
+		if err != nil || exact.AtLeast || exact.Count != events {
+			r.Fatalf("summary %+v, error %v", exact, err)
+		}
+
+		for limit := range 2 * events {
+			s, err := outages.Summarize(readers, row, limit)
+			if err != nil || s == nil {
+				r.Fatalf("no summary with the limit %d: %v", limit, err)
+			}
+			if s.Count != events && !s.AtLeast || s.First.After(exact.First) || s.Last.Before(exact.Last) {
+				r.Errorf("with the limit %d: %+v", limit, s)
+			}
 		}
 	})
 }

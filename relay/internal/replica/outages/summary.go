@@ -33,6 +33,7 @@ type findings struct {
 	Examples []relay.Failure
 	First    int64 // unix ms
 	Open     bool  // not all of them have succeeded since
+	AtLeast  bool  // some failures were not read
 
 	RecoveredAt int64 // when it first succeeded after it went down, unix ms; 0: it hasn't
 }
@@ -47,7 +48,7 @@ var findingsQuery = query.Define("outages.findings", func(s query.Source, all []
 	found := make([]findings, len(all))
 	for i, d := range all {
 		if err == nil && d.Summary {
-			err = found[i].readFailures(s, d.Row)
+			err = found[i].readFailures(s, d.Row, maxFailures)
 		}
 		if err == nil && d.Recovery {
 			err = found[i].readRecovery(s, d.Row)
@@ -56,15 +57,21 @@ var findingsQuery = query.Define("outages.findings", func(s query.Source, all []
 	return found, err
 })
 
-func (f *findings) readFailures(r state.Reader, row *metastate.OutageReport) error {
+func (f *findings) readFailures(r state.Reader, row *metastate.OutageReport, limit int) error {
 	rows := 0
 	return partitionstate.Failures(r, row.Webhook, 0, func(x *relay.Failure) bool {
+		// Any unread failure may be in the window, because it keeps its place in the queue if a replay fails.
+		if rows == limit {
+			f.AtLeast = true
+			return false
+		}
+		rows++
+
 		if x.FailedAt > row.From && x.FailedAt <= row.Until && !relay.Reserved(x.EventType) {
 			f.addCause(cause{1, *x})
 			f.add(findings{Examples: []relay.Failure{*x}, First: x.FailedAt, Open: x.State != relay.Succeeded})
 		}
-		rows++
-		return rows < maxFailures
+		return true
 	})
 }
 
@@ -88,6 +95,7 @@ func (f *findings) add(other findings) {
 	f.Examples = append(f.Examples, other.Examples[:min(room, len(other.Examples))]...)
 	f.First = partitionstate.Earliest(f.First, other.First)
 	f.Open = f.Open || other.Open
+	f.AtLeast = f.AtLeast || other.AtLeast
 	f.RecoveredAt = partitionstate.Earliest(f.RecoveredAt, other.RecoveredAt)
 }
 
@@ -105,8 +113,13 @@ func (f *findings) addCause(c cause) {
 	f.Causes[key] = c
 }
 
-// summary returns the summary of the failures.
-func (f *findings) summary() *systemevent.Summary {
+// summary returns the summary of the failures in a window, or nil if all of them have succeeded since.
+func (f *findings) summary(row *metastate.OutageReport) *systemevent.Summary {
+	allUnread := f.AtLeast && len(f.Causes) == 0
+	if !f.Open && !allUnread {
+		return nil
+	}
+
 	s := &systemevent.Summary{Examples: f.Examples, First: time.UnixMilli(f.First)}
 	var last int64
 	for _, c := range f.Causes {
@@ -118,5 +131,13 @@ func (f *findings) summary() *systemevent.Summary {
 		}
 	}
 	s.Last = time.UnixMilli(last)
+
+	if f.AtLeast {
+		s.AtLeast = true
+		s.Count = max(s.Count, 1) // a window begins with a failure
+		// A replay between these times must include the unread failures.
+		s.First = time.UnixMilli(row.From)
+		s.Last = time.UnixMilli(row.Until)
+	}
 	return s
 }
