@@ -16,8 +16,9 @@ import (
 var (
 	oldestAge = prometheus.NewDesc("edgerelay_source_oldest_age_seconds",
 		"Age of the oldest row or record that waits to be published; 0 if there is none.", nil, nil)
-	refusedRows = prometheus.NewDesc("edgerelay_source_refused_rows", "Rows in edgerelay_outbox_refused.", nil, nil)
-	active      = prometheus.NewDesc("edgerelay_source_active", "1 if this reader reads the outbox, 0 if it is a standby.", nil, nil)
+	refusedRows = prometheus.NewDesc("edgerelay_source_refused_rows",
+		"Rows in edgerelay_outbox_refused, counted up to 100,000.", nil, nil)
+	active = prometheus.NewDesc("edgerelay_source_active", "1 if this reader reads the outbox, 0 if it is a standby.", nil, nil)
 )
 
 var losses = prometheus.NewDesc("edgerelay_source_losses_total",

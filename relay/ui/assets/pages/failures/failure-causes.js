@@ -67,6 +67,7 @@ export function Causes({
         : cause.response_code
           ? 'HTTP ' + cause.response_code
           : 'Unknown';
+    const number = count(cause.count) + (atLeast ? '+' : '');
     return html`<li key=${title + cause.error} data-cause=${cause.error}>
       <button type="button" class="plain cause" title="Show only these" onClick=${() => onChange(only)}>
         <b><${Text}>${title}</></b>${' '}
@@ -79,8 +80,8 @@ export function Causes({
         replay
           ? html`<${ReplayButton} class="mini" count=${cause.count} asks=${asks}
             replay=${() => replay(replayBody({...filter, ...only}))} onOpenDialog=${() => onOpenDialog(only)}>
-            ${cause.count === 1 ? 'Replay this one' : 'Replay these ' + count(cause.count)}</>`
-          : html`<span class="num">${count(cause.count)}</span>`
+            ${cause.count === 1 && !atLeast ? 'Replay this one' : 'Replay these ' + number}</>`
+          : html`<span class="num">${number}</span>`
       }</li>`;
   };
   const actions = html`<div class="row">
