@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
+	"github.com/omnisales/edgerelay/relay/internal/replica/outages"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 )
 
@@ -59,7 +60,7 @@ func (n *Node) disable(ordinal uint32, reason string) bool {
 		off.UpdatedAt = off.DisabledAt
 		_, err := n.replicas.Changes.PutWebhook(n.ctx, &off)
 		if err == nil {
-			n.log.Warn("webhook disabled", "webhook", w.ID, "reason", reason)
+			n.log.Log(n.ctx, outages.LogLevel(w), "webhook disabled", "webhook", w.ID, "name", w.Name, "reason", reason)
 			return true
 		}
 		if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeConflict {

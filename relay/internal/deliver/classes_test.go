@@ -19,7 +19,7 @@ import (
 type effects struct {
 	succeeds bool // the delivery has succeeded
 	replays  bool // an automatic replay will send the dead letter again
-	outage   bool // the dead letter is logged and listed as part of an outage
+	outage   bool // the dead letter is listed as part of an outage
 	halves   bool // the webhook's concurrency is halved
 	pauses   bool // Retry-After is respected
 	disables bool // the webhook is disabled
@@ -199,12 +199,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *rel
 	<-d.empty
 
 	got.succeeds, got.replays = o.State == relay.Succeeded, o.Outage
-	e.mu.Lock()
-	got.outage = e.outages[1] != nil
-	e.mu.Unlock()
-	if stored := relay.Unavailable(o.StatusCode, o.Error); stored != got.outage {
-		t.Errorf("%q is an outage for the engine: %v, but as a stored failure: %v", o.Error, got.outage, stored)
-	}
+	got.outage = relay.Unavailable(o.StatusCode, o.Error)
 	limits := e.Quotas.Limits(1)
 	got.pauses = limits.ResumesAt().After(opt.Now())
 	now.Add(3600)
@@ -213,4 +208,13 @@ func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *rel
 	got.halves = reached != ""
 	limits.Finish()
 	return got, o
+}
+
+// Failures for which nothing was sent say nothing about the receiver.
+func TestFailureWithoutARequestIsNotAnOutage(t *testing.T) {
+	for _, err := range []string{"plugin: timeout", "expired: why"} {
+		if relay.Unavailable(0, err) {
+			t.Errorf("%q counts as an outage", err)
+		}
+	}
 }

@@ -78,9 +78,6 @@ func (ep *endpoint) dropIfIdle() {
 	ep.resetFailures()
 	delete(e.endpoints, ep.webhook)
 	delete(e.refusedBy, ep.webhook)
-	if deleted {
-		delete(e.outages, ep.webhook)
-	}
 	ep.limits.Release()
 }
 
@@ -350,7 +347,6 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	switch {
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
-		ep.engine.outages.succeeded(ep.webhook)
 		ep.failures.succeeded(dl)
 		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
 	case r.BreakerOpen:

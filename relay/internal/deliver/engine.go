@@ -151,7 +151,7 @@ type Engine struct {
 	costlyRules     ruleSlots
 	attemptsPerPass int // see burstPace
 
-	// mu guards all fields from workers to outages, and everything that dispatchers, lanes and endpoints share.
+	// mu guards all fields from workers to batchBytes, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
 	workers    workerPool
 	closed     bool
@@ -164,7 +164,6 @@ type Engine struct {
 	bursts     burstPace
 	details    detailsWindow
 	batchBytes share.Pool // of the batches in flight
-	outages    outages
 	quit       chan struct{}
 	stopping   sync.WaitGroup // every goroutine of the engine
 }
@@ -179,7 +178,6 @@ func New(opt Options) *Engine {
 		chains:     pluginchain.New(opt.Plugins.Run, opt.Now),
 		endpoints:  map[uint32]*endpoint{},
 		refusedBy:  map[uint32]health.NodeRefusal{},
-		outages:    outages{},
 		quit:       make(chan struct{}),
 	}
 	e.workers.work.L = &e.mu
@@ -234,7 +232,6 @@ func (e *Engine) Close() {
 	e.Egress.Close()
 	e.chains.Close()
 	e.Quotas.Close()
-	e.logOutages()
 }
 
 // webhookChanged applies a changed webhook, or all webhooks for 0, to lanes and endpoints.

@@ -18,17 +18,13 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	if !o.LaterInBatch {
 		health = ep.record(dl, o, result)
 	}
-	outage := o.State == relay.Dead && result.Class.Has(relay.ClassUnavailable) &&
-		e.outages.addDeadLetter(webhook.Ordinal, now)
 	checkDisable := result.sent && o.Error != "" && e.opt.DisableAfter > 0 &&
 		now.Sub(ep.disableCheckedAt) >= disableCheckEvery
 	if checkDisable {
 		ep.disableCheckedAt = now
 	}
 	e.mu.Unlock()
-	if outage {
-		e.watchOutage(webhook.Ordinal, outageQuiet)
-	}
+
 	if checkDisable {
 		dl.lane.d.maybeDisable(o, webhook, now)
 	}

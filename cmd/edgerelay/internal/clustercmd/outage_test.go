@@ -11,18 +11,18 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// logged returns the log entries that have a message.
-func logged(n *servertest.Node, message string) (lines []map[string]any) {
+// logged returns the log entries about a webhook that have a message.
+func logged(n *servertest.Node, webhook, message string) (lines []map[string]any) {
 	for line := range strings.Lines(n.Log()) {
 		var one map[string]any
-		if json.Unmarshal([]byte(line), &one) == nil && one["msg"] == message {
+		if json.Unmarshal([]byte(line), &one) == nil && one["msg"] == message && one["webhook"] == webhook {
 			lines = append(lines, one)
 		}
 	}
 	return lines
 }
 
-// If a receiver restarts, deliveries may fail. The log, doctor and the API report their number once, and the command
+// If a receiver restarts, deliveries may fail. The log, doctor and the API report that once, and the command
 // that they suggest replays all of them.
 func TestOutage(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
@@ -61,14 +61,11 @@ func TestOutage(t *testing.T) {
 			return len(n.Must(t, 200, "GET", "/api/webhooks/"+broken.ID+"/replay", "").IDs(t)) == lost+1
 		})
 
-		const message = "deliveries failed while their receiver was unavailable"
-		servertest.Eventually(t, "a line in the log", func() bool { return len(logged(n, message)) == 1 })
-		line := logged(n, message)[0]
-		if line["webhook"] != w.ID || line["deliveries"] != float64(lost) || !strings.HasSuffix(line["prevent"].(string), "edgerelay webhooks update "+w.ID+" --retry 1h") {
-			t.Errorf("logged %v", line)
-		}
+		const message = "deliveries have failed"
+		servertest.Eventually(t, "a line in the log", func() bool { return len(logged(n, w.ID, message)) == 1 })
+		line := logged(n, w.ID, message)[0]
 		replay := strings.Fields(line["replay"].(string))[1:]
-		clitest.Run(t, n.URL, "doctor").Want(t, 0, "7 deliveries to test failed from", "edgerelay "+strings.Join(replay, " ")+"\n", "2 attempts within a second outlasts a deploy of the receiver. To use one, run edgerelay webhooks update "+w.ID+" --retry 1h\n")
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, "7 deliveries to test failed from", "edgerelay webhooks replay "+w.ID+" --since ", "2 attempts within a second outlasts a deploy of the receiver. To use one, run edgerelay webhooks update "+w.ID+" --retry 1h\n")
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, "8 failed deliveries to test can be replayed. To see them, run edgerelay webhooks failures "+broken.ID+"\n")
 		clitest.Run(t, n.URL, replay...).Want(t, 0, "7")
 		rc.Wait(t, 1+lost)
@@ -78,7 +75,7 @@ func TestOutage(t *testing.T) {
 		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0); strings.Contains(s.Out, "failed from") {
 			t.Errorf("doctor after the replay:\n%s", s.Out)
 		}
-		if lines := logged(n, message); len(lines) != 1 {
+		if lines := logged(n, w.ID, message); len(lines) != 1 {
 			t.Errorf("logged %d times: %v", len(lines), lines)
 		}
 	})

@@ -7,7 +7,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
@@ -114,22 +113,4 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.At
 		a.announced[c.ConcernKey] = sizeOf(&c)
 	}
 	return nil
-}
-
-// reportStalled publishes webhook.failing for a webhook with too few attempts to raise it. webhook.recovered follows.
-func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts relay.Streak) error {
-	e := systemevent.Stalled(r.Registry, w, attempts, r.Clock.Now())
-	if e == nil {
-		return nil
-	}
-
-	row, err := metastate.LoadOutageReport(r.Metadata.View(), w.Ordinal)
-	if err != nil || row.DownSince != 0 {
-		return err
-	}
-
-	if err := r.publish(ctx, e, w.Ordinal, attempts.First); err != nil {
-		return err
-	}
-	return r.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, DownSince: attempts.First})
 }

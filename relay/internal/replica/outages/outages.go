@@ -1,6 +1,6 @@
 // Package outages tells tenants about outages of their webhooks without flooding them: one system event for all
-// deliveries of a webhook that fail within a few minutes, and one when the webhook works again. It also counts refused
-// events, and announces whatever else needs attention.
+// deliveries of a webhook that fail within a few minutes, and one when the webhook works again. It also logs outages,
+// counts refused events, and announces whatever else needs attention.
 //
 // The leader of the metadata group publishes these events for the whole cluster. It reads the failures and attempts
 // from the partitions, and records in the metadata which time each summary covers. The id of an event follows from that
@@ -53,6 +53,7 @@ type Reporter struct {
 	Options
 	Refused *Refused
 	wake    chan struct{}
+	log     *outageLog
 
 	mu   sync.Mutex
 	down map[uint32]int64 // since when webhooks are down, in unix ms, until it is in the metadata
@@ -68,6 +69,7 @@ func New(opt Options) *Reporter {
 		Options:   opt,
 		Refused:   newRefused(opt.Metadata),
 		wake:      make(chan struct{}, 1),
+		log:       &outageLog{Options: opt, failing: map[uint32]int64{}},
 		down:      map[uint32]int64{},
 		begun:     map[uint32]int64{},
 		published: map[uint32]int64{},
@@ -98,6 +100,8 @@ const (
 func (r *Reporter) Run(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
+
+	r.log.reset()
 	for {
 		select {
 		case <-ctx.Done():
@@ -111,6 +115,7 @@ func (r *Reporter) Run(ctx context.Context) {
 			if !r.Metadata.Leads() {
 				clear(r.begun)
 				clear(r.published)
+				r.log.reset()
 			} else if err := r.report(ctx); err != nil && ctx.Err() == nil {
 				r.Logger.Warn("failed to publish system events about failures; trying again", "error", err)
 			}
@@ -145,12 +150,38 @@ func (r *Reporter) put(ctx context.Context, c *metastate.PutOutageReport) error 
 	return err
 }
 
-// report publishes what is due.
+// reportStalled reports a webhook that needs a login, or has too few attempts to raise webhook.failing. Further calls
+// do nothing until it has recovered.
+func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts relay.Streak) error {
+	r.log.stalled(w, attempts)
+
+	e := systemevent.Stalled(r.Registry, w, attempts, r.Clock.Now())
+	if e == nil {
+		return nil
+	}
+
+	row, err := metastate.LoadOutageReport(r.Metadata.View(), w.Ordinal)
+	if err != nil || row.DownSince != 0 {
+		return err
+	}
+
+	if err := r.publish(ctx, e, w.Ordinal, attempts.First); err != nil {
+		return err
+	}
+	return r.put(ctx, &metastate.PutOutageReport{Webhook: w.Ordinal, DownSince: attempts.First})
+}
+
+// report logs and publishes what is due.
 func (r *Reporter) report(ctx context.Context) error {
 	if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format7) {
 		return nil
 	}
-	if err := r.beginSummaries(ctx); err != nil {
+
+	lastFailures := r.Events.LastFailures()
+	if err := r.log.round(lastFailures); err != nil {
+		return err
+	}
+	if err := r.beginSummaries(ctx, lastFailures); err != nil {
 		return err
 	}
 
@@ -200,9 +231,9 @@ func (r *Reporter) publishDue(ctx context.Context, all []due) error {
 }
 
 // beginSummaries records the windows that have ended.
-func (r *Reporter) beginSummaries(ctx context.Context) error {
+func (r *Reporter) beginSummaries(ctx context.Context, lastFailures map[uint32]int64) error {
 	now := r.Clock.Now()
-	for webhook, last := range r.Events.LastFailures() {
+	for webhook, last := range lastFailures {
 		w := r.Registry.Webhook(webhook)
 		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(r.Registry, w, failed) {
 			continue
