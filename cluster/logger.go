@@ -39,9 +39,11 @@ func isExpectedError(arg any) bool {
 //     If its own log no longer has an entry, it sends a snapshot.
 //   - The mesh reports an unreachable node once; raft would repeat it for every group.
 //   - Without a majority, each group repeats its election every second. The node itself reports that it waits for one.
+//   - After a handover, the previous leader may learn of the new term from a follower.
 var suppressed = []string{
 	"heartbeat timeout reached", "Election timeout reached", "no known peers, aborting election", "failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries", "failed to make requestVote RPC", "failed to contact",
 	"rejecting pre-vote request since we have a leader", "appendEntries rejected, sending older logs", "previous log term mis-match", "failed to get previous log",
+	"peer has newer term",
 }
 
 // lineWriter logs each line that hclog writes, at the line's level.

@@ -30,6 +30,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/server/internal/certreload"
+	"github.com/omnisales/edgerelay/relay/server/internal/logrepeat"
 )
 
 // Machine is what a node uses of the program and the machine that run it. Package servertest has one in memory.
@@ -225,8 +226,12 @@ func (n *Node) close() {
 func (n *Node) openLog() {
 	n.logLevel.Set(n.config.LogLevel.Level)
 	options := &slog.HandlerOptions{Level: &n.logLevel}
-	n.log = slog.New(slog.NewTextHandler(n.machine.Log, options))
+	var format slog.Handler = slog.NewTextHandler(n.machine.Log, options)
 	if n.config.LogFormat == "json" {
-		n.log = slog.New(slog.NewJSONHandler(n.machine.Log, options))
+		format = slog.NewJSONHandler(n.machine.Log, options)
 	}
+
+	handler := logrepeat.New(format)
+	n.onStop(handler.Close)
+	n.log = slog.New(handler)
 }

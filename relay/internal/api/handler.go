@@ -171,11 +171,17 @@ func requestID(given []byte) string {
 
 // log writes one line for the request. It omits query, headers and body, because they may contain secrets.
 func (r *call) log() {
-	status, level := r.Response.StatusCode(), slog.LevelDebug
-	// A health check that responds with 503 is not an error: the node may just be starting.
-	if status >= 500 && !(status == 503 && r.route != nil && r.route.healthCheck) {
+	status := r.Response.StatusCode()
+	level := slog.LevelDebug
+	switch {
+	case status == 503 && r.route != nil && r.route.healthCheck: // the node may just be starting
+	case status == 503:
+		// In an outage, every request ends here. Without details of the request, the log counts the line as repeated.
+		r.opt.Logger.Warn("answered a request with 503", "code", r.ErrorCode, "error", r.Cause)
+	case status >= 500:
 		level = slog.LevelError
 	}
+
 	if !r.opt.Logger.Enabled(context.Background(), level) {
 		return
 	}

@@ -89,7 +89,7 @@ func (r *call) releaseKey(a *metastate.IdempotencyRecord, failure error) error {
 		return failure
 	}
 	if err := r.opt.Idempotency.StoreResponse(context.Background(), a); err != nil {
-		r.opt.Logger.Warn("failed to store the response for an Idempotency-Key", "request_id", r.RequestID, "path", string(r.Path()), "error", err)
+		r.opt.Logger.Warn("failed to store the response for an Idempotency-Key", "route", r.route.path, "error", err)
 	}
 	return failure
 }

@@ -60,7 +60,8 @@ func (h Handler) recordRefusal(reason error) {
 		details = append(details, detail("earlier_refusals_not_recorded", strconv.Itoa(skipped)))
 	}
 
-	h.Logger.Warn("refused a sign-in", "name", h.Principal.Name, "address", h.ClientAddress(), "reason", *why.New)
+	h.Logger.Warn("refused a sign-in", "request_id", h.RequestID, "name", h.Principal.Name,
+		"address", h.ClientAddress(), "reason", *why.New)
 	h.record("session.refuse", details...)
 }
 
