@@ -111,7 +111,7 @@ func TestFilterTrials(t *testing.T) {
 			}
 		}
 		a := n.Must(t, 200, "PATCH", path, `{"filter":"data.nothing == 1"}`)
-		if len(a.Body.Warnings) != 1 || a.Body.Warnings[0].Code != "filter_fails" || !strings.Contains(a.Body.Warnings[0].Message, "has(data.nothing)") {
+		if len(a.Body.Warnings) != 2 || a.Body.Warnings[0].Code != "filter_fails" || !strings.Contains(a.Body.Warnings[0].Message, "has(data.nothing)") {
 			t.Errorf("warnings: %s", a.Raw)
 		}
 	})

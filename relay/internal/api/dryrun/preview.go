@@ -126,13 +126,7 @@ func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, change
 		return err
 	}
 
-	recent := eventtypes.Recent{Tenant: p.Tenant, Types: p.typesOf(current, changed)}
-	for _, w := range []*relay.Webhook{current, changed} {
-		subscriber := eventtypes.Subscriber{Events: w.Events, Channels: w.Channels, Customer: w.Customer}
-		recent.Subscribers = append(recent.Subscribers, subscriber)
-	}
-
-	warnings, err := recent.Each(ctx, p.Node.Partitions, func(e *relay.Event) error {
+	warnings, err := p.recentOf(current, changed).Each(ctx, p.Node.Partitions, func(e *relay.Event) error {
 		if e.Data == nil {
 			s.Skipped++
 		} else if err := p.compareEvent(ctx, s, before, after, e); err != nil {
@@ -147,14 +141,24 @@ func (p *Previewer) compare(ctx context.Context, s *PreviewJSON, current, change
 	return err
 }
 
+// recentOf selects the newest events that one of two webhooks subscribes to.
+func (h Runner) recentOf(a, b *relay.Webhook) *eventtypes.Recent {
+	recent := &eventtypes.Recent{Tenant: h.Tenant, Types: h.typesOf(a, b)}
+	for _, w := range []*relay.Webhook{a, b} {
+		subscriber := eventtypes.Subscriber{Events: w.Events, Channels: w.Channels, Customer: w.Customer}
+		recent.Subscribers = append(recent.Subscribers, subscriber)
+	}
+	return recent
+}
+
 func subscribes(w *relay.Webhook, e *relay.Event) bool {
 	return registry.Matches(w, e.Type, e.Channels, e.Customer)
 }
 
 // typesOf returns the event types to read for two webhooks. The type "" stands for all.
-func (p *Previewer) typesOf(a, b *relay.Webhook) (types []string) {
+func (h Runner) typesOf(a, b *relay.Webhook) (types []string) {
 	patterns := slices.Concat(a.Events, b.Events)
-	eventtypes.Of(p.Request).Of(a).Types.FindFirst(p.Tenant, func(t *catalogue.Type) bool {
+	eventtypes.Of(h.Request).Of(a).Types.FindFirst(h.Tenant, func(t *catalogue.Type) bool {
 		if slices.ContainsFunc(patterns, func(pattern string) bool { return catalogue.PatternMatches(pattern, t.Name) }) {
 			types = append(types, t.Name)
 		}

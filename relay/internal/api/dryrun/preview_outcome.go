@@ -84,21 +84,10 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 	if !subscribes(v.webhook, e) {
 		return &previewOutcome{Outcome: outcomeDropped, Reason: "the webhook does not subscribe to the event"}, nil
 	}
-	passes, filterErr := true, error(nil)
-	if v.filter != nil {
-		if err := v.Plugins.RunExclusive(ctx, v.Tenant, func() error {
-			passes, filterErr = events.MatchFilter(v.filter, e.Type, e.Data)
-			return nil
-		}); err != nil {
-			return nil, err
-		}
+	if dropped, err := v.applyFilter(ctx, e); dropped != nil || err != nil {
+		return dropped, err
 	}
-	switch {
-	case filterErr != nil:
-		return &previewOutcome{Outcome: outcomeDropped, Reason: "the filter fails: " + filterErr.Error(), errors: 1}, nil
-	case !passes:
-		return &previewOutcome{Outcome: outcomeDropped, Reason: "the filter does not match"}, nil
-	}
+
 	o := &previewOutcome{}
 	if err := v.runChain(ctx, e, attemptAt, &o.chain); err != nil {
 		return nil, err
@@ -124,6 +113,24 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 		o.Outcome = outcomeFailed
 	}
 	return o, nil
+}
+
+// applyFilter returns the outcome of an event that the filter drops, or nil if the event passes.
+func (v *previewVersion) applyFilter(ctx context.Context, e *relay.Event) (dropped *previewOutcome, err error) {
+	if v.filter == nil {
+		return nil, nil
+	}
+
+	err = v.Plugins.RunExclusive(ctx, v.Tenant, func() error {
+		switch passes, err := events.MatchFilter(v.filter, e.Type, e.Data); {
+		case err != nil:
+			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: "the filter fails: " + err.Error(), errors: 1}
+		case !passes:
+			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: "the filter does not match"}
+		}
+		return nil
+	})
+	return dropped, err
 }
 
 // pluginReason returns a reason with the plugin that gave it. An upload has no version yet.

@@ -127,6 +127,8 @@ func (h Handler) Create() error {
 		if err := p.runPlugins(ctx); err != nil {
 			return err
 		}
+
+		p.warnNoEvents(ctx)
 		return h.Succeed(200, p.result, p.warnings...)
 	})
 }

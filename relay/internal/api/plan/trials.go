@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
@@ -16,6 +17,8 @@ const (
 	maxPlanTrials = 50
 	// maxLoadedUploads limits the modules that a plan keeps loaded at once.
 	maxLoadedUploads = relay.MaxChain
+	// noEventsTime limits warnNoEvents for all webhooks together.
+	noEventsTime = 3 * time.Second
 )
 
 // runsFor reports whether an entry of a chain uses the file after its upload.
@@ -171,4 +174,14 @@ func (p *planner) addPreviews(ctx context.Context) error {
 		p.warn("", v.Warnings...)
 		return err
 	})
+}
+
+// warnNoEvents warns about new and changed webhooks that would get none of the recent events.
+func (p *planner) warnNoEvents(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, noEventsTime)
+	defer cancel()
+
+	for _, w := range p.webhooks {
+		p.warn(w.field, p.DryRuns.For(p.future).WarnNoEvents(ctx, w.before, w.after)...)
+	}
 }

@@ -116,7 +116,9 @@ func (h Handler) Create() error {
 	}
 	s.Secret = secret.Reveal()
 	h.SetETag(web.WebhookTag(stored))
-	return h.Succeed(201, s, in.Warnings...)
+
+	noEvents := h.DryRuns.For(h.Request).WarnNoEvents(context.Background(), nil, stored)
+	return h.Succeed(201, s, append(in.Warnings, noEvents...)...)
 }
 
 // change applies a change to the current version of the webhook. It retries if another node has changed the webhook in
@@ -176,6 +178,7 @@ func (h Handler) Update() error {
 	if w.Revision != before.Revision {
 		warnings = append(warnings, h.Problems.WarnOlderPlugins(w)...)
 	}
+	warnings = append(warnings, h.DryRuns.For(h.Request).WarnNoEvents(context.Background(), &before, w)...)
 	return h.show(w, warnings...)
 }
 

@@ -2673,7 +2673,8 @@ class Warning(TypedDict):
     "plugin_config_removed", "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept",
     "refresh_token_in_use", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
     "rules_not_previewed", "batch_not_previewed", "nested_array", "same_for_all_items", "not_pruned", "url_in_use",
-    "references_missing", "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing"]
+    "references_missing", "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing",
+    "no_recent_event_matches"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]

@@ -1,0 +1,124 @@
+package dryrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// selectionTime limits how long WarnNoEvents delays the response to a change.
+const selectionTime = time.Second
+
+// errSelected ends the search at the first event that the webhook would get.
+var errSelected = errors.New("the webhook gets an event")
+
+// selection describes recent events that a saved webhook would not get.
+type selection struct {
+	filtered     int    // it subscribes to them, but its filter drops them
+	unsubscribed int    // only its previous version subscribes to them
+	channel      string // of one of them; it differs only by case from a channel of the webhook
+}
+
+// WarnNoEvents warns if a change of filter, event types or channels leaves a webhook with none of the recent events.
+// before is nil for a new webhook. No plugins run. If the events can't be read now, there is no warning.
+func (h Runner) WarnNoEvents(ctx context.Context, before, after *relay.Webhook) []relay.Warning {
+	// A customer could find out hidden channels and data by trying settings.
+	mayRead := h.Principal.Customer == "" && h.Principal.Role.Allows(relay.RoleRead)
+	if !mayRead || !maySelectLess(before, after) || ctx.Err() != nil {
+		return nil
+	}
+
+	s, err := h.readSelection(ctx, before, after)
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+
+	w := relay.Warning{Code: "no_recent_event_matches"}
+	switch {
+	case s.filtered > 0:
+		w.Field = "filter"
+		w.Message = fmt.Sprintf("filter would have dropped all recent events of this webhook (%d checked); "+
+			"check its names and values, which are case-sensitive", s.filtered)
+	case s.channel != "":
+		w.Field = "channels"
+		w.Message = fmt.Sprintf("channels matches no recent event, but some have the channel %q; "+
+			"use the same upper and lower case", s.channel)
+	case s.unsubscribed > 0:
+		w.Field = "events"
+		if !slices.Equal(before.Channels, after.Channels) && len(after.Channels) > 0 {
+			w.Field = "channels"
+		}
+		w.Message = fmt.Sprintf("the webhook no longer subscribes to any of its recent events (%d checked); "+
+			"check its event types and channels", s.unsubscribed)
+	default:
+		return nil
+	}
+	return []relay.Warning{w}
+}
+
+func maySelectLess(before, after *relay.Webhook) bool {
+	if before == nil {
+		return after.Filter != "" || len(after.Channels) > 0
+	}
+	return before.Filter != after.Filter ||
+		!slices.Equal(before.Events, after.Events) || !slices.Equal(before.Channels, after.Channels)
+}
+
+// readSelection returns errSelected if the webhook would get one of the recent events.
+func (h Runner) readSelection(ctx context.Context, before, after *relay.Webhook) (s selection, err error) {
+	leave, err := h.EnterPreview()
+	if err != nil {
+		return s, err
+	}
+	defer leave()
+
+	ctx, cancel := context.WithTimeout(ctx, selectionTime)
+	defer cancel()
+
+	version, err := h.newVersion(&relay.Webhook{Filter: after.Filter}, nil)
+	if err != nil {
+		return s, err
+	}
+
+	// A new webhook is compared with the events of all channels and customers. Its own often have none yet, and a
+	// search for them would take all the time.
+	recent := h.recentOf(cmp.Or(before, &relay.Webhook{Store: after.Store, Events: after.Events}), after)
+	_, err = recent.Each(ctx, h.Node.Partitions, func(e *relay.Event) error {
+		switch {
+		case !subscribes(after, e):
+			s.addUnsubscribed(before, after, e)
+			return nil
+		case after.Filter == "":
+			return errSelected
+		case e.Data == nil: // erased
+			return nil
+		}
+
+		dropped, err := version.applyFilter(ctx, e)
+		if dropped == nil {
+			return cmp.Or(err, errSelected)
+		}
+		s.filtered++
+		return nil
+	})
+	return s, err
+}
+
+func (s *selection) addUnsubscribed(before, after *relay.Webhook, e *relay.Event) {
+	if before != nil {
+		s.unsubscribed++
+	}
+
+	for _, channel := range e.Channels {
+		similar := slices.ContainsFunc(after.Channels, func(own string) bool { return strings.EqualFold(own, channel) })
+		if similar && !slices.Contains(after.Channels, channel) {
+			s.channel = channel
+		}
+	}
+}
