@@ -95,7 +95,7 @@ func (f *findings) deletedFailures(deleted []client.DeletedFailures) {
 		}
 
 		why := whyDeleted[d.Reason]
-		message := fmt.Sprintf("%d failed %s deleted from %s to %s without a replay: %s",
+		message := fmt.Sprintf("%d unsent or failed %s deleted from %s to %s without a replay: %s",
 			d.Count, subject, timeText(d.Since), timeText(d.Until), why.text)
 		f.add("retention", Notice, message, why.remedy)
 	}

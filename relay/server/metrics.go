@@ -85,7 +85,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	count("attempt_seconds_total", "Time spent in attempts.")(s.AttemptSeconds)
 	count("deliveries_retried_total", "Failed attempts that were scheduled for a retry.")(float64(s.Retried))
 	count("deliveries_dead_total", "Failed deliveries: they have used up their attempts.")(float64(s.Dead))
-	deleted := count("failures_deleted_total", "Failed deliveries that were deleted although nobody had replayed them.", "reason")
+	deleted := count("failures_deleted_total", "Failed or unsent deliveries that were deleted without a replay.", "reason")
 	for reason, failures := range n.replicas.Retention.DeletedFailures() {
 		deleted(float64(failures), reason)
 	}

@@ -250,10 +250,13 @@ groups:
           summary: "The data of {{ $labels.instance }} stays above --retention-bytes"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelaydataoverlimit
       - alert: EdgerelayFailuresDeleted
-        expr: 'sum by (job, cluster, namespace, service, reason) (increase(edgerelay_failures_deleted_total[1h])) > 0'
+        # The failures of dead customers expire all the time. A tenant's own had their alert for the whole retention.
+        expr: >-
+          sum by (job, cluster, namespace, service, reason)
+          (increase(edgerelay_failures_deleted_total{reason="disk_space"}[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "About {{ $value | printf `%.0f` }} failed deliveries were deleted without a replay ({{ $labels.reason }})"
+          summary: "About {{ $value | printf `%.0f` }} failed or unsent deliveries were deleted for space"
           runbook_url: https://github.com/omnisales/edgerelay/blob/main/relay/docs/alerts.md#edgerelayfailuresdeleted
       - alert: EdgerelayDeliveriesPaused
         expr: 'max by (job, cluster, namespace, service) (edgerelay_deliveries_paused) == 1'

@@ -301,6 +301,7 @@ tests:
       - {series: 'up{job="edgerelay"}', values: '1x2016'}
       - {series: 'edgerelay_breakers{state="open"}', values: '1x2016'}
       - {series: 'edgerelay_attention{figure="customer_webhooks"}', values: '2x2016'}
+      - {series: 'edgerelay_failures_deleted_total{reason="retention"}', values: '0+1x2016'}
       - {series: 'edgerelay_publish_errors_total{reason="unauthorized"}', values: '0+1x2016'}
       - {series: 'edgerelay_inbound_requests_total{inbound="shop", result="no_signature"}', values: '0+1x2016'}
       - {series: 'edgerelay_inbound_requests_total{inbound="shop", result="accepted"}', values: '0+9x1440 12960x576'}

@@ -276,8 +276,8 @@ export interface Cluster {
    */
   deliveries_paused_since: string | null;
   /**
-   * Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last
-   * day.
+   * Failed or unsent deliveries that were deleted although nobody had replayed them, for each reason that occurred in
+   * the last day.
    */
   deleted_failures: DeletedFailures[];
   /**
@@ -304,6 +304,21 @@ export interface ClusterFinding {
   node?: string;
   /** The tenant that the finding is about, if any. */
   tenant?: string;
+}
+
+export interface Concern {
+  kind: 'receiver_down' | 'state' | 'failed_deliveries' | 'unsent_events' | 'late' | 'refused_events' |
+  'inbound_refused' | 'silence' | 'no_webhook' | 'customers' | 'limit' | 'advice';
+  /** Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended. */
+  severity: 'problem' | 'warning' | 'notice';
+  message: string;
+  /** What helps. It may be empty. */
+  remedy: string;
+  /** A sentence that ends with a command line. */
+  command?: string;
+  webhook_id?: string;
+  /** For `DELETE /api/attention/{id}`. */
+  dismiss_id?: string;
 }
 
 export interface ConfirmBackupRequest {
@@ -993,6 +1008,11 @@ export interface ListAuditQuery {
   until?: string | Date | number;
 }
 
+export interface ListConcernsQuery {
+  /** `false` leaves out the states, limits and deliveries of single webhooks, which is faster. */
+  webhooks?: boolean;
+}
+
 export interface ListCustomersQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
@@ -1103,6 +1123,8 @@ export interface ListProblemsQuery {
   webhook_id?: string;
   /** List the webhooks that wait for a limit instead. */
   limited?: boolean;
+  /** Leave out the problems that customers have to solve. */
+  own?: boolean;
 }
 
 export interface ListQuery {
@@ -2004,7 +2026,7 @@ export interface RefusedEvents {
 
 export interface RefusedEventsReason {
   reason: 'data' | 'event_type' | 'invalid' | 'too_large' | 'id_conflict' | 'key' | 'signature' | 'not_stored' |
-  'unknown_key' | 'overloaded' | 'unavailable';
+  'unknown_key' | 'unknown_endpoint' | 'overloaded' | 'unavailable';
   /** The reason in words, with the key or inbound endpoint of the last event. */
   message: string;
   count: number;
@@ -2566,13 +2588,20 @@ export interface Totals {
 }
 
 export interface TotalsAttention {
-  /** The number of webhooks that `GET /api/problems` lists. */
+  /**
+   * The number of webhooks that `GET /api/problems?own=true` lists. The figures of deliveries and unsent events cover
+   * only these.
+   */
   webhooks: number;
+  /** Customers' webhooks with a problem of their own. They need attention only if many fail together. */
+  customer_webhooks?: number;
+  /** Steady flows that have stopped, and shops whose events reach no webhook. */
+  silent_flows?: number;
   /** Failed deliveries that were not replayed. */
   failed_deliveries: number;
   /** Whether anything here needs attention. */
   needed?: boolean;
-  /** The count of `GET /api/refused-events`. */
+  /** The events of `GET /api/refused-events` that need attention. */
   refused_events?: number;
   /** The sum of the unsent events of all webhooks. */
   unsent_events?: number;
@@ -2591,6 +2620,8 @@ export interface TotalsAttentionStore {
   webhooks: number;
   failed_deliveries: number;
   refused_events?: number;
+  customer_webhooks?: number;
+  silent_flows?: number;
   unsent_events?: number;
   late_webhooks?: number;
   late_since?: string | null;
@@ -3867,10 +3898,31 @@ export class Routes extends Caller {
   }
 
   /**
+   * List what needs attention.
+   *
+   * Lists all concerns of the tenant with their remedies, the most severe first. The overview, `edgerelay doctor` and
+   * the alerts show this judgement.
+   */
+  listConcerns(query?: ListConcernsQuery, options?: CallOptions): Promise<Concern[]> {
+    return this.one('GET', '/api/attention', {query}, options, Array.isArray);
+  }
+
+  /**
+   * Dismiss a silence.
+   *
+   * Says that a flow has stopped, or reaches no webhook, on purpose. It is reported again if it returns and stops once
+   * more.
+   */
+  dismissConcern(id: string, options?: CallOptions): Promise<DismissedEvents> {
+    return this.one('DELETE', path`/api/attention/${id}`, {}, options);
+  }
+
+  /**
    * Count refused events.
    *
    * Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as one.
-   * A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and `unavailable`.
+   * A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `unknown_endpoint`, `overloaded` and
+   * `unavailable`.
    */
   getRefusedEvents(options?: CallOptions): Promise<RefusedEvents> {
     return this.one('GET', '/api/refused-events', {}, options);

@@ -21,7 +21,7 @@ func TestDeletedFailuresLeaveATrace(t *testing.T) {
 		if want := `edgerelay_failures_deleted_total{reason="retention"} 1`; !strings.Contains(n.Metrics(t), want) {
 			t.Errorf("the metrics lack %s", want)
 		}
-		clitest.Run(t, n.Restart().URL, "doctor").Want(t, 0, "1 failed delivery was deleted", "older than --retention")
+		clitest.Run(t, n.Restart().URL, "doctor").Want(t, 0, "1 unsent or failed delivery was deleted", "older than --retention")
 	})
 }
 

@@ -222,7 +222,7 @@ components:
         availability: {type: string, description: "A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0."}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
-        deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
+        deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed or unsent deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last day."}
         exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with tenants first."}
         secret_key_id: {type: string, description: The id of the key in secret.key that encrypts secrets. It is not secret.}
         last_backup_at: {type: [string, 'null'], format: date-time, description: "When the last confirmed backup began; null if there is none."}

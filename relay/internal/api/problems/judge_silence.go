@@ -49,7 +49,7 @@ func (s *Service) silenceConcern(silence relay.Silence) relay.Concern {
 		c.Silent = 1
 	case relay.SilenceYoung:
 		c.Severity = relay.ConcernWarning
-		c.Text += " The flow is new, so this may be the end of an import."
+		c.Text += " The flow is new, so this may be closing time or the end of an import."
 	default:
 		c.Severity = relay.ConcernNotice
 	}

@@ -17,20 +17,20 @@ elif TYPE_CHECKING:
     from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
-"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "ConfirmBackupRequest",
+"BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "Concern", "ConfirmBackupRequest",
 "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
 "DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
 "DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
 "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
 "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt",
 "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
-"ListAttemptsQuery", "ListAuditQuery", "ListCustomersQuery", "ListEventsQuery", "ListExpiriesQuery",
-"ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery",
-"ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan",
-"PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound", "PlannedPlugin",
-"Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats",
-"PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
+"ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListEventsQuery",
+"ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
+"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition",
+"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition",
+"Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound",
+"PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun",
+"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
 "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery", "Problem",
 "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
 "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
@@ -322,8 +322,8 @@ class Cluster(TypedDict):
     restored cluster this is the time of the backup.
     """
     deleted_failures: list[DeletedFailures]
-    """Failed deliveries that were deleted although nobody had replayed them, for each reason that occurred in the last
-    day.
+    """Failed or unsent deliveries that were deleted although nobody had replayed them, for each reason that occurred in
+    the last day.
     """
     exceeded_shares: list[ExceededShare]
     """The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500,
@@ -348,6 +348,21 @@ class ClusterFinding(TypedDict):
     """The node that the finding is about, if any."""
     tenant: NotRequired[str]
     """The tenant that the finding is about, if any."""
+
+
+class Concern(TypedDict):
+    kind: Literal["receiver_down", "state", "failed_deliveries", "unsent_events", "late", "refused_events",
+    "inbound_refused", "silence", "no_webhook", "customers", "limit", "advice"]
+    severity: Literal["problem", "warning", "notice"]
+    """Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended."""
+    message: str
+    remedy: str
+    """What helps. It may be empty."""
+    command: NotRequired[str]
+    """A sentence that ends with a command line."""
+    webhook_id: NotRequired[str]
+    dismiss_id: NotRequired[str]
+    """For `DELETE /api/attention/{id}`."""
 
 
 class ConfirmBackupRequest(TypedDict):
@@ -1019,6 +1034,11 @@ class ListAuditQuery(TypedDict):
     """Only rows up to this time, as RFC 3339 or Unix seconds."""
 
 
+class ListConcernsQuery(TypedDict):
+    webhooks: NotRequired[bool]
+    """`false` leaves out the states, limits and deliveries of single webhooks, which is faster."""
+
+
 class ListCustomersQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
@@ -1124,6 +1144,8 @@ class ListProblemsQuery(TypedDict):
     """Only this webhook."""
     limited: NotRequired[bool]
     """List the webhooks that wait for a limit instead."""
+    own: NotRequired[bool]
+    """Leave out the problems that customers have to solve."""
 
 
 class ListQuery(TypedDict):
@@ -1975,7 +1997,7 @@ class RefusedEvents(TypedDict):
 
 class RefusedEventsReason(TypedDict):
     reason: Literal["data", "event_type", "invalid", "too_large", "id_conflict", "key", "signature", "not_stored",
-    "unknown_key", "overloaded", "unavailable"]
+    "unknown_key", "unknown_endpoint", "overloaded", "unavailable"]
     message: str
     """The reason in words, with the key or inbound endpoint of the last event."""
     count: int
@@ -2504,13 +2526,19 @@ class Totals(TypedDict):
 
 class TotalsAttention(TypedDict):
     webhooks: int
-    """The number of webhooks that `GET /api/problems` lists."""
+    """The number of webhooks that `GET /api/problems?own=true` lists. The figures of deliveries and unsent events cover
+    only these.
+    """
+    customer_webhooks: NotRequired[int]
+    """Customers' webhooks with a problem of their own. They need attention only if many fail together."""
+    silent_flows: NotRequired[int]
+    """Steady flows that have stopped, and shops whose events reach no webhook."""
     failed_deliveries: int
     """Failed deliveries that were not replayed."""
     needed: NotRequired[bool]
     """Whether anything here needs attention."""
     refused_events: NotRequired[int]
-    """The count of `GET /api/refused-events`."""
+    """The events of `GET /api/refused-events` that need attention."""
     unsent_events: NotRequired[int]
     """The sum of the unsent events of all webhooks."""
     late_webhooks: NotRequired[int]
@@ -2528,6 +2556,8 @@ class TotalsAttentionStore(TypedDict):
     webhooks: int
     failed_deliveries: int
     refused_events: NotRequired[int]
+    customer_webhooks: NotRequired[int]
+    silent_flows: NotRequired[int]
     unsent_events: NotRequired[int]
     late_webhooks: NotRequired[int]
     late_since: NotRequired[str | None]
@@ -3623,12 +3653,28 @@ class Routes(Runner):
         """
         return self._each(self._pages("/api/expiries", query=query))
 
+    def list_concerns(self, **query: Unpack[ListConcernsQuery]) -> list[Concern]:
+        """List what needs attention.
+
+        Lists all concerns of the tenant with their remedies, the most severe first. The overview, `edgerelay doctor`
+        and the alerts show this judgement.
+        """
+        return cast("list[Concern]", self._run(self._one("GET", "/api/attention", query=query, shape=list)))
+
+    def dismiss_concern(self, id: str, /) -> DismissedEvents:
+        """Dismiss a silence.
+
+        Says that a flow has stopped, or reaches no webhook, on purpose. It is reported again if it returns and stops
+        once more.
+        """
+        return cast("DismissedEvents", self._run(self._one("DELETE", path("/api/attention/{id}", id))))
+
     def get_refused_events(self) -> RefusedEvents:
         """Count refused events.
 
         Counts the tenant's events that any node has refused, by reason. A batch that was refused as a whole counts as
-        one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `overloaded` and
-        `unavailable`.
+        one. A count ends 24 hours after its last refusal, or 15 minutes for `unknown_key`, `unknown_endpoint`,
+        `overloaded` and `unavailable`.
         """
         return cast("RefusedEvents", self._run(self._one("GET", "/api/refused-events")))
 
@@ -4140,6 +4186,12 @@ class AsyncRoutes(AsyncRunner):
 
     def list_expiries(self, **query: Unpack[ListExpiriesQuery]) -> AsyncGenerator[Expiry, None]:
         return self._each(self._pages("/api/expiries", query=query))
+
+    async def list_concerns(self, **query: Unpack[ListConcernsQuery]) -> list[Concern]:
+        return cast("list[Concern]", await self._run(self._one("GET", "/api/attention", query=query, shape=list)))
+
+    async def dismiss_concern(self, id: str, /) -> DismissedEvents:
+        return cast("DismissedEvents", await self._run(self._one("DELETE", path("/api/attention/{id}", id))))
 
     async def get_refused_events(self) -> RefusedEvents:
         return cast("RefusedEvents", await self._run(self._one("GET", "/api/refused-events")))
