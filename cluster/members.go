@@ -112,6 +112,9 @@ func (g *Group) AddVoter(ctx context.Context, server string) error {
 
 // Demote takes the vote from a server other than the leader. The server keeps its replica.
 func (g *Group) Demote(ctx context.Context, server string) error {
+	if server == g.ServerID() {
+		return errors.New("a leader does not demote itself: transfer the leadership first")
+	}
 	return g.changeMembers(ctx, func(timeout time.Duration) raft.IndexFuture {
 		return g.raft.DemoteVoter(raft.ServerID(server), 0, timeout)
 	})

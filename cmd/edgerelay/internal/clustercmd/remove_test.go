@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -92,8 +93,11 @@ func TestVotersDependOnNoZoneFromThreeNodesToSixAndBack(t *testing.T) {
 
 		c.remove(t, "b2") // leaves four voters, two of them in zone a
 		c.waitAdvice(t, "")
+		<-time.After(time.Minute)
 
-		c.remove(t, "a2")
-		c.waitAdvice(t, "")
+		c.nodes["a1"].Kill()
+		c.nodes["a2"].Kill()
+		<-time.After(10 * time.Second)
+		c.nodes["b1"].Subscribe(t, "https://example.com", "")
 	})
 }

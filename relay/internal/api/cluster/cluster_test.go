@@ -23,14 +23,14 @@ func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 		{"a,b,c,a", "123", "123", ""},
 		{"a,b,a", "123", "123", "^zone a .1, 3.*metadata.*add a node in a third zone"},
 		{"a,b,b,c", "123", "124", "^zone b .2, 3.*metadata.*cluster remove 3"},
-		{"a,b,c,a,a", "12345", "123", "^zone a .*metadata.*add a node in another zone"},
-		{"a,b,c,a,a,b,a", "12345", "123", "^zone a .*metadata.*cluster remove 5"},
+		{"a,b,c,a,a", "12345", "12345", "^zone a .*metadata.*add a node in another zone"},
+		{"a,b,c,a,a,b,a", "12345", "12345", "^zone a .*metadata.*cluster remove 5"},
 		{"a,b,c,a", "123", "124", "^zone a .*1 of 1 partitions.*wait until"},
 		{"a,b,c,d", "1234", "123", ""},
-		{"a,b,c,a", "1234", "123", "^zone a .1, 4. holds half.*add a node in another zone$"},
+		{"a,b,c,a", "1234", "123", ""},
 		{"a,b,a,b", "1234", "123", "^zone a .*third zone.*zone b .*third zone$"},
 		{"a,b,c,a", "123", "1234", "^zone a .*1 of 1 partitions.*add a node in another zone$"},
-		{"a,b,c,a", "1234", "1234", "^zone a .*metadata.*add a node in another zone$"},
+		{"a,b,c,a", "1234", "1234", "^zone a .1, 4. holds half.*add a node in another zone$"},
 	} {
 		var nodes []relay.NodeStatus
 		for i, zone := range strings.Split(c.zones, ",") {

@@ -62,6 +62,13 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []clie
 	delete(zones, "")
 
 	voters := metadataVoters(nodes)
+	votingZones := 0
+	for _, zone := range zones {
+		votingZones += min(1, len(inZone(voters, zone)))
+	}
+	// Within seconds, the leader reduces such voters to one in each of three zones (placement.ChooseVoters).
+	repairsItself := votingZones >= 3 && placed.WantedReplicas() < 5
+
 	for _, name := range slices.Sorted(maps.Keys(zones)) {
 		zone := zones[name]
 		partitions := 0
@@ -73,7 +80,7 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []clie
 
 		var risk, advice string
 		switch {
-		case dependsOn(voters, zone):
+		case dependsOn(voters, zone) && !repairsItself:
 			risk = "a majority"
 			if 2*len(inZone(voters, zone)) == len(voters) {
 				risk = "half of the votes"

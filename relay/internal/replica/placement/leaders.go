@@ -143,17 +143,17 @@ func ChooseVoters(nodes []Node, replicas int, now []string) []string {
 	if p.surviveZoneLoss(few) {
 		return few
 	}
-	if spread := p.onePerZone(few); len(spread) == 3 {
-		return spread
+	if spread := p.onePerZone(few); len(spread) >= 3 {
+		return spread[:3]
 	}
 	return all
 }
 
-// onePerZone returns the first healthy voter of each zone.
+// onePerZone returns the first voter of each named zone that is fit to lead.
 func (p *plan) onePerZone(voters []string) (spread []string) {
 	zones := map[string]bool{}
 	for _, id := range voters {
-		if n := p.nodes[id]; n.Healthy && !zones[n.Zone] {
+		if n := p.nodes[id]; n.Healthy && !n.SetAside && n.Zone != "" && !zones[n.Zone] {
 			zones[n.Zone] = true
 			spread = append(spread, id)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 const (
@@ -261,6 +262,10 @@ func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placeme
 		if n.Voter && !slices.Contains(voting, n.Node) {
 			voting = append(voting, n.Node)
 		}
+	}
+
+	if !r.Metadata.FormatActive(state.Format10) {
+		replicas = 5 // keeps all voters, because a leader of 0.4.0 would give the votes back
 	}
 	voting = placement.ChooseVoters(candidates, replicas, voting)
 	for _, n := range candidates {
