@@ -114,7 +114,7 @@ type RefusedEvents struct {
 }
 
 // refusalPause ends a run of refusals. It is part of the command format.
-const refusalPause = 90 * time.Second
+const refusalPause = 150 * time.Second
 
 // Plus adds further refusals with the same tenant and reason. The count starts again if it had ended before them.
 func (r RefusedEvents) Plus(next RefusedEvents) RefusedEvents {

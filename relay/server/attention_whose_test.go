@@ -112,7 +112,7 @@ func TestUnknownURLRaisesAnAlarmIfItTakesThePlaceOfOrders(t *testing.T) {
 		sendForNineMinutes()
 		wantConcerns(t, n, "warning refused_events")
 
-		<-time.After(time.Minute)
+		<-time.After(2 * time.Minute)
 		n.PublishOrder(t)
 		sendForNineMinutes()
 		wantConcerns(t, n, "problem refused_events")

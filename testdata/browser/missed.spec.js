@@ -113,7 +113,7 @@ test('the overview lists strangers and customers, and alarms about a shop withou
 
   for (let order = 0; order < 25; order++) await page.request.post(`/in/${shop.id}?token=${secret}`, {data: {order}});
   const alarm = page.getByRole('region', {name: 'Needs attention'});
-  await expect(alarm).toContainText('Events of shop.* reach no webhook.', {timeout: 40000});
+  await expect(alarm).toContainText('Events of shop.* reach no webhook', {timeout: 40000});
   await look(page, 'no-webhook');
 
   await alarm.getByRole('button', {name: 'Dismiss'}).click();

@@ -52,6 +52,11 @@ func checkOf(concern *client.Concern) string {
 
 // problemsOfOlderNode reports what needs attention on a node of 0.4.0, which lists no concerns.
 func (c *tenantCheck) problemsOfOlderNode(ctx context.Context) error {
+	for _, w := range c.stopped {
+		label, reason := cli.StateOf(w)
+		c.add("webhook "+w.ID, "warning", "%s (%s): %s %s", w.Name, label, reason, w.State.Advice)
+	}
+
 	for p, err := range c.ListProblems(ctx) {
 		if err != nil {
 			return err

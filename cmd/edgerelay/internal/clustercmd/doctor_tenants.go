@@ -21,6 +21,7 @@ type tenantCheck struct {
 	found       findings
 	all, active int             // webhooks
 	plugins     map[string]bool // the plugins of the webhooks, such as cents or cents@2
+	stopped     []*client.Webhook
 	forbidden   bool
 	failed      bool
 }
@@ -136,6 +137,8 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 		}
 		if label, _ := cli.StateOf(w); label == "active" {
 			c.active++
+		} else if w.State.Name == "paused" || w.State.Name == "switched_off" {
+			c.stopped = append(c.stopped, w)
 		}
 	}
 }

@@ -66,8 +66,11 @@ func maySelectLess(before, after *relay.Webhook) bool {
 	if before == nil {
 		return after.Filter != "" || len(after.Channels) > 0
 	}
-	return before.Filter != after.Filter ||
-		!slices.Equal(before.Events, after.Events) || !slices.Equal(before.Channels, after.Channels)
+
+	newFilter := after.Filter != "" && after.Filter != before.Filter
+	fewerTypes := slices.ContainsFunc(before.Events, func(t string) bool { return !slices.Contains(after.Events, t) })
+	otherChannels := len(after.Channels) > 0 && !slices.Equal(before.Channels, after.Channels)
+	return newFilter || fewerTypes || otherChannels
 }
 
 // readSelection returns errSelected if the webhook would get one of the recent events.

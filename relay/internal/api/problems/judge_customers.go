@@ -26,7 +26,7 @@ const (
 func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
 	byTenant := map[uint32][]*Problem{}
 	for _, p := range found {
-		if !p.isOwn() {
+		if !p.isOwn() || !p.isAllOwn() && p.fails() {
 			byTenant[p.Webhook.Store] = append(byTenant[p.Webhook.Store], p)
 		}
 	}
@@ -54,13 +54,14 @@ func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
 	return all
 }
 
+func (p *Problem) fails() bool { return p.severity == severityProblem || p.LateSince != 0 }
+
 // failingSince returns when the trouble of each customer began, in unix ms and in ascending order. It leaves out
 // webhooks that are stopped, or only have failures from the past.
 func failingSince(problems []*Problem) []int64 {
 	byCustomer := map[string]int64{}
 	for _, p := range problems {
-		fails := p.severity == severityProblem || p.LateSince != 0
-		if fails && p.Webhook.HeldBy() == "" {
+		if p.fails() && p.Webhook.HeldBy() == "" {
 			since := cmp.Or(partitionstate.Earliest(p.attempts.First, p.LateSince), p.Since)
 			byCustomer[p.Webhook.Customer] = max(byCustomer[p.Webhook.Customer], since)
 		}
@@ -94,7 +95,7 @@ func (s *Service) countFailingTogether(tenant uint32, starts []int64) int {
 func (s *Service) countCustomers(tenant uint32) int {
 	customers := map[string]bool{}
 	for _, ordinal := range s.Registry.OfTenant(tenant).Ordinals {
-		if w := s.Registry.Webhook(ordinal); w != nil && w.Customer != "" && w.Active {
+		if w := s.Registry.Webhook(ordinal); w != nil && w.Customer != "" && w.HeldBy() == "" {
 			customers[w.Customer] = true
 		}
 	}

@@ -56,7 +56,7 @@ func (s *Service) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) 
 			continue
 		case r.Reason != reasonSignature && (reason.counts == countLong || blocking[r]):
 			c.Refused = r.Count
-		case goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
+		case c.Unowned && goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
 			c.Severity = relay.ConcernWarning
 		default:
 			c.Severity = relay.ConcernNotice

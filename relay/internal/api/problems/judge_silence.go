@@ -28,10 +28,10 @@ func (s *Service) silenceConcern(silence relay.Silence) relay.Concern {
 	since := TimeInText(silence.Since)
 
 	switch w := s.Registry.Webhook(silence.Webhook); {
-	case silence.Kind == relay.SilenceUnwanted, silence.Kind == relay.SilenceUnconnected:
+	case silence.Kind.Unmatched():
 		c.Kind = kindNoWebhook
-		c.Text = fmt.Sprintf("Events of %s reach no webhook.", silence.Type)
-		c.Remedy = "Compare the event types and channels of your webhooks with these events, then resend them."
+		c.Text = fmt.Sprintf("Events of %s reach no webhook: at least %d since %s.", silence.Type, silence.Count, since)
+		c.Remedy = "Check that a webhook with their type and channel is switched on, then resend them."
 	case w != nil:
 		c.Subject = w.ID + " " + silence.Type
 		c.Text = fmt.Sprintf("%s has got no %s since %s, although these events are still published. "+

@@ -1,7 +1,6 @@
 package problems
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -135,10 +134,16 @@ var acceptedQuery = query.Define("problems.accepted",
 	func(s query.Source, runs []relay.RefusedEvents) (_ []accepted, err error) {
 		all := make([]accepted, len(runs))
 		for i, r := range runs {
-			tenant := cmp.Or(r.Tenant, partitionstate.AllTenants)
+			tenant := r.Tenant
+			lately := r.Last - refusalsLast.Milliseconds()
+			if tenant == noTenant { // a stranger who has come all day is no alarm at night
+				tenant = partitionstate.AllTenants
+				lately = min(lately, r.RunSince+partitionstate.StatsBucketMS)
+			}
+
 			all[i].Before, err = hasAccepted(s, tenant, r.RunSince-refusalsLast.Milliseconds(), r.RunSince)
 			if err == nil {
-				all[i].Lately, err = hasAccepted(s, tenant, r.Last-refusalsLast.Milliseconds(), r.Ends)
+				all[i].Lately, err = hasAccepted(s, tenant, lately, r.Ends)
 			}
 			if err != nil {
 				return nil, err

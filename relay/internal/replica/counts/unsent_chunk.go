@@ -13,6 +13,8 @@ import (
 type chunkCount struct {
 	relay.Unsent
 	events big.Int // a bit for each event, at its place in the chunk
+	// needsDetails is set if a drop may be from before format 10, so that only the details of its attempt record it.
+	needsDetails bool
 }
 
 // audience is a tenant's own webhooks, or those of one of its customers.
@@ -104,6 +106,14 @@ func (c *Counts) countEvent(
 		n := counts[w.Ordinal]
 		n.Unsent = n.Plus(one)
 		n.events.SetBit(&n.events, int(e.Sequence%chunkEvents), 1)
+
+		if one.PluginFailed > 0 && !n.needsDetails {
+			drop, err := partitionstate.LoadDrop(r, e, w.Ordinal)
+			if err != nil {
+				return err
+			}
+			n.needsDetails = drop.At == e.AcceptedAt
+		}
 	}
 	return nil
 }

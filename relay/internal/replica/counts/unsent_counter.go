@@ -149,7 +149,7 @@ func (c *unsentCounter) follow(r state.Reader) error {
 	if evicted || status.ExpiredThrough != c.status.ExpiredThrough {
 		for chunk, counts := range c.chunks {
 			for webhook, n := range counts {
-				mayLackDetails := evicted && n.PluginFailed > 0 // which drops from before format 10 need
+				mayLackDetails := evicted && n.needsDetails
 				if chunk <= status.Deleted().Bodies/chunkEvents || mayLackDetails {
 					c.mark(chunk, webhook)
 				}

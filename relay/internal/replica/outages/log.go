@@ -27,6 +27,7 @@ type outageLog struct {
 	mu           sync.Mutex       // guards the following fields
 	failing      map[uint32]int64 // since when the logged webhooks fail, unix ms
 	lastFailures map[uint32]int64 // of the previous round; nil before a leader's first one
+	loggedAt     map[uint32]int64 // of the last failure that got a line, unix ms
 	previous     time.Time        // of the previous round or reset
 }
 
@@ -56,6 +57,7 @@ func (l *outageLog) round(lastFailures map[uint32]int64) error {
 	now := l.Clock.Now()
 	takesOver := l.lastFailures == nil
 	if takesOver { // these may have ended while no node was leading
+		l.loggedAt = map[uint32]int64{}
 		err := metastate.OutageReports(l.Metadata.View(), func(row *metastate.OutageReport) {
 			if row.DownSince != 0 {
 				l.failing[row.Webhook] = row.DownSince
@@ -106,13 +108,15 @@ func isFailing(w *relay.Webhook, s relay.Streaks, now time.Time) bool {
 	return (a.Dead || lasts) && now.Sub(time.UnixMilli(max(a.First, s.SucceededAt))) >= failingAfter
 }
 
-// logNewFailures logs the first failed delivery after a window without any. This covers outages that are shorter than
+// logNewFailures logs a webhook's failed deliveries once in a window. This covers outages that are shorter than
 // failingAfter, such as a restart of the receiver.
 func (l *outageLog) logNewFailures(lastFailures map[uint32]int64) {
 	since := l.previous.Add(-commitDelay).UnixMilli()
 	for webhook, last := range lastFailures {
-		isFirst := last >= since && last-l.lastFailures[webhook] > window.Milliseconds()
+		isNew := last >= since && last > l.lastFailures[webhook]
+		isFirst := isNew && last-l.loggedAt[webhook] > window.Milliseconds()
 		if w := l.Registry.Webhook(webhook); w != nil && isFirst && l.failing[webhook] == 0 {
+			l.loggedAt[webhook] = last
 			l.write(w, "deliveries have failed", since, l.replay(w, since)...)
 		}
 	}
