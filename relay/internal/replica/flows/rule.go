@@ -1,6 +1,7 @@
 package flows
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -72,20 +73,21 @@ func (s series) levelBefore(w window) int {
 	return median(counts)
 }
 
-// levelDuring returns the events per window in a period, or 0 if the flow was not steady then. The windows overlap, so
+// levelDuring returns the events per window in a period, and whether the flow was steady. The windows overlap, so
 // that a pause is found wherever it begins.
-func (s series) levelDuring(period window, scale int) int {
+func (s series) levelDuring(period window, scale int) (level int, steady bool) {
 	var counts []int
 	for from := period.From; from+scale <= period.End; from++ {
 		counts = append(counts, s.sum(window{from, from + scale}))
 	}
 
+	if len(counts) < hour { // most of the period has expired
+		return 0, false
+	}
+
 	// One window in twelve may be thin, because even a busy flow has some by chance.
 	slices.Sort(counts)
-	if len(counts) < hour || counts[0] < fewestEvents || counts[len(counts)/12] < enoughEvents {
-		return 0
-	}
-	return median(counts)
+	return median(counts), counts[0] >= fewestEvents && counts[len(counts)/12] >= enoughEvents
 }
 
 func median(sorted []int) int { return sorted[len(sorted)/2] }
@@ -116,37 +118,50 @@ func (s series) burstSize(period window, scale, level int) float64 {
 type habit struct {
 	activeDays, steadyDays       int
 	activeWeekAgo, steadyWeekAgo bool
-	level                        int     // events per window on a steady day
-	burstSize                    float64 // on a steady day
+	level                        float64 // events per window
+	burstSize                    float64
 }
 
 func (s series) habitAt(w window, firstKept int) (h habit) {
-	var levels []int
-	var noise float64
+	var days, weights, bursts float64
 	for _, period := range w.earlierDays() {
 		period.From = max(period.From, firstKept)
 		active := s.sum(period) > 0
-		level := s.levelDuring(period, w.length())
+		level, steady := s.levelDuring(period, w.length())
 		if active {
 			h.activeDays++
 		}
-		if level > 0 {
-			levels = append(levels, level)
-			noise += s.burstSize(period, w.length(), level) / float64(level)
+		if steady {
+			h.steadyDays++
 		}
 
 		// The last period is the one a week ago.
 		h.activeWeekAgo = active
-		h.steadyWeekAgo = level > 0
+		h.steadyWeekAgo = steady
+
+		// Quiet days weigh more, so a sale changes little. Days with gaps count too, or bursts would look too small.
+		if level >= enoughEvents {
+			days++
+			weights += 1 / float64(level)
+			bursts += s.burstSize(period, w.length(), level) / float64(level)
+		}
 	}
 
-	if len(levels) > 0 {
-		slices.Sort(levels)
-		h.steadyDays = len(levels)
-		h.level = levels[(len(levels)-1)/2]
-		h.burstSize = noise / float64(len(levels)) * float64(h.level)
+	if days > 0 {
+		h.level = days / weights
+		h.burstSize = bursts / weights
 	}
 	return h
+}
+
+// reliable reports whether a window is practically never empty by chance.
+func (h habit) reliable() bool {
+	// With 12 bursts on average, one window in 160,000 is empty. Batches get a margin, because their size is a guess.
+	bursts := 12.0
+	if h.burstSize > 2 {
+		bursts = 18
+	}
+	return h.steadyDays >= 2 && h.level >= bursts*h.burstSize
 }
 
 // suspect reports whether judge may find a silence. It needs only w.recent() and the window a week before w.
@@ -161,17 +176,15 @@ func (s series) suspect(w window) bool {
 // w.earlierDays(). The statistics begin at the bucket firstKept.
 func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) {
 	h := s.habitAt(w, firstKept)
+	usual := int(math.Round(h.level))
 	before := s.levelBefore(w)
-
-	// A window with 12 bursts on average is empty once in 160,000 times.
-	reliable := h.steadyDays >= 2 && float64(h.level) >= 12*h.burstSize
 
 	if before == 0 {
 		// The flow didn't start. Today gives no evidence, so this takes most days, and a level that leaves room for the
 		// end of a sale.
-		expected := h.steadyWeekAgo && h.steadyDays >= 4 && float64(h.level) >= 20*max(h.burstSize, 1)
+		expected := h.steadyWeekAgo && h.steadyDays >= 4 && h.level >= 20*max(h.burstSize, 1)
 		if expected {
-			return relay.SilenceStopped, h.level
+			return relay.SilenceStopped, usual
 		}
 		return "", 0
 	}
@@ -183,12 +196,12 @@ func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) 
 	switch {
 	case h.activeDays < 2:
 		return relay.SilenceYoung, before
-	case !reliable, quietToday, h.activeWeekAgo && !h.steadyWeekAgo:
+	case !h.reliable(), quietToday, h.activeWeekAgo && !h.steadyWeekAgo:
 		return "", 0
 	case weekend && !h.activeWeekAgo: // working days don't tell when a shop closes on Saturday
 		return relay.SilenceYoung, before
 	}
-	return relay.SilenceStopped, h.level
+	return relay.SilenceStopped, usual
 }
 
 // silentSince returns the first of the empty buckets at the end of w.recent().
