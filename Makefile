@@ -160,6 +160,7 @@ full-size:
 	$(TEST) ./relay/internal/deliver -run 'TestLife|TestDay|TestOrderHoldsAfterRepartitioning' \
 		-life.runs 7 -life.hours 24 -repartition.pause 20ms
 	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
+	$(TEST) ./relay/server -run TestWeek -week.whole
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'ClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'OutboxSurvivesFaults|Schemathesis' -outbox.rounds 6 -schemathesis.full
 
