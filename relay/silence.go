@@ -8,7 +8,7 @@ const (
 	// SilenceStopped is a flow that has no events at a time when it is usually steady. It needs attention.
 	SilenceStopped SilenceKind = "stopped"
 	// SilenceYoung is a flow that was steady and has stopped, with too few earlier days to tell that from the end of an
-	// import. It is a notice, and ends by itself after about an hour.
+	// import. It is a warning, and ends by itself after about an hour.
 	SilenceYoung SilenceKind = "young"
 	// SilenceUnwanted is a type of which recent events reached no webhook. It is a notice.
 	SilenceUnwanted SilenceKind = "unwanted"

@@ -15,6 +15,8 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 	switch {
 	case p.MajorityLost != nil:
 		f.add(check, Critical, "has lost its majority", LostAdvice(c, p.MajorityLost))
+	case p.Leader == "" && p.State == "coming" && len(down) == 0: // it takes no events yet
+		f.add(check, Notice, "is new and has no leader yet", "if this lasts, check the network between "+replicas)
 	case p.Leader == "" && len(down) == 0:
 		f.add(check, Critical, "has no leader, although its nodes run", "check the network between "+replicas)
 	case p.Leader == "":

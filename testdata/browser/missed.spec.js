@@ -99,11 +99,15 @@ test('the list says that an active webhook has unsent events', async ({page, nod
   await expect(page.getByRole('row', {name: /Orders/})).toContainText('1 event was not sent');
 });
 
-test('the overview lists strangers and customers, and alarms about a shop without a webhook', async ({page, node}) => {
+test('the overview lists strangers and customers, and alarms about a shop without a webhook', async ({
+  page,
+  node,
+}) => {
   await node.addWebhook({customer: 'green', paused: true});
   await node.must(202, 'POST', '/api/events', {event: 'order.created', customer: 'green', data: {}});
   const secret = 'the-token-of-the-shop-0123456789';
-  const shop = (await node.must(201, 'POST', '/api/inbound', {name: 'shop', provider: 'custom', secret})).data;
+  const shop = (await node.must(201, 'POST', '/api/inbound', {name: 'shop', provider: 'custom', secret}))
+    .data;
   await page.request.post('/in/' + shop.id, {data: {}});
 
   await page.goto('/webhooks/overview');
@@ -111,7 +115,8 @@ test('the overview lists strangers and customers, and alarms about a shop withou
   await expect(page.getByText('1 event was refused')).toBeVisible();
   await expect(page.getByText('Everything is all right.')).toBeVisible();
 
-  for (let order = 0; order < 25; order++) await page.request.post(`/in/${shop.id}?token=${secret}`, {data: {order}});
+  for (let order = 0; order < 25; order++)
+    await page.request.post(`/in/${shop.id}?token=${secret}`, {data: {order}});
   const alarm = page.getByRole('region', {name: 'Needs attention'});
   await expect(alarm).toContainText('Events of shop.* reach no webhook', {timeout: 40000});
   await look(page, 'no-webhook');

@@ -141,8 +141,12 @@ func TestStoppedFlowIsListedUntilItReturnsOrIsDismissed(t *testing.T) {
 		n.trade(9, "product")
 		listed := n.want("stopped order 240", "stopped product 240 to 2")
 
+		n.publish(1, relay.Event{Type: "order"}) // somebody's test
+		n.trade(1, "product")
+		n.want("stopped order 240", "stopped product 240 to 2")
+
 		n.must(n.Service.Flows.Dismiss(n.t.Context(), listed[0]))
-		n.trade(10, "product")
+		n.trade(9, "product")
 		n.stopFor(12 * time.Hour)
 		n.trade(1, "product")
 		n.want("stopped product 240 to 2")
@@ -157,7 +161,7 @@ func TestStoppedFlowIsListedUntilItReturnsOrIsDismissed(t *testing.T) {
 	})
 }
 
-func TestEndOfAnImportIsANoticeForAnHour(t *testing.T) {
+func TestEndOfAnImportIsListedForAnHour(t *testing.T) {
 	withNode(t, func(n node) {
 		n.save(webhook("*"))
 		n.trade(25, "product", "webhook.failing")
@@ -166,6 +170,19 @@ func TestEndOfAnImportIsANoticeForAnHour(t *testing.T) {
 
 		n.stopFor(70 * time.Minute)
 		n.want()
+	})
+}
+
+func TestUnwantedTypeMayStop(t *testing.T) {
+	withNode(t, func(n node) {
+		n.save(webhook("order"))
+		n.trade(25, "product")
+		n.trade(6)
+
+		listed, err := n.Service.Flows.List(1)
+		if err != nil || len(listed) != 1 || listed[0].Kind != relay.SilenceUnwanted {
+			t.Errorf("got %+v, %v", listed, err)
+		}
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // matchBudget is how many rows a partition reads in a round. Under a higher load, the newest events are a sample.
-const matchBudget = 10_000
+const matchBudget = 1000
 
 // matches says whether the events of one type have matched a subscription. Times are in unix ms.
 type matches struct {

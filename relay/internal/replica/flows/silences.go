@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	maxListed     = 50 // silences of one tenant and kind
+	maxListed     = 50 // silences of one owner and kind
 	maxPerCommand = 500
 
 	youngFor    = 75 * time.Minute
@@ -32,9 +32,9 @@ type flow struct {
 
 func flowOf(s relay.Silence) flow { return flow{owner{s.Tenant, s.Webhook}, s.Type} }
 
-type tenantKind struct {
-	tenant uint32
-	kind   relay.SilenceKind
+type ownerKind struct {
+	owner
+	kind relay.SilenceKind
 }
 
 // silences has the stored silences during one round, and collects their changes.
@@ -42,7 +42,7 @@ type silences struct {
 	meta               *metadata.Group
 	now                time.Time
 	stopped, unmatched map[flow]relay.Silence
-	listed             map[tenantKind]int
+	listed             map[ownerKind]int
 	changes            metastate.NoteSilences
 }
 
@@ -52,7 +52,7 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 		now:       now,
 		stopped:   map[flow]relay.Silence{},
 		unmatched: map[flow]relay.Silence{},
-		listed:    map[tenantKind]int{},
+		listed:    map[ownerKind]int{},
 	}
 
 	rows, err := metastate.Silences(meta.View(), 0, partitionstate.AllTenants)
@@ -61,7 +61,7 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 		if s.expired(row) {
 			s.end(row)
 		} else if !row.Dismissed {
-			s.listed[tenantKind{row.Tenant, row.Kind}]++
+			s.listed[ownerKind{flowOf(row).owner, row.Kind}]++
 		}
 	}
 	return s, err
@@ -82,10 +82,10 @@ func (s *silences) expired(row relay.Silence) bool {
 	return row.Kind == relay.SilenceYoung && idle > youngFor || row.Kind == relay.SilenceUnwanted && idle > unwantedFor
 }
 
-// put updates a silence, or opens it if its tenant has room.
+// put updates a silence, or opens it if its owner has room.
 func (s *silences) put(row relay.Silence) {
 	if s.tableOf(row)[flowOf(row)].Kind != row.Kind {
-		kind := tenantKind{row.Tenant, row.Kind}
+		kind := ownerKind{flowOf(row).owner, row.Kind}
 		if s.expired(row) || s.listed[kind] >= maxListed {
 			return
 		}

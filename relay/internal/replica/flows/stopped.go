@@ -67,7 +67,7 @@ func (f *stopFinder) endReturned(ctx context.Context, open *silences) error {
 	return open.store(ctx)
 }
 
-// returned returns the silent flows that have had an event lately.
+// returned returns the silent flows that have had events lately.
 func (f *stopFinder) returned(ctx context.Context, rows map[flow]relay.Silence, now time.Time) (map[flow]bool, error) {
 	// The period reaches into the future, because a partition's time stays ahead after a clock was set back.
 	lately := window{bucketOf(now) - hour/4, bucketOf(now) + day}
@@ -76,10 +76,11 @@ func (f *stopFinder) returned(ctx context.Context, rows map[flow]relay.Silence, 
 
 	returned := map[flow]bool{}
 	for key, row := range rows {
-		for bucket, n := range stats.flows[key] {
-			if n > 0 && startOf(bucket).UnixMilli() >= row.Since {
-				returned[key] = true
-			}
+		// One test event must not end the silence of a busy flow. A tenth of a quarter of an hour's events does.
+		needed := min(max(1, row.Count/40), fewestEvents)
+		since := max(lately.From, bucketOf(time.UnixMilli(row.Since)))
+		if stats.flows[key].sum(window{since, lately.End}) >= needed {
+			returned[key] = true
 		}
 	}
 	return returned, err
@@ -100,7 +101,10 @@ func (f *stopFinder) judgeWindow(ctx context.Context, open *silences, w window) 
 		if !silent && counts.sum(w) >= fewestEvents && counts.sum(w.back(w.length())) > 0 {
 			goesOn[key] = true
 		}
-		return true
+
+		// A type that nobody wants may stop.
+		_, unmatched := open.unmatched[key]
+		return !unmatched || len(f.Registry.Match(nil, key.Tenant, key.eventType, nil, "")) > 0
 	})
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func putSilence(w state.Batch, s relay.Silence) error {
 		return err
 	}
 
-	s.Dismissed = stored != nil && stored.Dismissed
+	s.Dismissed = stored != nil && stored.Dismissed && stored.Kind == s.Kind
 	return setJSON(w, keySilence(s), s)
 }
 

@@ -96,7 +96,13 @@ export function Attention({stats, isAll, isNew}) {
 /** @param {{all: Trouble[], noun: string}} props */
 function Tenants({all, noun}) {
   const row = (
-    /** @type {Trouble} */ {store, webhooks, failed_deliveries: failed, refused_events: refused, silent_flows: silent},
+    /** @type {Trouble} */ {
+      store,
+      webhooks,
+      failed_deliveries: failed,
+      refused_events: refused,
+      silent_flows: silent,
+    },
   ) => html`<tr key=${store}>
     <td class="rest clip"><${Link} href=${'/webhooks/overview' + query({tenant: store})}>${store}</></td>
     <td class="num">${count(webhooks)}</td>

@@ -7,7 +7,9 @@ import {ActionButton} from '../../components/parts.js';
 
 /** @param {{all?: Concern[], severity: string, onDismiss: () => void}} props */
 export function Concerns({all = [], severity, onDismiss}) {
-  const lines = all.filter(c => c.severity === severity).map(c => html`<${Line} c=${c} onDismiss=${onDismiss}/>`);
+  const lines = all
+    .filter(c => c.severity === severity)
+    .map(c => html`<${Line} c=${c} onDismiss=${onDismiss}/>`);
   if (lines.length === 0) return null;
 
   if (severity === 'notice') {
