@@ -49,7 +49,7 @@ func TestEveryNodeKnowsThatAReceiverAskedToWait(t *testing.T) {
 			s := waitForState(t, c.Node(i), id, "retry_after", "Waiting until "+until.Format(time.RFC3339))
 			var e client.Event
 			c.Node(i).Must(t, 200, "GET", "/api/events/"+event, "").Into(t, &e)
-			if w := e.Deliveries[0].Waiting; s.Severity != "problem" || w.Reason != "retry_after" || !strings.HasPrefix(w.Message, s.Reason) {
+			if w := e.Deliveries[0].Waiting; s.Severity != "notice" || w.Reason != "retry_after" || !strings.HasPrefix(w.Message, s.Reason) {
 				t.Errorf("node %d: %+v, and the delivery waits with %+v", i, s, w)
 			}
 		}

@@ -32,10 +32,10 @@ func (h Handler) ListConcerns() error {
 
 	var collecting sync.WaitGroup
 	collecting.Go(h.Refused.Collect)
-	found := h.Find(h.Tenant)
+	webhooks := h.survey(h.Tenant)
 	collecting.Wait()
 
-	concerns, err := h.tenantConcerns(h.Tenant, found)
+	concerns, err := h.tenantConcerns(h.Tenant, webhooks.problems())
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (h Handler) ListConcerns() error {
 		}
 	}
 	if withWebhooks {
-		if err := r.addWebhooks(found); err != nil {
+		if err := r.addWebhooks(webhooks); err != nil {
 			return err
 		}
 	}

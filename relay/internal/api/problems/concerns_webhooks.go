@@ -1,11 +1,13 @@
 package problems
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/remedy"
@@ -15,15 +17,17 @@ import (
 const maxExplained = 100
 
 // addWebhooks adds the tenant's own problems, and the states and limits that are worth knowing.
-func (r *report) addWebhooks(found []*Problem) error {
-	own := slices.DeleteFunc(found, func(p *Problem) bool { return !p.isOwn() })
+func (r *report) addWebhooks(webhooks survey) error {
+	own := slices.DeleteFunc(webhooks.problems(), func(p *Problem) bool { return !p.isOwn() })
 	explained := own[:min(len(own), maxExplained)]
+
+	var outages map[uint32]relay.Outage
+	var outagesErr error
+	var reading sync.WaitGroup
+	reading.Go(func() { outages, outagesErr = r.outagesOf(explained) })
 	details, warnings, err := r.describe(explained)
-	if err != nil {
-		return err
-	}
-	outages, err := r.outagesOf(explained)
-	if err != nil {
+	reading.Wait()
+	if err := cmp.Or(err, outagesErr); err != nil {
 		return err
 	}
 
@@ -36,8 +40,8 @@ func (r *report) addWebhooks(found []*Problem) error {
 		r.addProblem(p, lastError, outages[p.Webhook.Ordinal])
 	}
 
-	r.addNotices()
-	r.addLimits()
+	r.addNotices(webhooks.Facts)
+	r.addLimits(webhooks.limited())
 	return nil
 }
 
@@ -153,8 +157,7 @@ func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outa
 }
 
 // addNotices adds the tenant's own webhooks whose deliveries wait, but whose state is not a problem.
-func (r *report) addNotices() {
-	facts := r.GatherFacts(r.Registry.OfTenant(r.Tenant))
+func (r *report) addNotices(facts *Facts) {
 	allPaused := 0
 	for w := range r.AllWebhooks {
 		switch c := facts.StateOf(w); {
@@ -190,9 +193,9 @@ var whenLimited = map[relay.Limit]string{
 }
 
 // addLimits adds the webhooks whose deliveries wait for a limit. A shared limit is added once.
-func (r *report) addLimits() {
+func (r *report) addLimits(limited []*Problem) {
 	shared := map[string][]*Problem{} // by reason
-	for _, p := range r.findLimited(r.Tenant) {
+	for _, p := range limited {
 		w := p.Webhook
 		reason, _ := describeLimit(r.Request, &p.Condition)
 		if p.Limit != relay.LimitInFlight && p.Limit != relay.LimitRate {

@@ -121,9 +121,13 @@ func (p *Problem) place() []uint64 {
 // Find returns the tenant's webhooks that need attention, the worst first. If only names webhooks of the tenant, it
 // skips the others. The tenant may be partitionstate.AllTenants.
 func (s *Service) Find(tenant uint32, only ...uint32) []*Problem {
-	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
+	return s.survey(tenant, only...).problems()
+}
+
+func (s survey) problems() []*Problem {
+	return s.where(func(p *Problem) bool {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
-		few := p.kind == "failing" && f.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
+		few := p.kind == "failing" && s.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
 		switch {
 		case p.severity == severityProblem && !few:
 		case p.Failed > 0:
@@ -137,11 +141,11 @@ func (s *Service) Find(tenant uint32, only ...uint32) []*Problem {
 	})
 }
 
-// findLimited returns the tenant's webhooks that wait for a limit, the longest wait first. Find has them only if
+// limited returns the webhooks that wait for a limit, the longest wait first. Find has them only if
 // they are late, because a limit may have been set on purpose.
-func (s *Service) findLimited(tenant uint32, only ...uint32) []*Problem {
-	return s.findAmongTroubled(tenant, only, func(f *Facts, p *Problem) bool {
-		all := f.ConditionsOf(p.Webhook)
+func (s survey) limited() []*Problem {
+	return s.where(func(p *Problem) bool {
+		all := s.ConditionsOf(p.Webhook)
 		i := slices.IndexFunc(all, func(c Condition) bool { return c.Wait == relay.WaitLimit })
 		if i < 0 || all[0].Waiting != WaitsQueued && all[0].Waiting != "" { // something else stops the deliveries
 			return false
@@ -151,21 +155,26 @@ func (s *Service) findLimited(tenant uint32, only ...uint32) []*Problem {
 	})
 }
 
-// findAmongTroubled returns the problems that selects accepts, the worst first.
-func (s *Service) findAmongTroubled(tenant uint32, only []uint32, selects func(*Facts, *Problem) bool) []*Problem {
-	var all []*Problem
-	s.eachTroubled(tenant, only, func(f *Facts, p Problem) {
-		if selects(f, &p) {
+// survey has the judged webhooks of which anything is known. Not all of them need attention.
+type survey struct {
+	*Facts
+	judged []Problem
+}
+
+// where returns the problems that selects accepts, the worst first.
+func (s survey) where(selects func(*Problem) bool) (all []*Problem) {
+	for _, p := range s.judged {
+		if selects(&p) {
 			all = append(all, &p)
 		}
-	})
+	}
 
 	slices.SortFunc(all, worstFirst)
 	return all
 }
 
-// eachTroubled judges the webhooks of which anything is known, and calls fn for each. Not all of them need attention.
-func (s *Service) eachTroubled(tenant uint32, only []uint32, fn func(*Facts, Problem)) {
+// survey asks other nodes. Its arguments are those of Find.
+func (s *Service) survey(tenant uint32, only ...uint32) survey {
 	webhooks := SetOf(only...)
 	troubled := slices.Clone(only)
 	if tenant == partitionstate.AllTenants {
@@ -183,11 +192,13 @@ func (s *Service) eachTroubled(tenant uint32, only []uint32, fn func(*Facts, Pro
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
 
+	var judged []Problem
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
 		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
-			fn(f, s.judge(f, w))
+			judged = append(judged, s.judge(f, w))
 		}
 	}
+	return survey{f, judged}
 }
 
 func worstFirst(a, b *Problem) int { return slices.Compare(a.place(), b.place()) }
@@ -214,10 +225,10 @@ func (h Handler) List() error {
 	if err != nil {
 		return err
 	}
-	find := h.Find
+	find := survey.problems
 	p := web.Params{Request: h.Request}
 	if p.Choice("limited", "true", "false") == "true" {
-		find = h.findLimited
+		find = survey.limited
 	}
 	onlyOwn := p.Choice("own", "true", "false") == "true"
 	if p.Err != nil {
@@ -225,9 +236,9 @@ func (h Handler) List() error {
 	}
 	var all []*Problem
 	if only != 0 {
-		all = find(h.Tenant, only)
+		all = find(h.survey(h.Tenant, only))
 	} else {
-		all = find(h.Tenant)
+		all = find(h.survey(h.Tenant))
 	}
 	if onlyOwn {
 		all = slices.DeleteFunc(all, func(p *Problem) bool { return !p.isOwn() })
