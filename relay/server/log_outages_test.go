@@ -13,6 +13,7 @@ import (
 )
 
 type logLine struct {
+	Time                               time.Time
 	Level, Msg, Webhook, Error, Replay string
 	Times                              int
 }
@@ -29,6 +30,9 @@ func logLines(t *testing.T, log string) (lines []logLine) {
 			lines = append(lines, l)
 		}
 	}
+
+	// The log of a cluster has one node after the other.
+	slices.SortStableFunc(lines, func(a, b logLine) int { return a.Time.Compare(b.Time) })
 	return lines
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 func TestUnsentEventsAreResentOrDismissed(t *testing.T) {
@@ -67,6 +68,30 @@ func TestKeyInUseIsListedBeforeItExpires(t *testing.T) {
 
 		if got := n.Must(t, 200, "GET", "/api/expiries", "", admin.Header()).Raw; !strings.Contains(got, "checkout") {
 			t.Errorf("the expiries are %s", got)
+		}
+	})
+}
+
+func TestTypeWithoutWebhookIsListedUntilItsTenantDismissesIt(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, mine, theirs := servertest.StartWithTenants(t)
+		list := func(key string) (concerns []client.Concern) {
+			n.Must(t, 200, "GET", "/api/attention", "", key).Into(t, &concerns)
+			return concerns
+		}
+
+		n.Must(t, 202, "POST", "/api/events", servertest.Order, mine)
+		<-time.After(25 * time.Second)
+		concerns := list(mine)
+		if len(concerns) != 1 || concerns[0].Kind != "no_webhook" || len(list(theirs)) > 0 {
+			t.Fatalf("got %+v, and the other tenant %+v", concerns, list(theirs))
+		}
+
+		path := "/api/attention/" + concerns[0].DismissID
+		n.Must(t, 404, "DELETE", path, "", theirs)
+		n.Must(t, 200, "DELETE", path, "", mine)
+		if left := list(mine); len(left) > 0 {
+			t.Errorf("after the dismissal: %+v", left)
 		}
 	})
 }

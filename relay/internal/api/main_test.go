@@ -12,7 +12,9 @@ import (
 // The tests in *_node_test.go use whole nodes. Together, they must get a 2xx response from every operation.
 func TestMain(m *testing.M) {
 	code := servertest.Main(m)
-	if code == 0 && flag.Parsed() && flag.Lookup("test.run").Value.String() == "" && !testing.Short() {
+	value := func(name string) string { return flag.Lookup(name).Value.String() }
+	ranAll := flag.Parsed() && value("test.run") == "" && !testing.Short() && value("grown") == "false"
+	if code == 0 && ranAll {
 		for _, operation := range servertest.Contract.Unseen() {
 			fmt.Fprintln(os.Stderr, "no test has got a 2xx response from", operation)
 			code = 1
