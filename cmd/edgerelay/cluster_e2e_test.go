@@ -137,7 +137,8 @@ func TestE2E_ClusterMembers(t *testing.T) {
 		})
 		return said
 	}
-	remove("node-2").Want(t, 0, "draining node-2", "removed node-2")
+	// The first line of progress says "no partitions left" if they have moved before the command looks.
+	remove("node-2").Want(t, 0, "partitions left", "removed node-2")
 	<-r.at(1).Done
 	if log := string(r.at(1).Log); !strings.Contains(log, "removed from the cluster") {
 		t.Errorf("the removed node ended with\n%s", log)
