@@ -23,6 +23,8 @@ type EventType struct {
 	JavaScriptPatterns bool `json:"javascript_patterns,omitempty" since:"8"`
 	// References are the fields by which events are found. nil: those of the built-in type with this name, if any.
 	References *[]string `json:"references,omitempty" since:"9"`
+	// ManyReferences is set if older nodes would ignore some of References.
+	ManyReferences bool `json:"more_than_four_references,omitempty" since:"10"`
 }
 
 // MaxEventTypes is how many event types a tenant may add.

@@ -22,7 +22,9 @@ import (
 
 const (
 	// MaxFields is how many fields an event type may name.
-	MaxFields = 4
+	MaxFields = 8
+	// FormerMaxFields is the limit of version 0.4.0, whose nodes would ignore further fields.
+	FormerMaxFields = 4
 	// maxWalked has room for the field that WithOwnID adds.
 	maxWalked = MaxFields + 1
 	// MaxHashes is how many values of an event are indexed. See Overflow.
@@ -198,6 +200,23 @@ type Value struct {
 
 // NewValue returns the Value of a text that passes CheckValue.
 func NewValue(text string) Value { return Value{normalize(nil, escape(text))} }
+
+// OtherSpellings returns the values that a person may also mean by a text. Shops show an order as #727, but some send
+// its number with the # and some without.
+func OtherSpellings(text string) (others []Value) {
+	text = strings.TrimSpace(text)
+	number := strings.TrimSpace(strings.TrimPrefix(text, "#"))
+	if number == "" || strings.Contains(number, "@") {
+		return nil
+	}
+
+	for _, spelling := range []string{number, "#" + number} {
+		if spelling != text {
+			others = append(others, NewValue(spelling))
+		}
+	}
+	return others
+}
 
 func escape(text string) []byte {
 	quoted := canonical.AppendString(nil, text)

@@ -32,7 +32,7 @@ type EventTypeFields struct {
 	Schema json.RawMessage `json:"schema,omitzero"`
 	// Hidden keeps the type and its events from customers.
 	Hidden *bool `json:"hidden,omitzero"`
-	// References has up to four fields of the data, such as customer.email, by which events are found and erased. An
+	// References has up to eight fields of the data, such as customer.email, by which events are found and erased. An
 	// empty slice that is not nil removes them.
 	References []string `json:"references,omitzero"`
 }

@@ -39,7 +39,7 @@ func TestReferencesOfAnEventType(t *testing.T) {
 			}
 		}
 
-		for _, bad := range []string{`"a"`, `[""]`, `["a","a"]`, `["a","b","c","d","e"]`} {
+		for _, bad := range []string{`"a"`, `[""]`, `["a","a"]`, `["a","b","c","d","e","f","g","h","i"]`} {
 			if r := n.Must(t, 400, "PUT", path, `{"references":`+bad+`}`); r.Body.Error.Field != "references" {
 				t.Errorf("%s: %s", bad, r.Raw)
 			}

@@ -8,6 +8,8 @@ import (
 	"encoding/base64"
 	"fmt"
 	"iter"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -249,7 +251,13 @@ func TestTokenIsOnlyValidInItsPlace(t *testing.T) {
 
 func TestReferencesOfProvidersAreValid(t *testing.T) {
 	for name, p := range providers {
-		for topic, fields := range p.references {
+		for _, topic := range slices.AppendSeq(slices.Collect(maps.Keys(p.references.basic)), maps.Keys(p.references.added)) {
+			basic := fieldsOfTopic(p.references.basic, topic)
+			if len(basic) > reference.FormerMaxFields {
+				t.Errorf("%s %s: older nodes can't use %v", name, topic, basic)
+			}
+
+			fields := slices.Concat(basic, fieldsOfTopic(p.references.added, topic))
 			if err := reference.CheckFields(fields); err != nil {
 				t.Errorf("%s %s: %v", name, topic, err)
 			}

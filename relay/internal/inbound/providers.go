@@ -40,10 +40,9 @@ type provider struct {
 	unsignedPing func(r *Request, key *signature.Key) *Pong
 
 	// maxWait is a little less than the time for which the sender waits for a response.
-	maxWait time.Duration
-	repeats bool // it sends a refused request again
-	// references has those of event types, by topic or by its first word. "" is for all other topics.
-	references map[string][]string
+	maxWait    time.Duration
+	repeats    bool // it sends a refused request again
+	references referenceTable
 }
 
 var providers = map[string]*provider{
@@ -61,12 +60,7 @@ var providers = map[string]*provider{
 		scopeHeaders: []string{"X-Shopify-Shop-Domain", "Shopify-Shop-Domain"},
 		maxWait:      4 * time.Second,
 		repeats:      true,
-		references: map[string][]string{
-			"orders":        {"id", "name", "email", "customer.id"},
-			"orders.edited": {"order_edit.order_id"},
-			"customers":     {"id", "email", "customer.id", "customer.email"},
-			"":              {"id", "order_id", "email", "customer.id"},
-		},
+		references:   shopifyReferences,
 	},
 	"woocommerce": {
 		signatures: []relay.Signature{{
@@ -83,12 +77,7 @@ var providers = map[string]*provider{
 		sharedIDs:    true, // the id is a hash of the webhook and the current second
 		unsignedPing: wooCommercePing,
 		maxWait:      20 * time.Second,
-		references: map[string][]string{
-			"order":    {"id", "number", "billing.email", "customer_id"},
-			"customer": {"id", "email"},
-			"product":  {"id", "sku"},
-			"":         {"id", "billing.email", "customer_id"},
-		},
+		references:   wooCommerceReferences,
 	},
 	"stripe": {
 		signatures:  []relay.Signature{{Preset: "stripe"}},
@@ -98,16 +87,7 @@ var providers = map[string]*provider{
 		pingTopic:   "v2.core.event_destination.ping",
 		maxWait:     8 * time.Second,
 		repeats:     true,
-		references: map[string][]string{
-			"charge":         stripeReferences("payment_intent", "billing_details.email"),
-			"checkout":       stripeReferences("client_reference_id", "customer_details.email"),
-			"customer":       stripeReferences("customer", "email"),
-			"invoice":        stripeReferences("customer", "customer_email"),
-			"payment_intent": stripeReferences("customer", "receipt_email"),
-			"v1":             {"related_object.id"},
-			"v2":             {"related_object.id"},
-			"":               stripeReferences("customer", "payment_intent"),
-		},
+		references:  stripeReferences,
 	},
 	"github": {
 		signatures:   []relay.Signature{{Preset: "github"}},
@@ -142,11 +122,6 @@ var providers = map[string]*provider{
 
 // Providers returns the names of the providers, sorted.
 func Providers() []string { return slices.Sorted(maps.Keys(providers)) }
-
-func stripeReferences(third, fourth string) []string {
-	const object = "data.object."
-	return []string{object + "id", object + "metadata.order_id", object + third, object + fourth}
-}
 
 // wordPressEntity matches what wp_specialchars_decode replaces. WooCommerce applies that function to the secret.
 var wordPressEntity = regexp.MustCompile(`&(amp|lt|gt|quot|#0*(34|38|39|60|62)|#[xX]0*(22|26|27));`)

@@ -60,20 +60,32 @@ func (e *Endpoint) OtherType() string { return e.Name + ".other" }
 
 // NewType returns the definition of one of the endpoint's types. It has no sample, which would keep personal data
 // permanently. It is hidden, because the events belong to no customer.
-func (e *Endpoint) NewType(name string) *relay.EventType {
+// Without allReferences, it is a type that nodes of version 0.4.0 can use.
+func (e *Endpoint) NewType(name string, allReferences bool) *relay.EventType {
 	t := &relay.EventType{Store: e.Store, Name: name, Description: "From the inbound endpoint " + e.Name, Hidden: true}
 
-	topic := strings.TrimPrefix(name, e.Name+".")
-	subject, _, _ := strings.Cut(topic, ".")
-	if subject != strings.ToLower(subject) {
-		return t // Shopify's topics with capitals have the data of a query that the app chooses
+	fields, added := e.references(name)
+	if allReferences {
+		fields = slices.Concat(fields, added)
 	}
-
-	for _, key := range []string{topic, subject, ""} {
-		if references, ok := e.provider.references[key]; ok {
-			t.References = &references
-			break
-		}
+	if fields != nil {
+		t.References = &fields
 	}
 	return t
+}
+
+// IsUnedited reports whether one of the endpoint's types is as NewType has defined it.
+func (e *Endpoint) IsUnedited(t *catalogue.Type) bool {
+	basic, _ := e.references(t.Name)
+	added := catalogue.TypeOf(e.NewType(t.Name, true))
+
+	hasDefaultReferences := slices.Equal(t.References, added.References) || slices.Equal(t.References, basic)
+	return hasDefaultReferences && t.Sample == nil && t.Schema == nil &&
+		t.Description == added.Description && t.Hidden == added.Hidden
+}
+
+// LacksReferences reports whether one of the endpoint's types is unedited, and has only the references of 0.4.0.
+func (e *Endpoint) LacksReferences(t *catalogue.Type) bool {
+	basic, added := e.references(t.Name)
+	return len(added) > 0 && slices.Equal(t.References, basic) && e.IsUnedited(t)
 }

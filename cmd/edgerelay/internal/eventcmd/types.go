@@ -67,7 +67,7 @@ type typePutCmd struct {
 	Description string   `placeholder:"TEXT" help:"Description."`
 	Sample      string   `placeholder:"JSON|@FILE|-" help:"Sample data (a JSON object) for test events. null removes it."`
 	Schema      string   `placeholder:"JSON|@FILE|-" help:"JSON Schema to validate published data with. null removes it."`
-	References  []string `sep:"none" placeholder:"A,B" help:"Up to four fields to find and erase events by; '' for none."`
+	References  []string `sep:"none" placeholder:"A,B" help:"Up to eight fields to find and erase events by; '' for none."`
 	Hidden      *bool    `negatable:"" help:"Whether customers are kept from seeing the type and getting its events. Without the flag, this doesn't change."`
 	cli.Consent
 

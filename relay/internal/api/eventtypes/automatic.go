@@ -1,7 +1,6 @@
 package eventtypes
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -9,7 +8,7 @@ import (
 
 // isAutomatic reports whether an inbound endpoint would add a type with exactly this definition.
 func (h Handler) isAutomatic(t *catalogue.Type) bool {
-	if t.Sample != nil || t.Schema != nil || !h.Node.Inbound.MayPublish(h.Tenant, t.Name) {
+	if !h.Node.Inbound.MayPublish(h.Tenant, t.Name) {
 		return false
 	}
 
@@ -19,8 +18,5 @@ func (h Handler) isAutomatic(t *catalogue.Type) bool {
 		return false
 	}
 
-	added := catalogue.TypeOf(endpoint.NewType(t.Name))
-	return t.Description == added.Description &&
-		t.Hidden == added.Hidden &&
-		slices.Equal(t.References, added.References)
+	return endpoint.IsUnedited(t)
 }

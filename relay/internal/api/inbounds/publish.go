@@ -111,6 +111,7 @@ func isTemporary(e *relay.Error) bool {
 // checkType adds the type of an event if it is new, and warns if the data doesn't match its schema.
 func (r *received) checkType(v *inbound.Verified, e *relay.Event) {
 	if t, known := r.Node.Types.Find(e.Store, e.Type); known {
+		r.completeReferences(t)
 		r.checkSchema(v, t, e)
 		return
 	}
@@ -132,8 +133,30 @@ func (r *received) checkType(v *inbound.Verified, e *relay.Event) {
 
 	_, known := r.Node.Types.Find(e.Store, e.Type)
 	if !known && ctx.Err() == nil && r.Node.Types.CountOwn(e.Store, "") < relay.MaxEventTypes {
-		_ = r.Meta.PutEventType(ctx, r.endpoint.NewType(e.Type)) // see typeWait; or another node was faster
+		t := r.endpoint.NewType(e.Type, r.Meta.AllowsManyReferences())
+		_ = r.Meta.PutEventType(ctx, t) // see typeWait; or another node was faster
 	}
+}
+
+// completeReferences gives a type from version 0.4.0 the references that a new one gets. Only one request waits for it.
+func (r *received) completeReferences(old *catalogue.Type) {
+	if !r.endpoint.LacksReferences(old) || !r.Meta.AllowsManyReferences() {
+		return
+	}
+
+	select {
+	case r.endpoint.AddingType <- struct{}{}:
+		defer func() { <-r.endpoint.AddingType }()
+	default:
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), typeWait)
+	defer cancel()
+
+	t := r.endpoint.NewType(old.Name, true)
+	t.Version = old.Version
+	_ = r.Meta.PutEventType(ctx, t) // the next event tries again
 }
 
 // hasRoomForType reports whether an event may have a new type. One that a webhook names is always allowed, so that

@@ -44,7 +44,7 @@ components:
         sample: {type: [object, 'null'], description: Sample data for tests. It must match the schema.}
         schema: {type: [object, 'null'], description: A JSON Schema that the data of published events must match.}
         hidden: {type: [boolean, 'null'], default: false, description: "Customers don't see the type, and their webhooks get no events of it."}
-        references: {type: [array, 'null'], maxItems: 4, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
+        references: {type: [array, 'null'], maxItems: 8, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
     PlannedPlugin:
       type: object
       description: "A plugin with one of `source`, `module` and `sha256`."

@@ -33,7 +33,7 @@ paths:
                 sample: {type: [object, 'null']}
                 schema: {type: [object, 'null'], description: "Without this field, the stored schema is checked."}
                 hidden: {type: [boolean, 'null']}
-                references: {type: [array, 'null'], maxItems: 4, uniqueItems: true, items: {type: string, minLength: 1}}
+                references: {type: [array, 'null'], maxItems: 8, uniqueItems: true, items: {type: string, minLength: 1}}
                 built_in: {description: Ignored.}
                 automatic: {description: Ignored.}
                 custom: {description: Ignored.}
@@ -75,7 +75,7 @@ paths:
                 sample: {type: [object, 'null'], description: Sample data for tests. At most 1 MiB. Those above 64 KiB may have 8 MiB together. It must match the schema.}
                 schema: {type: [object, 'null'], description: A JSON Schema that the data of published events must match. At most 64 KiB.}
                 hidden: {type: [boolean, 'null'], description: "Customers don't see the type, and their webhooks get no events of it. Only false makes it visible again."}
-                references: {type: [array, 'null'], maxItems: 4, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
+                references: {type: [array, 'null'], maxItems: 8, uniqueItems: true, items: {type: string, minLength: 1}, description: "Fields of the data by which events are found and erased, such as `invoice_id` or `customer.email`. An empty list means none. Null means those of the built-in type with this name."}
                 built_in: {description: Ignored.}
                 automatic: {description: Ignored.}
                 name: {description: Ignored. The name is in the path.}
@@ -144,7 +144,7 @@ components:
         description: {type: string}
         sample: {type: [object, 'null'], description: "Sample data; null if the tenant has set none."}
         schema: {type: object, description: A JSON Schema that the data of published events must match. Absent if there is none.}
-        references: {type: array, maxItems: 4, items: {type: string}, description: Fields of the data by which events are found and erased.}
+        references: {type: array, maxItems: 8, items: {type: string}, description: Fields of the data by which events are found and erased.}
         custom: {type: boolean, description: "True for the tenant's own event types, and for built-in ones that it has changed."}
         built_in: {type: boolean, description: "True for built-in types, changed or not. Absent for others."}
         hidden: {type: boolean, description: "True if the type is hidden from customers. Absent otherwise."}

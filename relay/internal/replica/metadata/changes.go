@@ -8,7 +8,9 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/reference"
 )
 
 // Changes changes metadata. Each change applies on every node when its method returns.
@@ -84,12 +86,17 @@ func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) e
 
 // PutEventType creates or changes a tenant's event type. It sets t.Version to the new version.
 func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
+	t.ManyReferences = t.References != nil && len(*t.References) > reference.FormerMaxFields
+
 	result, err := c.group.Propose(ctx, &metastate.PutEventType{Stamp: c.group.stamp(), Type: t})
 	if err == nil {
 		t.Version = result.Type.Version
 	}
 	return err
 }
+
+// AllowsManyReferences reports whether a type may have more than reference.FormerMaxFields references.
+func (c *Changes) AllowsManyReferences() bool { return c.group.FormatActive(state.Format10) }
 
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {

@@ -44,6 +44,9 @@ type referenceCursor struct {
 	value          reference.Value
 	hash, overflow uint32
 	found          Matches
+
+	// otherSpellings is empty in an erasure, because the order #727 and the customer 727 belong to different people.
+	otherSpellings []reference.Value
 }
 
 // findReference is Find for a search with a Reference.
@@ -55,6 +58,10 @@ func (s *Search) findReference(r state.Reader, before uint64) (*Matches, error) 
 		hash:         value.Hash(s.Store),
 		overflow:     reference.Overflow(s.Store),
 	}
+	if s.Reference.Pass == ListIndexed {
+		c.otherSpellings = reference.OtherSpellings(s.Reference.Value)
+	}
+
 	err := c.bounds(before)
 	if err != nil {
 		return &c.found, err
@@ -111,7 +118,12 @@ func (c *referenceCursor) readIndex() (rest uint64, err error) {
 
 // candidates returns the newest events in a part of one generation that may have the value, ascending.
 func (c *referenceCursor) candidates(first, last uint64) (sequences []uint64, err error) {
-	for _, hash := range []uint32{c.hash, c.overflow} {
+	hashes := []uint32{c.hash, c.overflow}
+	for _, spelling := range c.otherSpellings {
+		hashes = append(hashes, spelling.Hash(c.Store))
+	}
+
+	for _, hash := range hashes {
 		limit := len(sequences) + candidatesPerRead
 		for key := range state.Scan(c.r, keyReference(hash, first), nextKey(keyReference(hash, last)), true, &err) {
 			sequences = append(sequences, sequenceOfReference(key))
@@ -199,6 +211,11 @@ func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field str
 	}
 	if field = c.value.FieldIn(fields, data); field != "" {
 		return reference.NameOf(e.Type, fields, field), true
+	}
+	for _, spelling := range c.otherSpellings {
+		if spelling.FieldIn(fields, data) != "" {
+			return "", true
+		}
 	}
 	return "", c.wasIndexedByOtherFields(e) && c.value.AnywhereIn(data)
 }

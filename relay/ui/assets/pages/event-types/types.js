@@ -156,7 +156,7 @@ function TypeForm({t, onSave, onClose}) {
       ${!name && html`<${Field} label="Name" hint=${nameRule} error=${errorOf('name')}><input ...${input('name')}/></>`}
       <${Field} label="Description" error=${errorOf('description')}><input ...${input('description')}/></>
       <${Field} label="References (optional)" error=${errorOf('references')}
-        hint="Up to four fields by which events are found and erased, such as invoice_id, customer.email.">
+        hint="Up to eight fields by which events are found and erased, such as invoice_id, customer.email.">
         <input spellcheck=${false} ...${input('references')}/></>
       ${jsonField('sample', 'Sample (optional)', 'The data of test events and plugin trials, as a JSON object.')}
       ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
