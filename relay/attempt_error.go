@@ -1,5 +1,7 @@
 package relay
 
+import "slices"
+
 // AttemptError says why an attempt has failed. Senders create it. Rows, the API and other nodes get its text, from
 // which ParseAttemptError reads it again. The zero value means that the attempt has not failed.
 type AttemptError struct {
@@ -49,6 +51,21 @@ const (
 	AttemptGivenUp AttemptCode = "given_up"
 	AttemptExpired AttemptCode = "expired"
 )
+
+// HasKnownCode reports whether the code is one of those above, with the status or rule that belongs to it.
+func (e AttemptError) HasKnownCode() bool {
+	switch e.Code {
+	case AttemptStatus, AttemptSMTP:
+		return e.Status != 0
+	case AttemptRule:
+		return slices.Contains(ruleNames, e.Rule)
+	case AttemptPlugin, AttemptToken, AttemptTimeout, AttemptConnectionRefused, AttemptConnectionReset,
+		AttemptConnectionFailed, AttemptDNS, AttemptTLS, AttemptDestinationRefused, AttemptProtocol, AttemptProxy,
+		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired:
+		return true
+	}
+	return false
+}
 
 // AttemptReason distinguishes errors that have the same code but different effects. Most errors have none.
 type AttemptReason uint8

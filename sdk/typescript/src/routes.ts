@@ -949,7 +949,7 @@ export interface ListAllFailureCausesQuery {
   error?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
 }
 
@@ -969,7 +969,7 @@ export interface ListAllFailuresQuery {
   error?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
 }
 
@@ -988,7 +988,7 @@ export interface ListAttemptsQuery {
   text?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
   /**
    * Also return the `input` and `output` of each plugin. For this the plugins run again, for at most 1 s per response,
@@ -1004,7 +1004,7 @@ export interface ListAuditQuery {
   actor?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
 }
 
@@ -1031,7 +1031,7 @@ export interface ListEventsQuery {
   event_id?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
   /**
    * Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the
@@ -1078,7 +1078,7 @@ export interface ListFailureCausesQuery {
   error?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
 }
 
@@ -1098,7 +1098,7 @@ export interface ListFailuresQuery {
   error?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;
-  /** Only rows up to this time, as RFC 3339 or Unix seconds. */
+  /** Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`. */
   until?: string | Date | number;
 }
 

@@ -29,7 +29,7 @@ func readLogFilter(r *web.Request, w *relay.Webhook) (logFilter, error) {
 	f.ForCustomer = r.Principal.Customer != ""
 
 	p := web.Params{Request: r}
-	f.EventID = p.Get("event_id")
+	f.EventID = p.EventID()
 	f.Status = p.Choice("status", "succeeded", "failed", "filtered")
 	f.Code = p.ResponseCode()
 	f.Event = eventtypes.Param(&p)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -173,8 +174,15 @@ func Expiry(raw []byte, now int64, to *int64) error {
 	return nil
 }
 
+// compactDate matches 2025, 202501, 20250116 and 202501161030. As Unix seconds, they are in 1970 or after 8000.
+var compactDate = regexp.MustCompile(`^20[1-9]\d([01]\d([0-3]\d(\d{4})?)?)?$`)
+
 // ParseTime parses an RFC 3339 time or unix seconds. The result is in unix ms.
 func ParseTime(s, name string) (int64, error) {
+	if compactDate.MatchString(s) {
+		return 0, relay.Invalid(name, "looks like a date, but a number means Unix seconds; "+
+			"use an RFC 3339 time such as 2025-01-16T00:00:00Z")
+	}
 	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n > -1<<40 && n < 1<<40 {
 		return n * 1000, nil
 	}

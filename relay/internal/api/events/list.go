@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
@@ -34,10 +33,7 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	f.WithRow = f.Open && f.Status != "pending"
 	f.readType(&p)
 	f.Customer = p.Customer()
-	f.ID = p.Get("event_id")
-	if f.ID != "" && !relay.ValidID(f.ID) {
-		p.Err = relay.Invalid("event_id", "must be the id of an event: up to 128 letters, digits, _ and -")
-	}
+	f.ID = p.EventID()
 	if p.Err == nil {
 		f.Webhook, p.Err = r.WebhookArg()
 	}
@@ -60,15 +56,11 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 
 // readType reads the parameter event, which is a type or a pattern such as order.*.
 func (f *eventFilter) readType(p *web.Params) {
-	prefix, isPattern := strings.CutSuffix(p.Get("event"), "*")
-	switch {
-	case !isPattern:
-		f.Type = eventtypes.Param(p)
-	case prefix == "":
-	case relay.ValidTypeName(prefix+"x") && catalogue.IsSeparator(rune(prefix[len(prefix)-1])):
+	event := eventtypes.PatternParam(p)
+	if prefix, isPattern := strings.CutSuffix(event, "*"); isPattern {
 		f.TypePrefix = prefix
-	default:
-		p.Err = relay.Invalid("event", "must be an event type, or a pattern such as order.*")
+	} else {
+		f.Type = event
 	}
 }
 

@@ -1,9 +1,7 @@
 package eventtypes
 
 import (
-	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -116,32 +114,4 @@ func (t Visible) UnknownPattern(field, pattern string) error {
 	}
 	return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; use a type from GET /api/event-types, "+
 		"a pattern such as order.*, or *", decode.Shorten(pattern), t.Types.Suggest(t.tenant, pattern)))
-}
-
-// Param returns the parameter event. A deleted type is accepted if it still has events.
-func Param(p *web.Params) string {
-	name := p.Get("event")
-	if name == "" {
-		return ""
-	}
-	if _, err := Of(p.Request).Find(name); err == nil {
-		return name
-	}
-	if p.Node.Types.Hidden(p.Tenant, name) { // a customer must not learn that it has events
-		p.Err = Of(p.Request).unknownType(name)
-		return name
-	}
-
-	results, err := StoredQuery.All(context.Background(), p.Node.Partitions, p.Tenant)
-	if err != nil || len(results.Warnings) > 0 { // a partition that cannot be read may have events of this type
-		p.Err = err
-		return name
-	}
-	for stored := range results.Values {
-		if slices.Contains(stored, name) {
-			return name
-		}
-	}
-	p.Err = Of(p.Request).unknownType(name)
-	return name
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -17,6 +18,9 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 	}
 	c, err := readReplay(body, "dismiss", w == nil)
 	if err != nil {
+		return err
+	}
+	if err := eventtypes.CheckSelection(h.Request, c.Event); err != nil {
 		return err
 	}
 	if c.single {

@@ -141,8 +141,8 @@ func readReplay(body []byte, verb string, allWebhooks bool) (c replayRequest, er
 			return decode.Int(raw, key, &c.cause.ResponseCode, 100, 999)
 		case "error":
 			err := decode.String(raw, key, &c.cause.Error, maxErrorFilter)
-			if err == nil && c.cause.Error == "" {
-				err = relay.Invalid(key, "must be an error such as timeout; leave it out for any")
+			if err == nil {
+				err = checkErrorFilter(c.cause.Error)
 			}
 			return err
 		}

@@ -26,18 +26,28 @@ func readFailureFilter(r *web.Request, webhooks []uint32) (f failureFilter, err 
 	p := web.Params{Request: r}
 	f.Status = p.DeliveryStatus("failed", "replaying", "replayed", "dismissed")
 	f.Cause.Error = p.Get("error")
-	if len(f.Cause.Error) > maxErrorFilter {
-		p.Err = relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
+	if f.Cause.Error != "" {
+		p.Err = checkErrorFilter(f.Cause.Error)
 	}
 	f.Cause.Error = r.ShownError(f.Cause.Error) // otherwise a customer could confirm a guess of the hidden text
 	f.Cause.ResponseCode = p.ResponseCode()
-	f.Event = p.Get("event")
-	if !strings.Contains(f.Event, "*") {
-		f.Event = eventtypes.Param(&p)
-	}
-
+	f.Event = eventtypes.PatternParam(&p)
 	f.Since, f.Until = p.TimeRange()
 	return f, p.Err
+}
+
+// checkErrorFilter refuses a text that is not a code or a whole error, because it would select nothing.
+func checkErrorFilter(text string) error {
+	if len(text) > maxErrorFilter {
+		return relay.Invalid("error", fmt.Sprintf("must be at most %d bytes long", maxErrorFilter))
+	}
+
+	// A whole error may come from another release, which has other codes.
+	if strings.Contains(text, ": ") || relay.ParseAttemptError(text).HasKnownCode() {
+		return nil
+	}
+	return relay.Invalid("error", "must be one code such as timeout, connection_refused or status_500, "+
+		"or a whole error; GET /api/webhooks/{id}/replay lists the errors")
 }
 
 func (f *failureFilter) passes(x *relay.Failure) bool {

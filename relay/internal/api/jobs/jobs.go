@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -133,6 +134,10 @@ type ReplayedJSON struct {
 // StartOrCount starts a job in the request's tenant, or only counts its deliveries if dry_run is set. If the job ends
 // soon, the response has its result.
 func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (s ReplayedJSON, err error) {
+	if err := eventtypes.CheckSelection(h.Request, j.Event); err != nil {
+		return s, err
+	}
+
 	j.Store = h.Tenant
 	j.Customer = h.Principal.Customer
 	counting, cancel := context.WithTimeout(context.Background(), countWithin)

@@ -70,7 +70,7 @@ components:
     Until:
       name: until
       in: query
-      description: "Only rows up to this time, as RFC 3339 or Unix seconds."
+      description: "Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."
       schema: {$ref: '#/components/schemas/TimeOrSeconds'}
       example: 2025-01-16T11:30:00Z
     WebhookId:

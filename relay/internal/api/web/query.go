@@ -126,7 +126,21 @@ func (p *Params) Time(name string, otherwise int64) int64 {
 
 // TimeRange returns the parameters since and until.
 func (p *Params) TimeRange() (since, until int64) {
-	return p.Time("since", 0), p.Time("until", math.MaxInt64)
+	since = p.Time("since", 0)
+	until = p.Time("until", math.MaxInt64)
+	if p.Err == nil && until < since {
+		p.Err = relay.Invalid("until", "must not be before since")
+	}
+	return since, until
+}
+
+// EventID returns the parameter event_id, or "" if it is not given.
+func (p *Params) EventID() string {
+	id := p.Get("event_id")
+	if id != "" && !relay.ValidID(id) {
+		p.Err = relay.Invalid("event_id", "must be the id of an event: up to 128 letters, digits, _ and -")
+	}
+	return id
 }
 
 // Customer returns the parameter customer, or "" if it is not given.

@@ -978,7 +978,7 @@ class ListAllFailureCausesQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
 
 
 class ListAllFailuresQuery(TypedDict):
@@ -997,7 +997,7 @@ class ListAllFailuresQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
 
 
 class ListAttemptsQuery(TypedDict):
@@ -1016,7 +1016,7 @@ class ListAttemptsQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
     plugin_bodies: NotRequired[bool]
     """Also return the `input` and `output` of each plugin. For this the plugins run again, for at most 1 s per
     response, so request only a few attempts.
@@ -1031,7 +1031,7 @@ class ListAuditQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
 
 
 class ListConcernsQuery(TypedDict):
@@ -1058,7 +1058,7 @@ class ListEventsQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
     status: NotRequired[Literal["pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "dead"]]
     """Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that
     the delivery has used up its attempts. Responses have `dead` for `failed`.
@@ -1101,7 +1101,7 @@ class ListFailureCausesQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
 
 
 class ListFailuresQuery(TypedDict):
@@ -1120,7 +1120,7 @@ class ListFailuresQuery(TypedDict):
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
-    """Only rows up to this time, as RFC 3339 or Unix seconds."""
+    """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
 
 
 class ListOutagesQuery(TypedDict):
