@@ -46,8 +46,12 @@ func (c *Connection) AfterApply(k *kong.Context, t *Terminal) error {
 // Parsed is a parsed command line.
 type Parsed = kong.Context
 
-// BindSession gives a command its Session for a tenant.
+// BindSession gives a command its Session for a tenant, after it has checked what the command line selects.
 func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
+	if err := checkSelection(k); err != nil {
+		return err
+	}
+
 	api, err := f.Client(tenant, client.Options{})
 	if err != nil {
 		return err

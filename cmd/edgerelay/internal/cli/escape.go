@@ -16,6 +16,7 @@ type escaper struct {
 
 	mu   sync.Mutex
 	rest []byte // the start of a character that the next write completes
+	err  error  // of the last write that failed
 }
 
 // Write implements io.Writer.
@@ -33,9 +34,17 @@ func (e *escaper) Write(b []byte) (int, error) {
 	}
 	e.rest = text
 	if _, err := e.to.Write(out); err != nil {
-		return 0, err
+		e.err = fmt.Errorf("the output is incomplete: %w", err)
+		return 0, e.err
 	}
 	return len(b), nil
+}
+
+// failure returns an error if any write has failed.
+func (e *escaper) failure() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.err
 }
 
 // FileOutput returns the writer for the content of a file. It escapes control characters only on a terminal.

@@ -23,9 +23,10 @@ var Vars = kong.Vars{
 }.CloneWith(settingVars())
 
 // Execute parses a command line and runs its command, whose Run method may take ctx, the Terminal and the Session as
-// arguments. locate adds to an error where its cause is.
+// arguments. locate adds to an error where its cause is. A command fails if its output could not be written.
 func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal, locate func(error) error) error {
-	t = &Terminal{Out: &escaper{to: t.Out}, Err: &escaper{to: t.Err}}
+	out := &escaper{to: t.Out}
+	t = &Terminal{Out: out, Err: &escaper{to: t.Err}}
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),
@@ -36,8 +37,8 @@ func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal,
 		}
 	}
 	k, err := parser.Parse(args)
-	if exited {
-		return nil
+	if exited || out.failure() != nil {
+		return out.failure()
 	}
 	if err != nil {
 		if parse, ok := errors.AsType[*kong.ParseError](err); ok {
@@ -45,10 +46,14 @@ func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal,
 		}
 		return withHelpHint(k, locate(userinput.Mistake(PlainParseError(err.Error()))))
 	}
+
+	if err := announceTimeRange(t.Err, k); err != nil {
+		return withHelpHint(k, err)
+	}
 	if err := k.Run(); err != nil {
 		return t.completeError(Explain(withHelpHint(k, locate(err))))
 	}
-	return nil
+	return out.failure()
 }
 
 // ErrDrift means that a dry run has found differences.

@@ -27,10 +27,10 @@ func (p *Positive) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// NonEmpty is a text that selects something. Its zero value means that the flag was not given.
+// NonEmpty is a text that must have a value. Its zero value means that the flag was not given.
 type NonEmpty string
 
-// UnmarshalText refuses an empty text, so that a shell variable that is not set doesn't select everything. It also
+// UnmarshalText refuses an empty text, so that a shell variable that is not set is noticed. It also
 // refuses a second text, which would replace the first one unnoticed.
 func (n *NonEmpty) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
@@ -101,36 +101,6 @@ func countUnits(text []byte, unit time.Duration) (int64, error) {
 		return 0, fmt.Errorf("must be a multiple of %s", unit)
 	}
 	return int64(time.Duration(d) / unit), nil
-}
-
-// Time is a point in time.
-type Time struct{ time.Time }
-
-// UnmarshalText accepts the format that commands print, RFC 3339, a date, Unix seconds or an age such as 7d.
-func (ti *Time) UnmarshalText(text []byte) error {
-	s := string(text)
-	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
-		ti.Time = time.Unix(n, 0)
-		return nil
-	}
-	if t, err := userinput.ParseTime(s); err == nil {
-		ti.Time = t
-		return nil
-	}
-	for _, layout := range []string{
-		shownTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly,
-	} {
-		if t, err := time.ParseInLocation(layout, s, time.Local); err == nil {
-			ti.Time = t
-			return nil
-		}
-	}
-	var ago userinput.Duration
-	if err := ago.UnmarshalText(text); err != nil || ago < 0 {
-		return fmt.Errorf("%q is not a valid time: use 2025-01-16T10:30:00Z, \"2025-01-16 10:30:00\", 2025-01-16, Unix seconds, or an age such as 90m or 7d", s)
-	}
-	ti.Time = time.Now().Add(-time.Duration(ago))
-	return nil
 }
 
 // TrialFlags select the event for a dry run.

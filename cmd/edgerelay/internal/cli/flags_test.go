@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -29,11 +30,33 @@ func TestTimes(t *testing.T) {
 	if err := age.UnmarshalText([]byte("7d")); err != nil || age.Before(now.AddDate(0, 0, -8)) || age.After(now.AddDate(0, 0, -6)) {
 		t.Errorf("an age is %v, %v", age, err)
 	}
-	for _, text := range []string{"", "yesterday", "2025-13-01", "-5m"} {
+	for _, text := range []string{"", "yesterday", "2025-13-01", "-5m", "7", "2025", "20250116", "202501161030", "1737019800000"} {
 		if err := new(Time).UnmarshalText([]byte(text)); err == nil {
 			t.Errorf("%q is a time", text)
 		}
 	}
+}
+
+// A row is in the range from its printed time to its printed time, and the announced range can be typed again.
+func FuzzPrintedTimes(f *testing.F) {
+	for _, ms := range []uint16{0, 1, 500, 999} {
+		f.Add(uint32(1737019800), ms)
+	}
+	before := time.Local
+	f.Cleanup(func() { time.Local = before })
+	time.Local = time.FixedZone("", -12600)
+
+	f.Fuzz(func(t *testing.T, seconds uint32, ms uint16) {
+		row := time.UnixMilli(int64(seconds)*1000 + int64(ms))
+		for _, text := range []string{LocalTime(row), timeWithOffset(row, "")} {
+			var since Time
+			var until End
+			err := errors.Join(since.UnmarshalText([]byte(text)), until.UnmarshalText([]byte(text)))
+			if err != nil || since.After(row) || until.Before(row) || until.Sub(since.Time) >= time.Second {
+				t.Errorf("%s is %v to %v, %v", text, since, until, err)
+			}
+		}
+	})
 }
 
 func TestPluginUse(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -20,10 +19,7 @@ var webhookID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`
 // WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns
 // an error that lists them.
 func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
-	switch {
-	case given == "":
-		return "", userinput.Mistake("the name or id of the webhook is empty")
-	case webhookID.MatchString(given):
+	if webhookID.MatchString(given) {
 		return given, nil
 	}
 	var named []string

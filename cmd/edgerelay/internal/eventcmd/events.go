@@ -36,7 +36,7 @@ type eventListCmd struct {
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
 	Text     string       `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
 	Since    cli.Time     `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until    cli.Time     `placeholder:"TIME" help:"End, in the same forms."`
+	Until    cli.End      `placeholder:"TIME" help:"End, in the same forms."`
 	Limit    int          `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 

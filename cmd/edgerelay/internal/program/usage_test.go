@@ -30,7 +30,7 @@ func TestVerbsFail(t *testing.T) {
 			{2, n.URL, "unknown command or argument list.*; see edgerelay --help", []string{"list"}},
 			{2, n.URL, ".*--url=URL; see edgerelay webhooks create --help", []string{"webhooks", "create", "--events", "*"}},
 			{2, n.URL, "choose what to replay.*; see edgerelay webhooks replay --help", []string{"webhooks", "replay", "w", "fail_1", "--all"}},
-			{2, n.URL, "the name or id of the webhook is empty; .*", []string{"webhooks", "get", ""}},
+			{2, n.URL, "<webhook> is empty; .*", []string{"webhooks", "get", ""}},
 			{2, n.URL, "--limit must be 0.*; see edgerelay events list --help", []string{"events", "list", "--limit=-1"}},
 			{2, n.URL, "--ordering-key needs the id of an event.*", []string{"webhooks", "resend", "w", "--missing", "--since", "1h", "--ordering-key", "k"}},
 			{2, n.URL, "nothing to update.*", []string{"webhooks", "update", "w"}},
@@ -52,7 +52,7 @@ func TestVerbsFail(t *testing.T) {
 			{2, n.URL, "--secret: .*", []string{"listen", "--forward", "http://localhost:3000", "--secret", "x"}},
 		} {
 			s := clitest.Run(t, c.server, c.args...)
-			if s.Code != c.code || !regexp.MustCompile("^edgerelay: "+c.want+"\n$").MatchString(s.Err) {
+			if s.Code != c.code || !regexp.MustCompile("^(time range: .*\n)?edgerelay: "+c.want+"\n$").MatchString(s.Err) {
 				t.Errorf("%v: exit code %d, want %d: %q", c.args, s.Code, c.code, s.Err)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 type Audit struct {
 	Actor  string         `placeholder:"NAME|ID" help:"Only entries of a person, key or customer: a part of the name, or the id."`
 	Since  cli.Time       `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until  cli.Time       `placeholder:"TIME" help:"End, in the same forms."`
+	Until  cli.End        `placeholder:"TIME" help:"End, in the same forms."`
 	Limit  int            `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 	Remote cli.Connection `embed:""`
 }

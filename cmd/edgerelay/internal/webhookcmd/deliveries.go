@@ -58,7 +58,7 @@ type webhookLogsCmd struct {
 	ResponseCode int      `placeholder:"CODE" help:"Only attempts with this HTTP status."`
 	Text         string   `placeholder:"TEXT" help:"Only events whose data contains this text, in any case."`
 	Since        cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until        cli.Time `placeholder:"TIME" help:"End, in the same forms."`
+	Until        cli.End  `placeholder:"TIME" help:"End, in the same forms."`
 	Limit        int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 	PluginBodies bool     `help:"With -o json: the input and output of each plugin."`
 	Requests     bool     `help:"Also show the method, URL, Content-Type and body of each request."`
@@ -193,7 +193,7 @@ type webhookResendCmd struct {
 	Key     string   `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
 	Missing bool     `help:"With --since: only the events that the webhook never got."`
 	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until   cli.Time `placeholder:"TIME" help:"End, in the same forms. Default: now."`
+	Until   cli.End  `placeholder:"TIME" help:"End, in the same forms. Default: now."`
 
 	WhileSwitchedOff bool `help:"Send the events that the webhook missed because it was switched off. Needs no --since."`
 	AsAccepted       bool `help:"Use the plugins that the webhook had when the event was accepted."`

@@ -22,7 +22,7 @@ type webhookFailuresCmd struct {
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`
 	Since        cli.Time `placeholder:"TIME" help:"Deliveries that failed since then: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until        cli.Time `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
+	Until        cli.End  `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
 	Limit        int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 
@@ -98,7 +98,7 @@ type failureFlags struct {
 	AllWebhooks  bool     `help:"For all webhooks. A replay skips those that are switched off, are paused or have a running job."`
 	All          bool     `help:"All failed deliveries."`
 	Since        cli.Time `placeholder:"TIME" help:"Deliveries that failed since then: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
-	Until        cli.Time `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
+	Until        cli.End  `placeholder:"TIME" help:"Deliveries that failed until then, in the same forms."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout. webhooks failures --causes lists the errors."`
 }
@@ -124,6 +124,15 @@ func (c *failureFlags) request(
 		ResponseCode: c.ResponseCode, Error: c.Error,
 	}
 	return id, r, err
+}
+
+// warnOfIgnoredIDs warns if fewer deliveries were selected than named, because the API ignores the other ids.
+func (c *failureFlags) warnOfIgnoredIDs(s *cli.Session, selected int) {
+	named := len(slices.Compact(slices.Sorted(slices.Values(c.Failures))))
+	if selected < named {
+		s.Warn(fmt.Sprintf("ignored %d of %d ids: unknown to this webhook, or already replayed or dismissed",
+			named-selected, named))
+	}
 }
 
 type webhookReplayCmd struct {
@@ -154,6 +163,9 @@ func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	if r.JobID == "" {
+		c.warnOfIgnoredIDs(s, max(r.Replayed, r.Count))
+	}
 	return c.printResult(ctx, s, "replayed", r)
 }
 
@@ -182,6 +194,7 @@ func (c *webhookDismissCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
+	c.warnOfIgnoredIDs(s, d.Count)
 	return s.Print(d.Answer, func(w io.Writer) {
 		if c.DryRun {
 			fmt.Fprintln(w, d.Count, cli.Plural(d.Count, "delivery", "deliveries"), "would be dismissed")
