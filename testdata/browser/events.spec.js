@@ -224,6 +224,8 @@ test('the list is filtered by event type and time', async ({page, node}) => {
   await expect(page.getByRole('link', {name: 'order.created'})).toHaveCount(0);
   await page.getByLabel('Time range').selectOption('Custom …');
   await page.getByLabel('To', {exact: true}).fill('2020-01-01T00:00:00');
+  await expect(page.getByText('must not be before')).toBeVisible();
+  await page.getByLabel('From', {exact: true}).fill('2019-01-01T00:00:00');
   await expect(page.getByText('No events match')).toBeVisible();
 });
 

@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {timeFilter, localTime} from '../assets/components/time-range.js';
+import {timeFilter, localTime, endOfSecond} from '../assets/components/time-range.js';
 
 const noon = Date.parse('2026-12-21T12:00:30');
 const local = time => new Date(time).toISOString();
@@ -33,8 +33,8 @@ test('times that were set win over a range, in local time or UTC', () => {
   });
 });
 
-test('no range, an unknown one, and nonsense mean any time', () => {
-  for (const params of [{}, {range: 'x'}, {range: 'custom'}, {since: 'yesterday'}])
+test('no range and an unknown one mean any time', () => {
+  for (const params of [{}, {range: 'x'}, {range: 'custom'}])
     assert.deepEqual(timeFilter(params), {since: undefined, until: undefined});
 });
 
@@ -42,4 +42,15 @@ test('an input shows local time, with seconds only if there are some', () => {
   assert.equal(localTime(local('2026-01-02T03:04:05')), '2026-01-02T03:04:05');
   assert.equal(localTime('2026-01-02T03:04:00'), '2026-01-02T03:04');
   assert.equal(localTime(''), '');
+});
+
+test('an unreadable time does not become any time', () => {
+  assert.deepEqual(timeFilter({since: 'yesterday', until: ''}), {since: 'yesterday', until: undefined});
+});
+
+test('a typed end includes its second, and is shown as typed', () => {
+  const typed = '2026-01-02T03:04:05';
+  assert.equal(endOfSecond(typed), local(typed + '.999'));
+  assert.equal(localTime(endOfSecond(typed)), typed);
+  assert.equal(endOfSecond(''), undefined);
 });

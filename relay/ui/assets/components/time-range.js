@@ -41,13 +41,24 @@ const toISO = time => {
   return Number.isNaN(date.getTime()) ? undefined : date.toISOString();
 };
 
+// bound leaves an unreadable time for the API to refuse. Without the time, a replay would select everything.
+/** @param {string | undefined} time */
+const bound = time => toISO(time) ?? (time || undefined);
+
+/**
+ * endOfSecond returns the last millisecond of a time's second. Lists show whole seconds, and a range that ends at the
+ * time of a row must include that row.
+ * @param {string} time
+ */
+export const endOfSecond = time => toISO(new Date(time).setUTCMilliseconds(999));
+
 /**
  * timeFilter returns since and until for the API. They stay the same for a minute, and so does the
  * path of a list. Times that were set win over a named range.
  * @type {(params: TimeParams, now?: number) => {since?: string, until?: string}}
  */
 export function timeFilter({range, since, until}, now = Date.now()) {
-  if (since || until) return {since: toISO(since), until: toISO(until)};
+  if (since || until) return {since: bound(since), until: bound(until)};
   const rounded = Math.floor(now / minute) * minute;
   const [from, to] = ranges[range ?? '']?.(rounded) ?? [];
   return {since: toISO(from), until: to && to > now ? undefined : toISO(to)};
@@ -96,7 +107,11 @@ export function TimeRange({params, onChange, forCharts = false, required = forCh
       const {value} = e.target;
       if (value && value < '2000') return; // the year is being typed
       setIsOpen(true);
-      onChange({range: '', [name]: toISO(value) ?? ''});
+      const read = name === 'until' && !forCharts ? endOfSecond : toISO;
+      onChange({range: '', [name]: read(value) ?? ''});
+    }} onBlur=${e => {
+      // A date without a time has no value, so it must not look like a limit.
+      if (e.target.validity.badInput) e.target.value = '';
     }}/></label>`;
   const current = isCustom ? 'custom' : params.range || '';
   const offered = forCharts && current !== '15m' ? options.slice(1) : options;
