@@ -162,3 +162,23 @@ func TestFastLaneTakesFewLargeEvents(t *testing.T) {
 		t.Errorf("the window has %d MiB", got>>20)
 	}
 }
+
+func TestLaneThatIsBehindReadsPastABusyKey(t *testing.T) {
+	t.Parallel()
+	ordered := func(w *relay.Webhook) {
+		w.Batch = nil
+		w.Ordered = true
+	}
+	withBatches(t, relay.Batch{}, ordered, func(t *testing.T, n *batchNode) {
+		n.engine.Drain(t.Context()) // the next leader finds all events in the log
+		for range 2 * eventsPerRead {
+			n.publishOne(n.webhook, "order.updated", "busy")
+		}
+		other := n.publishOne(n.webhook, "order.created", "other")
+
+		n.client = secondClient{}
+		n.restart()
+		n.after(10 * time.Second)
+		n.wantState(other, relay.Succeeded)
+	})
+}

@@ -249,6 +249,17 @@ func (t *testNode) publish(n int, targets ...*relay.Webhook) (ids []string) {
 	return ids
 }
 
+// publishOne publishes an event of a type, with an ordering key or "", and returns its id.
+func (t *testNode) publishOne(w *relay.Webhook, eventType, key string) string {
+	t.t.Helper()
+	e := simEvent(fmt.Sprint(eventType, "_", t.published.Add(1)), 0)
+	e.Event.Type = eventType
+	e.Event.OrderingKey = key
+	e.Event.Targets = []relay.Target{{Webhook: w.Ordinal}}
+	t.accept([]partitionstate.NewEvent{e})
+	return e.Event.ID
+}
+
 func (t *testNode) accept(events []partitionstate.NewEvent) {
 	t.t.Helper()
 	if len(events) > 0 {

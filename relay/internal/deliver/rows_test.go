@@ -139,3 +139,44 @@ func TestNewEventAndItsRetryPassALargeReplayAlsoAfterAHold(t *testing.T) {
 		n.wantStates(relay.Succeeded, 2, id)
 	})
 }
+
+func TestRowOfAnErasedEventIsCancelledDuringAPause(t *testing.T) {
+	t.Parallel()
+	withBatches(t, tenAtOnce, func(w *relay.Webhook) { w.Paused = true }, func(t *testing.T, n *batchNode) {
+		id := n.publish(1, n.webhook)[0]
+		n.awaitState(id, relay.Backlog)
+
+		if err := n.Service.Events.Erase(t.Context(), 0, 1); err != nil {
+			t.Fatal(err)
+		}
+		n.after(time.Second)
+		n.wantState(id, relay.Cancelled)
+	})
+}
+
+// If the dispatcher read the row again and again, virtual time would stand still, and the test would time out.
+func TestKeyWhoseRowIsAheadOfItsLaneWaitsWithoutReading(t *testing.T) {
+	t.Parallel()
+	withLaneBehind(t, func(_ *testing.T, s *testNode, w *relay.Webhook, _ string) {
+		ordered := *w
+		ordered.Ordered = true
+		s.put(&ordered)
+		id := s.publishOne(w, "order.created", "key")
+
+		s.engine.mu.Lock()
+		partition := s.engine.endpoints[w.Ordinal].lanes[0].d.partition
+		s.engine.mu.Unlock()
+		partition.RecordOutcome(&relay.Outcome{ // as an earlier leader may have done
+			Sequence:      eventsBehind + 1,
+			Webhook:       w.Ordinal,
+			State:         relay.Backlog,
+			OrderingGroup: relay.OrderingGroup("key", false),
+			EventType:     "order.created",
+		})
+		s.awaitState(id, relay.Backlog)
+		s.restart()
+
+		<-time.After((eventsBehind + 5) * time.Second)
+		s.wantState(id, relay.Succeeded)
+	})
+}

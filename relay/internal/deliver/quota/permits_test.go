@@ -65,6 +65,28 @@ func mostOvertakers(published []time.Time) (most int) {
 	return most
 }
 
+// The borrower keeps the next starts reserved, so the owner finds none that is free.
+func TestSingleDeliveryOfTheOwnerStartsBesideABusyBorrower(t *testing.T) {
+	const rate = 50
+	limit := &relay.RateLimit{PerSecond: rate, Burst: 1}
+	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 64, RateLimit: limit})
+	s.noFaults = true
+	h := s.webhooks[1]
+	h.respond = func() (int, int, time.Duration) { return 200, 0, 5 * time.Millisecond }
+
+	for second := range 10 {
+		if second == 2 {
+			s.nodes[0].publish(1, 1)
+		}
+		s.nodes[1].publish(1, 2*rate)
+		s.run(time.Second)
+	}
+
+	if h.by[s.nodes[0].name] != 1 {
+		t.Errorf("newer deliveries keep overtaking that of the owner: %v", h.by)
+	}
+}
+
 func TestOnlyAnOwnerThatReadsClaimsGetsThem(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1, RateLimit: &relay.RateLimit{PerSecond: 1, Burst: 1}})
 	s.noFaults = true
