@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"maps"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -56,16 +55,11 @@ func (l *lane) hasLongStreak() bool {
 const (
 	maxRefusals   = 5
 	refusalsApart = 15 * time.Second
-	// forgetRefusalsAfter removes the counts of deliveries that ended without an attempt, for example by expiring.
-	forgetRefusalsAfter = 24 * time.Hour
 )
 
-// refusals has the deliveries of a partition that are retried after their last attempt. A new leader counts from zero,
-// which only causes more retries.
-type refusals struct {
-	byDelivery map[refusalKey]refusalCount
-	sweptAt    time.Time
-}
+// refusals has the deliveries of a partition that are retried after their last attempt, until their final outcome is
+// committed. A new leader counts from zero, which only causes more retries.
+type refusals map[refusalKey]refusalCount
 
 type refusalKey struct {
 	sequence uint64
@@ -75,30 +69,19 @@ type refusalKey struct {
 type refusalCount struct {
 	n         int
 	countedAt time.Time // end of the last failure that counted, or of the first failure
-	failedAt  time.Time // end of the last failure
 }
 
 // add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
 // streak has the webhook's failures before this one.
-func (r *refusals) add(key refusalKey, began, now time.Time, streak health.Streak) int {
-	if now.Sub(r.sweptAt) >= forgetRefusalsAfter {
-		r.sweptAt = now
-		maps.DeleteFunc(r.byDelivery, func(_ refusalKey, c refusalCount) bool {
-			return now.Sub(c.failedAt) >= forgetRefusalsAfter
-		})
-	}
-	if r.byDelivery == nil {
-		r.byDelivery = map[refusalKey]refusalCount{}
-	}
-	c, known := r.byDelivery[key]
+func (r refusals) add(key refusalKey, began, now time.Time, streak health.Streak) int {
+	c, known := r[key]
 	switch {
 	case !known:
 		c.countedAt = now
 	case began.Sub(c.countedAt) >= refusalsApart && streak.SucceededAfter(c.countedAt):
 		c.n, c.countedAt = c.n+1, now
 	}
-	c.failedAt = now
-	r.byDelivery[key] = c
+	r[key] = c
 	return c.n
 }
 
@@ -108,5 +91,9 @@ func (dl *delivery) refusedRepeatedly(streak health.Streak) bool {
 	d := dl.lane.d
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
+
+	if dl.lane.isExpired(dl) { // it has ended during the attempt, so nothing would remove its count
+		return false
+	}
 	return d.refusals.add(refusalKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), streak) >= maxRefusals
 }

@@ -162,7 +162,7 @@ func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
 
 // An attempt that began in an outage and times out after it is one refusal, however many others succeed meanwhile.
 func TestRefusalsNeedANewSuccessEach(t *testing.T) {
-	var r refusals
+	r := refusals{}
 	at := func(second int) time.Time { return time.Unix(1_700_000_000+int64(second), 0) }
 	for _, step := range []struct {
 		what                        string
@@ -181,9 +181,45 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
 		}
 	}
-	later := at(330).Add(forgetRefusalsAfter)
-	if r.add(refusalKey{2, 1}, later, later, health.Streak{}); len(r.byDelivery) != 1 {
-		t.Error("a delivery that is no longer attempted is kept")
+}
+
+func TestRefusalsAreForgottenWhenADeliveryIsGivenUp(t *testing.T) {
+	t.Parallel()
+	keptInOutages := func(w *relay.Webhook) {
+		everyMinute(w)
+		w.Batch = nil
+		w.MaxRetries = 1
+		w.Ordered = true
+		w.AutoReplay = true
+	}
+
+	const attemptTakes = 10 * time.Second
+	for name, at := range map[string]time.Duration{"while it waits": 30 * time.Second, "in an attempt": 75 * time.Second} {
+		withBatches(t, relay.Batch{}, keptInOutages, func(t *testing.T, n *batchNode) {
+			n.status = func([]string) int {
+				<-time.After(attemptTakes)
+				return 503
+			}
+			counted := func() int {
+				n.engine.mu.Lock()
+				defer n.engine.mu.Unlock()
+				return len(n.engine.endpoints[n.webhook.Ordinal].lanes[0].d.refusals)
+			}
+
+			n.publishOne(n.webhook, "order.created", "key")
+			n.after(at)
+			if counted() != 1 {
+				t.Errorf("%s: the delivery has no count", name)
+			}
+
+			if err := n.Service.Events.EndWait(t.Context(), n.webhook.Ordinal, 0, 1, true); err != nil {
+				t.Fatal(err)
+			}
+			n.after(attemptTakes)
+			if counted() != 0 {
+				t.Errorf("%s: the count is kept", name)
+			}
+		})
 	}
 }
 

@@ -84,6 +84,7 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 		window:          window{events: map[uint64]*windowEvent{}},
 		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		erasures:        erasures{recent: map[uint64]bool{}},
+		refusals:        refusals{},
 		kick:            make(chan struct{}, 1),
 		quit:            make(chan struct{}),
 		empty:           make(chan struct{}),
@@ -206,6 +207,10 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 	if o.Test {
 		return
 	}
+	if o.State.Terminal() {
+		delete(d.refusals, refusalKey{o.Sequence, o.Webhook})
+	}
+
 	l := d.lanes[o.Webhook]
 	var dl *delivery
 	if l != nil && len(l.batching.suspects) > 0 && o.State.Terminal() {

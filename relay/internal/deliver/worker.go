@@ -53,9 +53,6 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.
 		o.OrderingGroup = dl.orderingGroup
 	}
-	if o.State != relay.Retrying && o.State != relay.Backlog {
-		delete(dl.lane.d.refusals.byDelivery, refusalKey{dl.sequence, dl.lane.webhook})
-	}
 	record, handedOver := dl.end(o), dl.handedOver
 	e.mu.Unlock()
 	if cap(w.chainResult.Body) > maxKeptBody {
