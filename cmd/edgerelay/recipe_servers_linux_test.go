@@ -223,4 +223,16 @@ func TestInterop_ElasticsearchRecipeWithElasticsearch(t *testing.T) {
 
 	r.deliver(3, fmt.Sprintf(product, "deleted", 1, "0"), fmt.Sprintf(product, "deleted", 7, "0"))
 	r.wantIn(r.fetch("GET", admin+"/products/_doc/A%2F1", ""), `"found":false`)
+
+	// A product waits while the index is closed.
+	r.wantIn(r.fetch("POST", admin+"/products/_close", ""), `"acknowledged":true`)
+	r.node.Must(t, 202, "POST", "/api/events", fmt.Sprintf(product, "updated", 2, "19.99"))
+	servertest.Eventually(t, "an attempt at the closed index", func() bool {
+		log := command(t, r.node.URL, "webhooks", "logs", "Elasticsearch", "--status=failed", "-o", "json")
+		return strings.Contains(log.Out, "index_closed_exception")
+	})
+
+	r.wantIn(r.fetch("POST", admin+"/products/_open", ""), `"acknowledged":true`)
+	r.deliver(3, fmt.Sprintf(product, "updated", 3, "25.00"))
+	r.wantIn(r.fetch("GET", admin+"/products/_doc/A%2F2", ""), `"price":19.99`)
 }

@@ -1,4 +1,5 @@
 # Keeps the index "products" in Algolia up to date. Publish with the product's id as the ordering key.
+# After a failure, publish the current product again. A replay can overwrite newer data or undo a deletion.
 # Tested against a mock.
 #
 # ALGOLIA_APP_ID   the application's id

@@ -1,5 +1,6 @@
 # Appends order events to the table shop.events in BigQuery:
 #   CREATE TABLE shop.events (id STRING, event STRING, created_at TIMESTAMP, data JSON)
+# The project needs billing, because BigQuery's free sandbox refuses streaming inserts.
 # Tested against a mock.
 #
 # GOOGLE_PROJECT       the project's id

@@ -1,4 +1,7 @@
 # Keeps the index "products" in Elasticsearch up to date. Publish with the product's id as the ordering key.
+# Create the index first. Otherwise a first price of 25.00 makes the field an integer, and searches ignore cents:
+#   PUT /products {"mappings":{"properties":{"price":{"type":"float"}}}}
+# After a failure, publish the current product again. A replay can overwrite newer data or undo a deletion.
 # Tested against a real server: Elasticsearch 8.
 #
 # ELASTICSEARCH_URL       such as https://search.example.com:9200
@@ -23,4 +26,6 @@ webhooks:
       max_bytes: 1000000
       # A result has one key, the name of its action. Deleting a missing document is not an error.
       item_success: body.items[index].exists(action, !has(body.items[index][action].error))
-      item_give_up: body.items[index].exists(action, body.items[index][action].status == 400)
+      # Only a bad document is given up. The status doesn't show that, because a closed index has 400 too.
+      item_give_up: >-
+        body.items[index].exists(action, body.items[index][action].error.type.matches("(parsing|mapping)_exception"))

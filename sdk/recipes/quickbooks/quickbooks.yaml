@@ -1,7 +1,10 @@
-# Books the total of each new order as a sales receipt in QuickBooks Online, in the company's currency.
+# Books the total of each new order as a sales receipt in QuickBooks Online.
+# Amounts are not converted. The delivery of an order in another currency than the company's fails.
 # Tested against a mock.
 #
 # QUICKBOOKS_REALM_ID       the company's id
+# QUICKBOOKS_CURRENCY       the company's home currency, such as USD; also assumed for an order without a currency
+# QUICKBOOKS_TIME_ZONE      for the date of a receipt, such as America/Los_Angeles
 # QUICKBOOKS_ITEM_ID        the id of the product or service to book on
 # QUICKBOOKS_CLIENT_ID      of your app at Intuit
 # QUICKBOOKS_CLIENT_SECRET
@@ -23,6 +26,8 @@ webhooks:
       - name: quickbooks
         config:
           item: ${QUICKBOOKS_ITEM_ID}
+          currency: ${QUICKBOOKS_CURRENCY}
+          time_zone: ${QUICKBOOKS_TIME_ZONE}
     rate_limit: {per_second: 8}
     max_in_flight: 4
     retry: {preset: 1d}

@@ -1,4 +1,4 @@
-# Stores each order event in a bucket, as an object such as 2025-01-16/evt_1.json.
+# Stores each order event in a bucket, as an object such as 2025-01-16/evt_1.json. The day is in UTC.
 # Tested against a real server with the API of S3: SeaweedFS.
 #
 # S3_BUCKET_URL          such as https://my-bucket.s3.eu-west-1.amazonaws.com

@@ -1,5 +1,6 @@
 # Creates or updates a contact in Salesforce for each customer. Contact needs the external id field Shop_Id__c.
 # Publish with the customer's id as the ordering key, because Salesforce refuses an id that is twice in a request.
+# After a failure, publish the current customer again. A replay can overwrite newer data.
 # Tested against a mock.
 #
 # SALESFORCE_URL          such as https://example.my.salesforce.com
@@ -29,5 +30,10 @@ webhooks:
     batch:
       body: '{"allOrNone":false,"records":{items}}'
       max_events: 200
+      # All integrations of an organization share its daily API calls, so wait for full batches.
+      max_wait_ms: 30000
       item_success: body[index].success
-      item_give_up: body[index].errors.exists(e, e.statusCode.matches("^(INVALID_|REQUIRED_|STRING_TOO_LONG)"))
+      # A retry can't fix the record's own values, and would delay the corrected record.
+      item_give_up: >-
+        body[index].errors.exists(e,
+        e.statusCode.matches("^(DUPLICATE|FIELD_|INVALID_|MALFORMED_|NUMBER_OUTSIDE_|REQUIRED_|STRING_TOO_LONG)"))

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/golang-jwt/jwt/v5"
 
@@ -197,7 +198,44 @@ func TestBigQueryRecipe(t *testing.T) {
 	})
 }
 
+func TestElasticsearchRecipeGivesUpOnlyBadDocuments(t *testing.T) {
+	for _, bad := range []string{"document_parsing_exception", "strict_dynamic_mapping_exception"} {
+		t.Run(bad, func(t *testing.T) {
+			withService(t, func(s *service) {
+				// The last one is for an alias without an index for writing.
+				refusals := []string{bad, "index_closed_exception", "illegal_argument_exception"}
+				const lines = "Content-Type: application/x-ndjson"
+				serve(s, "POST /products/_bulk", lines, func(_ *http.Request, in map[string]object) (int, any) {
+					result := object{"status": 200}
+					if len(refusals) > 0 {
+						result = object{"status": 400, "error": object{"type": refusals[0]}}
+						refusals = refusals[1:]
+					} else {
+						s.stored = append(s.stored, fmt.Sprint(in["index"]["_id"]))
+					}
+					return 200, object{"items": []object{{"index": result}}}
+				})
+
+				s.apply("elasticsearch", nil)
+				s.publish("product.updated", `{"product_id":1}`)
+				s.want(bad)
+
+				s.publish("product.updated", `{"product_id":2}`)
+				<-time.After(10 * time.Minute)
+				s.want(bad, "2")
+			})
+		})
+	}
+}
+
 func TestSalesforceRecipe(t *testing.T) {
+	for _, code := range []string{"REQUIRED_FIELD_MISSING", "DUPLICATES_DETECTED", "FIELD_CUSTOM_VALIDATION_EXCEPTION"} {
+		t.Run(code, func(t *testing.T) { checkSalesforceRecipe(t, code) })
+	}
+}
+
+// checkSalesforceRecipe checks that two contacts share a call, and that one is given up after a refusal.
+func checkSalesforceRecipe(t *testing.T, refusal string) {
 	type upsert struct {
 		Records []struct {
 			Attributes struct{ Type string }
@@ -209,11 +247,15 @@ func TestSalesforceRecipe(t *testing.T) {
 	withService(t, func(s *service) {
 		const route = "PATCH /services/data/v62.0/composite/sobjects/Contact/Shop_Id__c"
 		serve(s, route, withToken, func(_ *http.Request, u upsert) (int, any) {
+			if len(u.Records) != 2 {
+				s.Errorf("a call with %d contacts, want both", len(u.Records))
+			}
+
 			var results []object
 			for _, r := range u.Records {
 				errors := []object{}
 				if r.LastName == "" {
-					errors = append(errors, object{"statusCode": "REQUIRED_FIELD_MISSING"})
+					errors = append(errors, object{"statusCode": refusal})
 				} else {
 					s.stored = append(s.stored, r.Attributes.Type+" "+r.ID)
 				}
@@ -225,14 +267,17 @@ func TestSalesforceRecipe(t *testing.T) {
 			object{"iss": "SALESFORCE_CLIENT_ID", "sub": "SALESFORCE_USER", "aud": "https://login.salesforce.com"})
 
 		s.apply("salesforce", map[string]string{"SALESFORCE_PRIVATE_KEY": key})
-		s.publish("customer.created", `{"customer_id":1}`, `{"customer_id":2,"name":"Shop GmbH"}`)
-		s.want("REQUIRED_FIELD_MISSING", "Contact 2")
+		s.publish("customer.created", `{"customer_id":1}`)
+		<-time.After(20 * time.Second)
+		s.publish("customer.created", `{"customer_id":2,"name":"Shop GmbH"}`)
+		s.want(refusal, "Contact 2")
 	})
 }
 
 func TestQuickBooksRecipe(t *testing.T) {
 	type receipt struct {
-		Line [1]struct {
+		TxnDate string
+		Line    [1]struct {
 			Amount              float64
 			SalesItemLineDetail struct{ ItemRef struct{ Value string } }
 		}
@@ -245,7 +290,7 @@ func TestQuickBooksRecipe(t *testing.T) {
 			if id := r.FormValue("requestid"); id == "" || len(id) > 50 || line.Amount < 0 {
 				return 200, object{"Fault": object{"type": "ValidationFault"}}
 			}
-			s.stored = append(s.stored, fmt.Sprint(line.Amount, " on ", line.SalesItemLineDetail.ItemRef.Value))
+			s.stored = append(s.stored, fmt.Sprint(line.Amount, " on ", line.SalesItemLineDetail.ItemRef.Value, " at ", in.TxnDate))
 			return 200, object{"SalesReceipt": object{"Id": "1"}}
 		})
 		s.mux.HandleFunc("POST /oauth2/v1/tokens/bearer", func(w http.ResponseWriter, r *http.Request) {
@@ -255,9 +300,22 @@ func TestQuickBooksRecipe(t *testing.T) {
 			}
 		})
 
-		dir := s.apply("quickbooks", map[string]string{"QUICKBOOKS_ITEM_ID": "7"})
-		s.publish("order.created", `{"total":-1}`, `{"total":99.99}`)
-		s.want("rule_give_up", "99.99 on 7")
+		dir := s.apply("quickbooks", map[string]string{
+			"QUICKBOOKS_ITEM_ID":   "7",
+			"QUICKBOOKS_CURRENCY":  "CAD", // not that of the sample
+			"QUICKBOOKS_TIME_ZONE": "America/Vancouver",
+		})
+		for _, order := range []string{`{"total":-1}`, `{"total":5}`, `{"total":99.99,"currency":"cad"}`} {
+			s.node.Must(s, 202, "POST", "/api/events",
+				`{"event":"order.created","created_at":"2000-01-01T00:00:00Z","data":`+order+`}`)
+		}
+		s.want("rule_give_up", "5 on 7 at 1999-12-31", "99.99 on 7 at 1999-12-31")
+
+		s.publish("order.created", `{"total":15000,"currency":"JPY"}`)
+		servertest.Eventually(s, "the order in yen to fail", func() bool {
+			log := clitest.Run(s, s.node.URL, "webhooks", "logs", "QuickBooks", "--status=failed", "-o", "json")
+			return strings.Contains(log.Out, "the order is in JPY")
+		})
 		clitest.Run(s, s.node.URL, "apply", "-f", dir).Want(s, 0, noChanges)
 	})
 }
