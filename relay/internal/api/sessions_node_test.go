@@ -1,6 +1,10 @@
 package api_test
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -94,5 +98,46 @@ func TestNodeWithProviderAndNoKeyIsNotOpen(t *testing.T) {
 		n := servertest.Start(t, "--oidc-issuer", "http://"+servertest.FreeAddress(), "--oidc-client-id", "a",
 			"--oidc-roles", "admin=a", "--public-url", "https://hooks.example")
 		n.Must(t, 401, "POST", "/api/keys", `{"name":"me","role":"admin"}`)
+	})
+}
+
+// Keycloak offers the scope groups as soon as any client of the realm has it.
+func TestRefusedGroupsScopeIsLeftOut(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
+	servertest.Run(t, func(t *testing.T) {
+		realm := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprintf(w, `{"issuer":"http://%s","authorization_endpoint":"/auth","scopes_supported":["groups"]}`, r.Host)
+		}))
+		n := servertest.Start(t, "--oidc-issuer", realm.URL, "--oidc-client-id", "a",
+			"--oidc-roles", "admin=a", "--public-url", "https://hooks.example")
+
+		redirectOf := func(path string) *url.URL {
+			req := httptest.NewRequest("GET", n.URL+"/webhooks/session/oidc"+path, nil)
+			req.Header.Set("Cookie", "edgerelay_sign_in="+strings.Repeat("a", 32))
+			resp, err := http.DefaultTransport.RoundTrip(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+
+			to, err := resp.Location()
+			if err != nil {
+				t.Fatal(err)
+			}
+			return to
+		}
+
+		to := redirectOf("?prompt=login")
+		for _, scope := range []string{"openid profile email groups", "openid profile email"} {
+			asked := to.Query()
+			if asked.Get("scope") != scope || asked.Get("prompt") != "login" {
+				t.Fatalf("sent to %s, want the scopes %s", to, scope)
+			}
+			to = redirectOf("/callback?error=invalid_scope&state=" + url.QueryEscape(asked.Get("state")))
+		}
+
+		if to.Fragment != "sign-in=denied" || !strings.Contains(n.Log(), "set --oidc-scopes") {
+			t.Errorf("after two refusals, sent to %s with the log %s", to, n.Log())
+		}
 	})
 }

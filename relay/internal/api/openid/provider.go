@@ -58,10 +58,14 @@ func (p *Provider) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", settings)))
 }
 
-// Attempt has the random values of one sign-in.
+// Attempt has the random values and the choices of one sign-in.
 type Attempt struct {
 	Nonce    string `json:"nonce"`
 	Verifier string `json:"verifier"`
+	// OtherAccount means that the person doesn't want the account that is signed in at the provider.
+	OtherAccount bool `json:"other_account,omitempty"`
+	// ScopeRefused means that the provider has answered invalid_scope, so the scope groups is not added.
+	ScopeRefused bool `json:"scope_refused,omitempty"`
 }
 
 // NewAttempt returns the values for a new sign-in.
@@ -72,18 +76,27 @@ func NewAttempt() Attempt {
 // ErrUnavailable means that the provider is down, or that --oidc-issuer doesn't name one.
 var ErrUnavailable = errors.New("cannot read the provider's configuration; check --oidc-issuer")
 
-// SignInURL returns the provider's page for an attempt. With askAgain, the provider ignores who is signed in there.
-func (p *Provider) SignInURL(a Attempt, state string, askAgain bool) (string, error) {
+// SignInURL returns the provider's page for an attempt.
+func (p *Provider) SignInURL(a Attempt, state string) (string, error) {
 	remote, err := p.discover()
 	if err != nil {
 		return "", err
 	}
 
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)}
-	if askAgain {
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+	if a.OtherAccount {
+		options = append(options, oauth2.SetAuthURLParam("prompt", p.otherAccountPrompt()))
 	}
-	return p.config(remote).AuthCodeURL(state, options...), nil
+	return p.config(remote, a).AuthCodeURL(state, options...), nil
+}
+
+// otherAccountPrompt returns the parameter prompt with which a person can change the account. Google doesn't have
+// login, and some other providers refuse select_account.
+func (p *Provider) otherAccountPrompt() string {
+	if p.isIssuer("https://accounts.google.com") {
+		return "select_account"
+	}
+	return "login"
 }
 
 // Identify redeems the code of an attempt, and returns who has signed in. issuer is the parameter iss that came with
@@ -97,7 +110,7 @@ func (p *Provider) Identify(a Attempt, code, issuer string) (Identity, error) {
 		return Identity{}, err
 	}
 
-	tokens, err := p.config(remote).Exchange(p.context(), code, oauth2.VerifierOption(a.Verifier))
+	tokens, err := p.config(remote, a).Exchange(p.context(), code, oauth2.VerifierOption(a.Verifier))
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its text may repeat the secret
 		return Identity{}, fmt.Errorf("the provider refused the code with status %d %.40q; if that happens again, "+
 			"check --oidc-client-id and the client secret", refusal.Response.StatusCode, refusal.ErrorCode)
@@ -187,7 +200,7 @@ func (p *Provider) context() context.Context {
 	return oidc.ClientContext(context.Background(), p.client)
 }
 
-func (p *Provider) config(remote *oidc.Provider) *oauth2.Config {
+func (p *Provider) config(remote *oidc.Provider, a Attempt) *oauth2.Config {
 	endpoint := remote.Endpoint()
 	if p.opt.ClientSecret == "" {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
@@ -195,11 +208,11 @@ func (p *Provider) config(remote *oidc.Provider) *oauth2.Config {
 
 	return &oauth2.Config{
 		ClientID: p.opt.ClientID, ClientSecret: p.opt.ClientSecret, RedirectURL: p.opt.RedirectURL,
-		Endpoint: endpoint, Scopes: p.scopes(remote),
+		Endpoint: endpoint, Scopes: p.scopes(remote, a),
 	}
 }
 
-func (p *Provider) scopes(remote *oidc.Provider) []string {
+func (p *Provider) scopes(remote *oidc.Provider, a Attempt) []string {
 	if slices.Contains(p.opt.Scopes, oidc.ScopeOpenID) {
 		return p.opt.Scopes
 	}
@@ -212,7 +225,7 @@ func (p *Provider) scopes(remote *oidc.Provider) []string {
 		Scopes []string `json:"scopes_supported"`
 	}
 	scopes := []string{oidc.ScopeOpenID, "profile", "email"}
-	if remote.Claims(&offered) == nil && slices.Contains(offered.Scopes, "groups") {
+	if !a.ScopeRefused && remote.Claims(&offered) == nil && slices.Contains(offered.Scopes, "groups") {
 		scopes = append(scopes, "groups")
 	}
 	return scopes

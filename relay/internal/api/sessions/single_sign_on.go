@@ -35,6 +35,7 @@ const (
 	pendingPurpose = "edgerelay sign-in\x00"
 	pendingSeconds = 15 * 60
 	homePage       = "/webhooks/overview"
+	invalidScope   = "invalid_scope" // an error code of RFC 6749
 )
 
 var (
@@ -67,12 +68,17 @@ func (h Handler) Start() error {
 		return errNoProvider
 	}
 
+	pending := pendingSignIn{Attempt: openid.NewAttempt(), Page: ownPage(h.parameter("page"))}
+	pending.OtherAccount = h.parameter("prompt") == "login"
+	return h.sendToProvider(pending)
+}
+
+func (h Handler) sendToProvider(pending pendingSignIn) error {
 	browser := string(h.Header().Cookie(browserCookie))
 	if !browserPattern.MatchString(browser) {
 		browser = hex.EncodeToString(web.RandomBytes(h.Node.Random, 16))
 	}
 
-	pending := pendingSignIn{Attempt: openid.NewAttempt(), Page: ownPage(h.parameter("page"))}
 	content, err := web.AppendJSON(nil, pending)
 	if err != nil {
 		return err
@@ -83,7 +89,7 @@ func (h Handler) Start() error {
 		return err
 	}
 
-	address, err := h.Provider.SignInURL(pending.Attempt, state, h.parameter("prompt") == "login")
+	address, err := h.Provider.SignInURL(pending.Attempt, state)
 	if err != nil {
 		return h.showRefusal(pending.Page, err)
 	}
@@ -107,6 +113,12 @@ func (h Handler) Callback() error {
 		return h.showRefusal(homePage, errState)
 	}
 
+	// Keycloak offers the scopes of all its clients, but refuses those that are not assigned to this one.
+	if h.parameter("error") == invalidScope && !pending.ScopeRefused {
+		pending.ScopeRefused = true
+		return h.sendToProvider(pending)
+	}
+
 	if err := h.signInPerson(pending.Attempt); err != nil {
 		return h.showRefusal(pending.Page, err)
 	}
@@ -115,8 +127,13 @@ func (h Handler) Callback() error {
 
 func (h Handler) signInPerson(attempt openid.Attempt) error {
 	if code := h.parameter("error"); code != "" {
-		return fmt.Errorf("%w: %.40q %.200q", errDenied, code, h.parameter("error_description"))
+		err := fmt.Errorf("%w: %.40q %.200q", errDenied, code, h.parameter("error_description"))
+		if code == invalidScope {
+			return fmt.Errorf("%w; set --oidc-scopes to scopes that the provider allows for this client", err)
+		}
+		return err
 	}
+
 	who, err := h.Provider.Identify(attempt, h.parameter("code"), h.parameter("iss"))
 	if err != nil {
 		return err
