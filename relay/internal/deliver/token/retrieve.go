@@ -66,6 +66,19 @@ func (c settings) basic() string {
 	return base64.StdEncoding.EncodeToString([]byte(url.QueryEscape(c.id) + ":" + url.QueryEscape(c.Client)))
 }
 
+// encodingHint returns advice if the encoding in basic may have caused a refusal, or else "". Many providers don't
+// decode the header, so they refuse correct credentials that have characters such as + or =.
+func (c settings) encodingHint(status int, a answer) string {
+	refused := status == http.StatusUnauthorized || a.code == "invalid_client" || a.code == "unauthorized_client"
+	inHeader := c.Client != "" && !c.inBody
+	credentials := c.id + c.Client
+
+	if refused && inHeader && url.QueryEscape(credentials) != credentials {
+		return " (if id and secret are right, set auth.credentials_in to body)"
+	}
+	return ""
+}
+
 // checkURL ends the errors for answers that don't look like those of a token endpoint.
 const checkURL = ": check that auth.token_url is the provider's token endpoint"
 
@@ -123,9 +136,9 @@ func (s *Source) retrieve(refreshToken string) (r result) {
 	case resp.Status >= 300 && resp.Status < 400:
 		r.failure = answered(": redirects are not followed, set auth.token_url to where it should go")
 	case resp.Status >= 400 && a.html:
-		r.failure = answered(" with an HTML page")
+		r.failure = answered(" with an HTML page" + s.settings.encodingHint(resp.Status, a))
 	case resp.Status >= 400, a.code != "": // the message of a success may have a token under another name
-		r.failure = answered(s.quote(a, assertion, refreshToken))
+		r.failure = answered(s.quote(a, s.settings.encodingHint(resp.Status, a), assertion, refreshToken))
 		r.grantRefused = !relay.HTTPFault(resp.Status) && a.refusesGrant()
 	case unreadable != nil:
 		r.failure = requestFailed(relay.AttemptError{Code: relay.AttemptProtocol, Detail: unreadable.Error()})
@@ -166,8 +179,8 @@ func (s *Source) lifetime(a answer) time.Duration {
 }
 
 // quote returns the provider's error code and description. It leaves out each of them if it repeats a secret. sent has
-// the secrets of the request that are not in the settings.
-func (s *Source) quote(a answer, sent ...string) (text string) {
+// the secrets of the request that are not in the settings. The hint comes before the description, which may be cut.
+func (s *Source) quote(a answer, hint string, sent ...string) (text string) {
 	c := s.settings
 	secrets := append(sent, a.token, a.refreshToken)
 	if c.Client != "" {
@@ -181,6 +194,7 @@ func (s *Source) quote(a answer, sent ...string) (text string) {
 	if shown(a.code) {
 		text = " " + a.code
 	}
+	text += hint
 	if shown(a.description) {
 		text += ": " + a.description
 	}

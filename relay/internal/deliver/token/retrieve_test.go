@@ -82,6 +82,7 @@ func TestLongCompressedAnswerIsRead(t *testing.T) {
 // An error says which URL failed and why. It never contains a secret.
 func TestTokenErrors(t *testing.T) {
 	const checkURL = ": check that auth.token_url is the provider's token endpoint"
+	const tryBody = " (if id and secret are right, set auth.credentials_in to body)"
 	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -94,9 +95,9 @@ func TestTokenErrors(t *testing.T) {
 		handler http.HandlerFunc
 		want    string
 	}{
-		"wrong secret":       {respond(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client: Unknown client"},
-		"repeats the secret": {respond(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400 invalid_client"},
-		"repeats the header": {respond(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400 invalid_client"},
+		"wrong secret":       {respond(401, `{"error":"invalid_client","error_description":"Unknown client"}`), " answered 401 invalid_client" + tryBody + ": Unknown client"},
+		"repeats the secret": {respond(400, `{"error":"invalid_client","error_description":"not s3cret/+"}`), " answered 400 invalid_client" + tryBody},
+		"repeats the header": {respond(400, `{"error":"invalid_client","error_description":"not c2hvcDpzM2NyZXQlMkYlMkI="}`), " answered 400 invalid_client" + tryBody},
 		"error with 200":     {respond(200, `{"error":"invalid_scope"}`), " answered 200 invalid_scope"},
 		"repeats the token":  {respond(200, `{"access_token":"t0k","error":"old","error_description":"t0k"}`), " answered 200 old"},
 		"error in a form":    {respond(400, `error=invalid_scope&error_description=No+such+scope`), " answered 400 invalid_scope: No such scope"},
@@ -125,6 +126,17 @@ func TestTokenErrors(t *testing.T) {
 			}
 		})
 	}
+	t.Run("advice for credentials in the header survives a long description", func(t *testing.T) {
+		provider := httptest.NewServer(respond(401, `{"message":"`+strings.Repeat("no ", 200)+`"}`))
+		defer provider.Close()
+
+		for _, inBody := range []bool{false, true} {
+			got := request(t, local, relay.Auth{TokenURL: provider.URL, InBody: inBody})
+			if strings.Contains(got, tryBody) == inBody {
+				t.Errorf("in the body: %v; the error is %q", inBody, got)
+			}
+		}
+	})
 	t.Run("address that is not allowed", func(t *testing.T) {
 		got := request(t, destination.Policy{}, relay.Auth{TokenURL: "http://127.0.0.1:1/token"})
 		if !strings.HasPrefix(got, "token: http://127.0.0.1:1/token failed: destination_refused: 127.0.0.1 is not a public address") {
