@@ -68,6 +68,9 @@ func explainSyntax(source, hint, message string) string {
 	return message
 }
 
+// typeHint names both common causes, because CEL doesn't say which types it got.
+const typeHint = "use double(x) for a number in quotes, and 1.0 instead of 1 in calculations"
+
 // fault is the error of an evaluation. Its text is built only when it is read, because a filter may fail for every
 // event.
 type fault struct {
@@ -86,7 +89,7 @@ func (f *fault) Error() string {
 		return fmt.Sprintf("the event has no field %q where the filter looks for it", key)
 	}
 	if message == "no such overload" || strings.Contains(message, "filter.long") {
-		return "an operator or function got a value of the wrong type; in calculations, write 1.0 instead of 1"
+		return "an operator or function got a value of the wrong type; " + typeHint
 	}
 	return message
 }

@@ -43,8 +43,8 @@ func TestMatch(t *testing.T) {
 		{`data.big > 1e19 && data.huge > data.big`, true, ""},
 		{`data.odd == "\uFFFD"`, true, ""},
 		{`data.total`, false, "returned a value of type double"},
-		{`data.email > 3`, false, "wrong type"},
-		{`data.count + 1 > 3`, false, "wrong type"},
+		{`data.email > 3`, false, "wrong type; use double(x)"},
+		{`data.count + 1 > 3`, false, "1.0 instead of 1"},
 		{`data.count + 1.0 > 3`, true, ""},
 	} {
 		f, err := Compile(c.expression)

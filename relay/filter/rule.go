@@ -182,5 +182,5 @@ func (r *Rule) explain(err error, response *Response) string {
 	case missing || strings.HasPrefix(message, "index out of bounds"):
 		return "the response lacks a field or an element that the rule reads"
 	}
-	return "an operator or function got a value of the wrong type or form"
+	return "an operator or function got a value of the wrong type or form; use double(x) for a number in quotes"
 }
