@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -68,4 +69,27 @@ func checkImports(t *testing.T, guests ...string) {
 			t.Errorf("%s imports %v", name, p.module.Imports)
 		}
 	}
+}
+
+// Rust's config_text returns every string as it was before it became JSON.
+func FuzzConfigTextInRust(f *testing.F) {
+	f.Add("")
+	for c := range rune(128) {
+		f.Add(string([]rune{c, 'ü', '\\', c, '😀', c}))
+	}
+
+	h := openHost(f)
+	plugin := h.add("text", guest(f, "request_rs"), "")
+	f.Fuzz(func(t *testing.T, text string) {
+		text = strings.ToValidUTF8(text[:min(len(text), 1000)], "")
+		config, err := json.Marshal(map[string]string{"text": text})
+		must(t, err)
+
+		var out relay.ChainResult
+		plugin.Use.Config = config
+		h.Run([]relay.ResolvedPlugin{plugin}, event("e", "{}"), &out)
+		if out.Reason != "" || string(out.Body) != text {
+			t.Errorf("%s gives %q %s", config, out.Body, out.Reason)
+		}
+	})
 }

@@ -30,9 +30,9 @@ var starters = map[string]starter{
 	"go": {folder: "plugin", copied: "plugin", needs: "Go 1.24 or newer",
 		edits: []string{"NAME = enrich", "NAME = {name}", `"github.com/omnisales/edgerelay/sdk/plugin"`, `"example.com/{name}/plugin"`}},
 	"rust": {folder: "rust", copied: "edgerelay", needs: "cargo",
-		edits: []string{"NAME = redact", "NAME = {name}", "plugin-redact", "plugin-{name}", "SDK = ..", "SDK = edgerelay", `path = ".."`, `path = "edgerelay"`}},
+		edits: []string{"NAME = redact", "NAME = {name}", "plugin-redact", "plugin-{name}", `path = ".."`, `path = "edgerelay"`}},
 	"assemblyscript": {folder: "assemblyscript", needs: "node with npm",
-		edits: []string{"NAME = slack", "NAME = {name}", "SDK = ..", "SDK = .", `"../edgerelay"`, `"./edgerelay"`}},
+		edits: []string{"NAME = slack", "NAME = {name}", `"../edgerelay"`, `"./edgerelay"`}},
 	"c": {folder: "c", needs: "clang and lld",
 		edits: []string{"NAME = large_orders", "NAME = {name}", "SDK = ..", "SDK = ."}},
 }

@@ -4,10 +4,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/omnisales/edgerelay/sdk"
 )
@@ -82,6 +84,30 @@ func TestExamples(t *testing.T) {
 		}
 		if got := strings.Join(paths, " "); got != "cases.json edgerelay.d.ts jsconfig.json orders.js" {
 			t.Errorf("%s: %s", e.Name, got)
+		}
+	}
+}
+
+// A plugin can have sources that its Makefile doesn't know, so even a module that looks new must be built.
+func TestMakeAlwaysBuilds(t *testing.T) {
+	if _, err := exec.LookPath("make"); err != nil {
+		t.Skip(err)
+	}
+
+	compilers := map[string]string{"go": "go build", "rust": "cargo build", "assemblyscript": "asc ", "c": "-nostdlib"}
+	for language, compiler := range compilers {
+		files := fstest.MapFS{"zz.wasm": {}} // written last
+		for _, f := range sdk.New(language, "zz") {
+			files[f.Path] = &fstest.MapFile{Data: []byte(f.Text)}
+		}
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, files); err != nil {
+			t.Fatal(err)
+		}
+
+		out, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), compiler) {
+			t.Errorf("%s: %v\n%s", language, err, out)
 		}
 	}
 }

@@ -1,9 +1,21 @@
 //! Uses every function of the SDK that shapes the request: see TestSDKsShapeTheRequest.
+//! Keys of the config select other behaviour.
 use edgerelay_plugin::*;
 
 plugin!(transform);
 
 fn transform(event: &Event) -> Result<Outcome, String> {
+    if let Some(text) = config_text("text") {
+        return deliver_raw("text/plain", text);
+    }
+    if let Some(name) = config_text("header") {
+        assert!(set_header(&name, "v"));
+    }
+    let mut kept = Vec::new();
+    while config("fill").is_some() {
+        kept.push(Vec::<u8>::with_capacity(1 << 20));
+    }
+
     if !set_method(&header("Method").unwrap_or_default()) {
         return Err("method".into());
     }

@@ -2,11 +2,13 @@
 NAME = enrich
 EDGERELAY ?= edgerelay
 
-$(NAME).wasm: $(wildcard *.go plugin/*.go)
+# The module is always built, because only the compiler knows all of its sources.
+.PHONY: $(NAME).wasm test
+
+$(NAME).wasm:
 	@command -v go >/dev/null || { echo "go is missing: install Go 1.24 or newer (https://go.dev/dl)" >&2; exit 1; }
 	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -ldflags="-s -w" -o $@ .
 
-.PHONY: test
 test: $(NAME).wasm
 	@command -v $(EDGERELAY) >/dev/null || { echo "edgerelay is not in PATH: make test EDGERELAY=/where/it/is/edgerelay" >&2; exit 1; }
 	$(EDGERELAY) plugins test ./$(NAME).wasm --cases cases.json

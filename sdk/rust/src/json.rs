@@ -47,3 +47,26 @@ pub fn get<'a>(json: &'a str, name: &str) -> Option<&'a str> {
         .find(|(key, _)| is(key))
         .map(|(_, value)| value)
 }
+
+/// The text of a string, without quotes and escapes. `None` for any other value.
+pub fn text(json: &str) -> Option<String> {
+    let mut rest = json.strip_prefix('"')?.strip_suffix('"')?;
+    let mut units = Vec::new(); // UTF-16, because a character may be written as two escapes
+
+    while let Some((plain, escape)) = rest.split_once('\\') {
+        let (unit, length) = match escape.bytes().next()? {
+            b'b' => (0x08, 1),
+            b't' => (0x09, 1),
+            b'n' => (0x0a, 1),
+            b'f' => (0x0c, 1),
+            b'r' => (0x0d, 1),
+            b'u' => (u16::from_str_radix(escape.get(1..5)?, 16).ok()?, 5),
+            sign @ (b'"' | b'\\' | b'/') => (sign.into(), 1),
+            _ => return None,
+        };
+        units.extend(plain.encode_utf16());
+        units.push(unit);
+        rest = &escape[length..];
+    }
+    Some(String::from_utf16_lossy(&units) + rest)
+}

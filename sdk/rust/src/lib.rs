@@ -40,6 +40,13 @@ impl Event {
         json::get(&self.body, "data")
             .ok_or_else(|| "the body is no event with data: an earlier plugin reshaped it".into())
     }
+
+    /// The body with this JSON as its data. A body without data is replaced as a whole.
+    pub fn with_data(&self, data: &str) -> String {
+        let old = json::get(&self.body, "data").unwrap_or(&self.body);
+        let start = old.as_ptr() as usize - self.body.as_ptr() as usize;
+        [&self.body[..start], data, &self.body[start + old.len()..]].concat()
+    }
 }
 
 mod host {
@@ -94,8 +101,14 @@ fn look_up(
 }
 
 /// A top-level key of the webhook's config for this plugin, as JSON; all of it for `""`.
+/// A string keeps its quotes: see [`config_text`].
 pub fn config(key: &str) -> Option<String> {
     look_up(host::config, key)
+}
+
+/// A string in the config, as plain text. `None` if the key is missing or its value is not a string.
+pub fn config_text(key: &str) -> Option<String> {
+    json::text(&config(key)?)
 }
 
 /// Plain text: event.id event.type event.created_at webhook.id webhook.name store plugin.version.

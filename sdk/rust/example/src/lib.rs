@@ -1,5 +1,8 @@
 //! Replaces the values of fields that tell who somebody is, at any depth of
 //! the data, by "[redacted]". Config: {"fields":["email","phone"]}.
+//!
+//! This example needs no other crate. Most plugins are shorter with serde_json:
+//! see /docs/compiled-plugins on a node.
 
 use edgerelay_plugin::{config, json, plugin, Event, Outcome};
 
@@ -14,13 +17,9 @@ fn transform(event: &Event) -> Result<Outcome, String> {
     }
     // What an earlier plugin reshaped has no data: all of it is searched then.
     let data = event.data().unwrap_or(&event.body);
-    let start = data.as_ptr() as usize - event.body.as_ptr() as usize;
-    let end = start + data.len();
     Ok(match redact(data, &names) {
         None => Outcome::Unchanged,
-        Some(clean) => {
-            Outcome::Deliver(event.body[..start].to_string() + &clean + &event.body[end..])
-        }
+        Some(clean) => Outcome::Deliver(event.with_data(&clean)),
     })
 }
 
