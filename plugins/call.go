@@ -89,7 +89,7 @@ func trap(format string, args ...any) *guestError {
 
 var (
 	errFuel  = &guestError{message: "used up its budget of fuel: make it do less for an event", crashed: true}
-	errStack = &guestError{message: "nested its calls too deeply", crashed: true}
+	errStack = &guestError{message: "nested its calls too deeply (the limit is " + wasm.Size(wasm.InitialStackBytes) + " of stack)", crashed: true}
 	errNest  = &guestError{message: "nested its calls too deeply for the interpreter that this node runs plugins with: set MemoryDenyWriteExecute=no, or allow the process executable memory", nodeFailed: true}
 	errTime  = &guestError{message: "ran for too long: it may loop without end, or the node is busy", nodeFailed: true}
 

@@ -193,7 +193,7 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	r.out.Reusable = r.out.Reusable && !c.usesWebhook
 	r.out.UsesAttemptAt = r.out.UsesAttemptAt || c.usesAttemptAt
 	if f != nil {
-		return f, false
+		return f.withBudget(fuel, wall), false
 	}
 	switch code {
 	case 0:
@@ -214,8 +214,8 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 		} else if in.engine != nil {
 			f = in.scriptError(c.reason)
 		}
-		if c.request.refusedSlash && !f.crashed {
-			f = &guestError{message: "for %2F in a path, set allow_encoded_slashes on the webhook: " + f.message}
+		if !f.crashed {
+			f.message = c.withRefusals(f.message)
 		}
 	default:
 		f = &guestError{message: fmt.Sprintf("transform returned %d: it is 0 to 3", code)}
@@ -236,7 +236,7 @@ func (r *run) output(c *invocation) *guestError {
 		return &guestError{message: "transform returned 1, deliver the output, and there is none"}
 	}
 	if c.outputLength > c.maxOutput {
-		return &guestError{message: fmt.Sprintf("its output of %d bytes is over the limit of %d", c.outputLength, c.maxOutput)}
+		return c.outputTooLarge(c.outputLength)
 	}
 	if c.request.contentType != "" {
 		return r.rawOutput(c.request.contentType)
@@ -249,7 +249,7 @@ func (r *run) output(c *invocation) *guestError {
 	case len(inexact) > 0 && r.host.options.StrictNumbers:
 		return &guestError{message: "its output has a number that loses precision in JavaScript and other JSON parsers: " + inexact[0]}
 	case len(made) > c.maxOutput:
-		return &guestError{message: fmt.Sprintf("its output of %d bytes is over the limit of %d", len(made), c.maxOutput)}
+		return c.outputTooLarge(len(made))
 	}
 	r.out.Body, r.spare = made, r.out.Body
 	r.body, r.hasOutput = made, true

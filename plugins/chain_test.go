@@ -56,10 +56,10 @@ func TestChainAppliesEachPluginInOrder(t *testing.T) {
 		{"deliver original: all of it", relay.OnErrorDeliverOriginal, []string{`{"do":"output","text":"{"}`}, "deliver " + body + " error"},
 		{"an answer that is none", relay.OnErrorRetry, []string{`{"code":7,"do":"return"}`}, "fail probe1@1: transform returned 7: it is 0 to 3 error"},
 		{"no output", relay.OnErrorRetry, []string{`{"code":1,"do":"return"}`}, "fail probe1@1: transform returned 1, deliver the output, and there is none error"},
-		{"too much output", relay.OnErrorRetry, []string{`{"do":"bulk","size":98305}`}, "fail probe1@1: its output of 98305 bytes is over the limit of 98304 error"},
+		{"too much output", relay.OnErrorRetry, []string{`{"do":"bulk","size":98305}`}, "fail probe1@1: its output of 98305 bytes is over the limit of 98304 (see --max-event-bytes) error"},
 		{"output that is not JSON", relay.OnErrorRetry, []string{`{"do":"output","text":"[1,]"}`}, "fail probe1@1: its output is not valid JSON: remove the trailing comma (in [1], at byte 3) error"},
-		{"more memory than it may have", relay.OnErrorRetry, []string{`{"do":"bulk","size":99000000}`}, "fail probe1@1: out of memory error!"},
-		{"a call that never ends", relay.OnErrorRetry, []string{`{"do":"recurse"}`}, "fail probe1@1: nested its calls too deeply error!"},
+		{"more memory than it may have", relay.OnErrorRetry, []string{`{"do":"bulk","size":99000000}`}, "fail probe1@1: out of memory (the limit is 32 MB, see --plugin-memory-bytes) error!"},
+		{"a call that never ends", relay.OnErrorRetry, []string{`{"do":"recurse"}`}, "fail probe1@1: nested its calls too deeply (the limit is 16 MB of stack) error!"},
 		{"a pointer outside", relay.OnErrorRetry, []string{`{"args":[131072,1],"do":"call","import":"fail"}`}, "fail probe1@1: trapped: fail was given bytes 131072 to 131073 of a memory of 131072 error!"},
 	} {
 		t.Run(c.about, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestFailureOfTheNodeIsRetried(t *testing.T) {
 	gone := openHost(t, func(o *Options) {
 		o.Module = func(string) ([]byte, error) { return nil, fmt.Errorf("the disk is gone") }
 	})
-	wall := "probe1@1: ran for too long: it may loop without end, or the node is busy"
+	wall := "probe1@1: ran for too long: it may loop without end, or the node is busy (the limit is 1s, see --plugin-fuel)"
 	missing := "probe1@1: cannot be run on this node: read module " + hashOf(guest(t, "probe")) + ": the disk is gone"
 	for _, c := range []struct {
 		h       *testHost
@@ -215,7 +215,7 @@ func TestPluginsReplaceEarlierHeaders(t *testing.T) {
 
 func TestHeadersOfAFailedPluginAreRemoved(t *testing.T) {
 	var set headers
-	if !set.set([]byte("A"), []byte("1")) || !set.set([]byte("B"), []byte("1")) {
+	if set.set([]byte("A"), []byte("1")) != nil || set.set([]byte("B"), []byte("1")) != nil {
 		t.Fatal("refused")
 	}
 	set.commit()

@@ -53,7 +53,16 @@ func (f *guestError) withOwnReason(c *invocation) *guestError {
 }
 
 // crashOf returns why a call of the guest has failed.
-func (c *invocation) crashOf(err error) *guestError {
+func (in *instance) crashOf(err error) *guestError {
+	c := &in.call
 	c.flushLines()
-	return guestErrorOf(err).withOwnReason(c)
+
+	f := guestErrorOf(err).withOwnReason(c)
+	if f == errFuel || f == errStack || f.nodeFailed {
+		return f // the host has ended the call
+	}
+
+	explained := *f
+	explained.message = c.withRefusals(in.withLimit(f.message))
+	return &explained
 }

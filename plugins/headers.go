@@ -2,6 +2,8 @@ package plugins
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -33,24 +35,40 @@ func (h *headers) get(name []byte, static [][2]string) (value string, ok bool) {
 	return "", false
 }
 
-// set sets a header and reports whether the plugin was allowed to.
-func (h *headers) set(name, value []byte) bool {
-	if len(name) > relay.MaxHeaderName || len(value) > relay.MaxHeaderValue || !relay.ValidHeaderName(string(name)) || !relay.ValidHeaderValue(string(value)) {
-		return false
+// The reasons for refusing a header.
+var (
+	errHeaderName     = fmt.Errorf("its name must have 1 to %d letters, digits or signs such as -", relay.MaxHeaderName)
+	errHeaderLength   = fmt.Errorf("its value is over the limit of %d bytes", relay.MaxHeaderValue)
+	errHeaderValue    = errors.New("its value has a line break or another control character")
+	errHeaderReserved = errors.New("its name is reserved for the connection or the signature")
+	errHeaderCount    = fmt.Errorf("the webhook's plugins have reached the limit of %d headers", relay.MaxPluginHeaders)
+)
+
+// set sets a header, or returns why the plugin may not.
+func (h *headers) set(name, value []byte) error {
+	switch {
+	case len(name) > relay.MaxHeaderName || !relay.ValidHeaderName(string(name)):
+		return errHeaderName
+	case len(value) > relay.MaxHeaderValue:
+		return errHeaderLength
+	case !relay.ValidHeaderValue(string(value)):
+		return errHeaderValue
 	}
+
 	low := strings.ToLower(string(name))
 	if slices.Contains(reservedHeaders, low) || strings.HasPrefix(low, "x-webhook-") || strings.HasPrefix(low, "webhook-") {
-		return false
+		return errHeaderReserved
 	}
+
 	if at := h.indexOfOwn(name); at >= 0 {
 		h.list[at][1] = string(value)
-		return true
+		return nil
 	}
 	if _, ok := h.get(name, nil); !ok && h.count() == relay.MaxPluginHeaders {
-		return false
+		return errHeaderCount
 	}
 	h.list = append(h.list, [2]string{string(name), string(value)})
-	return true
+	return nil
 }
 
 // indexOfOwn returns the index of a header that the current plugin has set, or -1.

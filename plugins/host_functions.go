@@ -214,7 +214,16 @@ func headerGet(c *invocation, stack []uint64) {
 func headerSet(c *invocation, stack []uint64) {
 	name, value := c.memoryAt("header_set", stack[0], stack[1]), c.memoryAt("header_set", stack[2], stack[3])
 	c.charge(relay.MaxHeaderName + relay.MaxHeaderValue)
-	stack[0] = status(c.in != nil && c.headers.set(name, value))
+	if c.in == nil {
+		stack[0] = notFound
+		return
+	}
+
+	err := c.headers.set(name, value)
+	if err != nil {
+		c.request.headerRefusal = err
+	}
+	stack[0] = status(err == nil)
 }
 
 func log(c *invocation, stack []uint64) {

@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"fmt"
 	"mime"
 	"strings"
 
@@ -9,11 +10,13 @@ import (
 
 // request has the parts of the HTTP request that a guest has set, apart from body and headers. "" means not set.
 type request struct {
-	contentType  string // of output, if that is raw
-	method       string
-	path         string
-	hasPath      bool // an empty path replaces an earlier plugin's
-	refusedSlash bool // a path was refused only for an encoded slash
+	contentType string // of output, if that is raw
+	method      string
+	path        string
+	hasPath     bool // an empty path replaces an earlier plugin's
+
+	headerRefusal error  // why a header was last refused
+	refusal       string // the limit or setting for which a path or content type was last refused
 }
 
 // fuelPerParsedByte is the price of a text that the host has to check.
@@ -41,8 +44,17 @@ func status(ok bool) uint64 {
 
 const maxContentType = 256
 
+var (
+	contentTypeTooLong = fmt.Sprintf("a content type may have at most %d bytes", maxContentType)
+	pathTooLong        = fmt.Sprintf("a path may have at most %d bytes", relay.MaxPath)
+)
+
 func outputRaw(c *invocation, stack []uint64) {
 	contentType, ok := c.shortText("output_raw", stack[0], stack[1], maxContentType)
+	if !ok && c.in != nil {
+		c.request.refusal = contentTypeTooLong
+	}
+
 	body := c.memoryAt("output_raw", stack[2], stack[3])
 	name, _, err := mime.ParseMediaType(contentType)
 	if ok = ok && err == nil && strings.Contains(name, "/") && relay.ValidHeaderValue(contentType); ok {
@@ -64,6 +76,8 @@ func pathSet(c *invocation, stack []uint64) {
 	path, ok := c.shortText("path_set", stack[0], stack[1], relay.MaxPath)
 	if ok {
 		path, ok = c.cleanPath(path)
+	} else if c.in != nil && !c.isScript { // the engine names this limit itself
+		c.request.refusal = pathTooLong
 	}
 	if ok {
 		c.request.path, c.request.hasPath = path, true
@@ -82,7 +96,9 @@ func (c *invocation) cleanPath(path string) (string, bool) {
 	}
 
 	c.usesWebhook = true
-	c.request.refusedSlash = !c.in.AllowEncodedSlashes
+	if !c.in.AllowEncodedSlashes {
+		c.request.refusal = "for %2F in a path, set allow_encoded_slashes on the webhook"
+	}
 	return clean, c.in.AllowEncodedSlashes
 }
 

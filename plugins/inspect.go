@@ -56,7 +56,8 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 		return nil, invalidModule("the module did not start: " + f.message)
 	case f == errFuel:
 		return nil, invalidModule("the module did not start: it used up its budget of fuel while loading; " +
-			"make it smaller, or make it do less at its start")
+			fmt.Sprintf("make it smaller, or make it do less at its start (the limit is %d, see --plugin-fuel)",
+				initBudgetFactor*h.limits.Fuel))
 	case f != nil && !f.nodeFailed:
 		return nil, invalidModule("the module did not start: it " + f.message)
 	case f != nil:

@@ -16,6 +16,7 @@ import (
 
 // instance is a guest that is ready for an event. Only one goroutine uses it at a time.
 type instance struct {
+	code      *compiledModule
 	guest     api.Module
 	transform api.Function
 	globals   []api.MutableGlobal
@@ -35,7 +36,7 @@ func (c *compiledModule) instantiate(patience time.Duration) (in *instance, err 
 	if err != nil {
 		return nil, &guestError{message: err.Error(), nodeFailed: true}
 	}
-	in = &instance{}
+	in = &instance{code: c}
 	in.call = invocation{Context: context.Background(), memory: memory, now: c.host.now, maxOutput: c.host.maxOutput}
 	in.call.aborted = &c.host.closed
 	in.call.begin(initBudgetFactor*c.host.limits.Fuel, c.host.now()+patience*initBudgetFactor*c.host.wallClock())
@@ -62,7 +63,7 @@ func (c *compiledModule) instantiate(patience time.Duration) (in *instance, err 
 func (in *instance) initialise(c *compiledModule) error {
 	if c.module.Initialize {
 		if err := in.guest.ExportedFunction("_initialize").CallWithStack(&in.call, nil); err != nil {
-			return in.call.crashOf(err)
+			return in.crashOf(err)
 		}
 	}
 	if !c.module.Init {
@@ -74,7 +75,7 @@ func (in *instance) initialise(c *compiledModule) error {
 // runInit runs init.
 func (in *instance) runInit() error {
 	if err := in.guest.ExportedFunction("init").CallWithStack(&in.call, in.argument[:]); err != nil {
-		return in.call.crashOf(err)
+		return in.crashOf(err)
 	}
 	if code := int32(in.argument[0]); code != 0 {
 		f := &guestError{message: fmt.Sprintf("returned %d from init", code)}
@@ -156,7 +157,7 @@ func (in *instance) run(fuel int64, wall time.Duration, step *relay.PluginStep) 
 	in.argument[0] = uint64(len(c.body))
 	c.memory.watch(func() {
 		if err := in.transform.CallWithStack(c, in.argument[:]); err != nil {
-			f = c.crashOf(err)
+			f = in.crashOf(err)
 		}
 	})
 	step.Fuel = in.startFuel + c.end(fuel)

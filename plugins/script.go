@@ -146,7 +146,7 @@ func (in *instance) evaluate(script []byte) error {
 	c.body = nil
 	var f *guestError
 	if errors.As(err, &f) && !f.crashed && !f.nodeFailed && c.reason != "" {
-		return &rejection{withExportHint(c.reason)}
+		return &rejection{withExportHint(in.scriptError(c.reason).message)}
 	}
 	return err
 }

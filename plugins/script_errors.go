@@ -18,13 +18,16 @@ func (in *instance) scriptError(reason string) *guestError {
 	case "the script threw null", "the script failed, and its error has no text",
 		"the promise never settles: a script has no timers and no network":
 		// The engine reports these if there is no room left for the exception itself, or for passing it on.
-		if len(in.call.memory.bytes()) >= in.engine.MemoryMax<<16-fullMargin {
-			return &guestError{message: "InternalError: out of memory", crashed: true}
+		if len(in.call.memory.bytes()) >= in.code.module.MemoryMax<<16-fullMargin {
+			return &guestError{message: in.withLimit("InternalError: out of memory"), crashed: true}
 		}
 	}
 	exceeded := strings.HasPrefix(reason, "InternalError: out of memory") ||
 		strings.HasPrefix(reason, "InternalError: string too long") ||
 		strings.HasPrefix(reason, "RangeError: Maximum call stack size exceeded")
+	if exceeded {
+		reason = in.withLimit(reason)
+	}
 	return &guestError{message: reason, crashed: exceeded}
 }
 

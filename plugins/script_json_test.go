@@ -227,7 +227,7 @@ func TestScriptsCrashIfAMemberDoesNotFitIntoMemory(t *testing.T) {
 	h := openHost(t, func(o *Options) { o.Limits.Memory = 10 << 20 })
 	data := `{"items":[` + strings.Repeat("{},", 200_000) + `{}]}`
 	step := h.runModule(transform(t, `try { event.data.items } catch {}`), "", event("evt_1", data)).Steps[0]
-	if !step.Crashed || step.Reason != "InternalError: out of memory" {
+	if !step.Crashed || !strings.HasPrefix(step.Reason, "InternalError: out of memory (the limit") {
 		t.Errorf("%s %s, crashed: %v", step.Decision, step.Reason, step.Crashed)
 	}
 }
