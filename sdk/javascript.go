@@ -3,6 +3,7 @@ package sdk
 import (
 	"embed"
 	"path"
+	"regexp"
 )
 
 //go:embed javascript
@@ -47,6 +48,19 @@ func (e *Example) Plugin(name string) []File {
 		{"edgerelay.d.ts", script("edgerelay.d.ts")},
 		{"jsconfig.json", script("jsconfig.json")},
 		{name + ".js", e.Text},
+	}
+}
+
+// entryPoint matches the head of an example's function, with the comment that gives it a type in JavaScript.
+var entryPoint = regexp.MustCompile(`/\*\* @type \{Transform\} \*/\n(.* transform)\((.+?)(, ctx)?\) \{`)
+
+// TypeScriptPlugin is Plugin for a script in TypeScript.
+func (e *Example) TypeScriptPlugin(name string) []File {
+	return []File{
+		{"cases.json", e.Cases},
+		{"edgerelay.d.ts", script("edgerelay.d.ts")},
+		{"tsconfig.json", script("jsconfig.json")},
+		{name + ".ts", entryPoint.ReplaceAllString(e.Text, "${1}(${2}: WebhookEvent, ctx: WebhookContext) {")},
 	}
 }
 

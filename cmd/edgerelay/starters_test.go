@@ -8,6 +8,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"testing/fstest"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 )
 
 const guests = "../../testdata/plugins"
@@ -72,6 +75,32 @@ func TestE2E_Modules(t *testing.T) {
 		}
 		if got, err := os.ReadFile(filepath.Join(dir, filepath.Base(file))); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s is not what its source gives (%v): make plugins", file, err)
+		}
+	}
+}
+
+// With the settings of a new folder, TypeScript accepts the script and each kind of import.
+func TestE2E_ScriptStartersPassTheTypeCheck(t *testing.T) {
+	tsc, err := filepath.Abs("../../sdk/typescript/node_modules/.bin/tsc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	imports := fstest.MapFS{
+		"imports.js":                {Data: []byte(`export * from 'a'; export * from './b.ts'; import c from './cases.json';`)},
+		"node_modules/a/index.d.ts": {Data: []byte("export const a: number;")},
+		"b.ts":                      {Data: []byte("export const b = 1;")},
+	}
+
+	t.Chdir(t.TempDir())
+	for language, settings := range map[string]string{"javascript": "jsconfig.json", "typescript": "tsconfig.json"} {
+		clitest.Local(t, "plugins", "new", "--lang", language, language).Want(t, 0)
+		if err := os.CopyFS(language, imports); err != nil {
+			t.Fatal(err)
+		}
+
+		out, err := exec.CommandContext(t.Context(), tsc, "-p", filepath.Join(language, settings)).CombinedOutput()
+		if err != nil {
+			t.Errorf("%s: %v\n%s", language, err, out)
 		}
 	}
 }

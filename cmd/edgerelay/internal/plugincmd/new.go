@@ -18,10 +18,12 @@ import (
 )
 
 type pluginNewCmd struct {
-	Lang    string `enum:"javascript,go,rust,assemblyscript,c" default:"javascript" help:"Programming language: javascript (the default), go, rust, assemblyscript or c."`
-	Example string `default:"" enum:",money,dates,mask,slack,teams,discord,xml,form,put,hashed-email,hmac,cloudevents" placeholder:"NAME" help:"Example in JavaScript to start from: money, dates, mask, slack, teams, discord, xml, form, put, hashed-email, hmac or cloudevents."`
+	Lang    string `enum:"javascript,typescript,go,rust,assemblyscript,c" default:"javascript" help:"Programming language: javascript (the default), typescript, go, rust, assemblyscript or c."`
+	Example string `default:"" enum:",money,dates,mask,slack,teams,discord,xml,form,put,hashed-email,hmac,cloudevents" placeholder:"NAME" help:"Example of a script to start from: money, dates, mask, slack, teams, discord, xml, form, put, hashed-email, hmac or cloudevents."`
 	Name    string `arg:"" help:"Name of the plugin and of its new folder."`
 }
+
+var scriptEndings = map[string]string{"javascript": ".js", "typescript": ".ts"}
 
 // Help shows an example.
 func (pluginNewCmd) Help() string {
@@ -65,8 +67,8 @@ func (c *pluginNewCmd) Run(s *cli.Session) error {
 	if _, missing := exec.LookPath("edgerelay"); missing == nil || err != nil {
 		self = "edgerelay"
 	}
-	if c.Lang == "javascript" {
-		_, err = fmt.Fprintf(s.Out, newScript, strings.Join(files, "\n"), c.Name, self)
+	if ending, isScript := scriptEndings[c.Lang]; isScript {
+		_, err = fmt.Fprintf(s.Out, newScript, strings.Join(files, "\n"), c.Name, self, ending)
 		return err
 	}
 	test := "make test"
@@ -78,22 +80,25 @@ func (c *pluginNewCmd) Run(s *cli.Session) error {
 }
 
 func (c *pluginNewCmd) files() ([]sdk.File, error) {
-	if c.Lang != "javascript" {
+	if _, isScript := scriptEndings[c.Lang]; !isScript {
 		if c.Example != "" {
-			return nil, userinput.Mistake("--example is for JavaScript: remove --example or --lang")
+			return nil, userinput.Mistake("--example is for JavaScript and TypeScript: remove --example or --lang")
 		}
 		return sdk.New(c.Lang, c.Name), nil
 	}
 	examples := sdk.Examples()
 	i := max(0, slices.IndexFunc(examples, func(e sdk.Example) bool { return e.Name == c.Example }))
+	if c.Lang == "typescript" {
+		return examples[i].TypeScriptPlugin(c.Name), nil
+	}
 	return examples[i].Plugin(c.Name), nil
 }
 
 const newScript = `%[1]s
 
   cd %[2]s
-  %[3]s plugins test %[2]s.js --cases cases.json
-  %[3]s plugins push %[2]s.js
+  %[3]s plugins test %[2]s%[4]s --cases cases.json
+  %[3]s plugins push %[2]s%[4]s
   %[3]s webhooks update WEBHOOK --plugin %[2]s
 `
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -29,6 +30,19 @@ func TestExamplesInJavaScript(t *testing.T) {
 		s := clitest.Run(t, clitest.NoNode, "plugins", "test", file, "--cases", cases).Want(t, 0)
 		if n := strings.Count(s.Out, "ok     "); n < 2 || strings.Count(s.Out, "\n") != n {
 			t.Errorf("%s:\n%s", e.Name, s.Out)
+		}
+	}
+}
+
+func TestNewPluginInTypeScript(t *testing.T) {
+	t.Chdir(t.TempDir())
+	clitest.Run(t, clitest.NoNode, "plugins", "new", "--lang", "typescript", "a").Want(t, 0, "tsconfig.json", "push a.ts")
+	clitest.Run(t, clitest.NoNode, "plugins", "test", "a/a.ts", "--cases", "a/cases.json").Want(t, 0, "ok ")
+
+	isTyped := func(f sdk.File) bool { return f.Path == "a.ts" && strings.Contains(f.Text, ": WebhookEvent") }
+	for _, e := range sdk.Examples() {
+		if !slices.ContainsFunc(e.TypeScriptPlugin("a"), isTyped) {
+			t.Errorf("the example %s has no types", e.Name)
 		}
 	}
 }
