@@ -140,6 +140,7 @@ func TestPluginMistakes(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", servertest.Order, "Idempotency-Key: gone")
 		n.Must(t, 200, "DELETE", "/api/events/gone/data", "")
 		n.Must(t, 200, "PUT", typesPath+"/bare", `{}`)
+		n.Must(t, 200, "PUT", typesPath+"/unused", `{}`)
 		n.Must(t, 202, "POST", "/api/events", `{"event":"bare","data":{},"id":"known"}`)
 		for _, c := range []struct {
 			method, path, body string
@@ -166,7 +167,7 @@ func TestPluginMistakes(t *testing.T) {
 			{"DELETE", "/shape@2", "", 404, ""},
 			{"POST", "/none/test", "", 404, ""},
 			{"POST", "/shape/test", `{"event":"no.such"}`, 400, "event"},
-			{"POST", "/shape/test", `{"event":"bare"}`, 400, "event"},
+			{"POST", "/shape/test", `{"event":"unused"}`, 400, "event"},
 			{"POST", "/shape/test", `{"event":"no.such","data":{}}`, 400, "event"},
 			{"POST", "/shape/test", `{"data":{}}`, 400, "event"},
 			{"POST", "/shape/test", `{"event":"bare","data":[]}`, 400, "data"},

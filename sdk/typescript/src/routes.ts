@@ -2455,7 +2455,9 @@ export interface TestCodeRequest {
   ordering_key?: string;
   /** The event type. */
   event?: string;
-  /** The event's data. By default the sample of the event type. */
+  /**
+   * The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+   */
   data?: Record<string, any>;
   /** The plugin's config, as in a webhook. */
   config?: Record<string, any> | null;
@@ -2478,7 +2480,9 @@ export interface TestFilterRequest {
   ordering_key?: string;
   /** The event type. */
   event?: string;
-  /** The event's data. By default the sample of the event type. */
+  /**
+   * The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+   */
   data?: Record<string, any>;
 }
 
@@ -2492,7 +2496,9 @@ export interface TestPluginRequest {
   ordering_key?: string;
   /** The event type. */
   event?: string;
-  /** The event's data. By default the sample of the event type. */
+  /**
+   * The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+   */
   data?: Record<string, any>;
   /** The plugin's config, as in a webhook. */
   config?: Record<string, any> | null;

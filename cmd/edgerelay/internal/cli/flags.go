@@ -105,7 +105,7 @@ func countUnits(text []byte, unit time.Duration) (int64, error) {
 
 // TrialFlags select the event for a dry run.
 type TrialFlags struct {
-	Event       string `placeholder:"TYPE" help:"Event type. Without --data, its sample is used. Default: the first type that has a sample."`
+	Event       string `placeholder:"TYPE" help:"Event type. Without --data, its sample is used, or else its newest event. Default: the first type that has a sample."`
 	Data        string `placeholder:"JSON|@FILE|-" help:"Data of the event: JSON, a file, or - for standard input."`
 	EventID     string `placeholder:"ID" help:"Id of an accepted event to use."`
 	OrderingKey string `placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`

@@ -3,6 +3,8 @@ package plugincmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,11 +14,12 @@ import (
 	"github.com/omnisales/edgerelay/plugins/tck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// local tests a module file on this machine. It needs a node only for an accepted event or the config of a webhook.
+// local tests a module file on this machine. It needs a node only for a tenant's events, samples and webhooks.
 func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	var in *relay.ChainInput
 	var config []byte
@@ -70,6 +73,13 @@ func (c *pluginTestCmd) localEvent(ctx context.Context, s *cli.Session, given []
 		if test.Data, err = cli.ReadOptionalJSON(c.Data); err != nil {
 			return nil, nil, err
 		}
+
+		_, builtIn := catalogue.New().Find(0, c.Event)
+		if test.Data == nil && !builtIn && relay.ValidTypeName(c.Event) {
+			if test.Data, err = exampleData(ctx, s, c.Event); err != nil {
+				return nil, nil, fmt.Errorf("there is no sample of %s, so use --data: %s", c.Event, cli.Explain(err))
+			}
+		}
 		return test.Input()
 	}
 	if _, err := c.Trial(); err != nil {
@@ -90,6 +100,28 @@ func (c *pluginTestCmd) localEvent(ctx context.Context, s *cli.Session, given []
 	past := relay.Event{ID: e.ID, Type: e.Event, CreatedAt: e.CreatedAt.Unix(), Data: data}
 	in.EventID, in.CreatedAt, in.Body = past.ID, past.CreatedAt, past.AppendBody(nil)
 	return in, config, err
+}
+
+// exampleData returns the node's sample of an event type, or else the data of its newest event.
+func exampleData(ctx context.Context, s *cli.Session, eventType string) (json.RawMessage, error) {
+	t, err := s.GetEventType(ctx, eventType)
+	if err != nil {
+		return nil, err
+	}
+	if len(t.Sample) > 0 && string(t.Sample) != "null" {
+		return t.Sample, nil
+	}
+
+	const candidates = 20 // the newest ones may have been erased
+	for e, err := range s.ListEvents(ctx, client.EventFilter{Event: eventType, Limit: candidates}) {
+		if err != nil {
+			return nil, err
+		}
+		if string(e.Data) != "null" {
+			return e.Data, nil
+		}
+	}
+	return nil, errors.New("the node has no recent event of this type")
 }
 
 // localPlugin is a module loaded into a plugin host of this process.

@@ -64,6 +64,8 @@ func TestPluginWithoutNode(t *testing.T) {
 		test("--data", "{}", "--cases", cases).Want(t, 2, "--cases has the events")
 		test("--event-id", "evt_1").Want(t, 1, "cannot connect")
 		test("--event-id", "evt_1", "--event", "order.created").Want(t, 2, "use either --event-id")
+		test("--config", `{"a":1}`).Want(t, 2, "--plugin-config")
+		test("--event", "own.type").Want(t, 1, "--data", "cannot connect")
 		test("--ordering-key", "k").Want(t, 2, "--ordering-key needs --event-id")
 		test("--webhook", "w", "--plugin-config", "{}").Want(t, 2, "use either --webhook or --plugin-config")
 		clitest.Run(t, clitest.NoNode, "plugins", "test", "probe", "--cases", cases).Want(t, 2, "such as probe.js or probe.wasm")

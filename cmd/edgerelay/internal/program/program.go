@@ -26,6 +26,7 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/tenantcmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/webhookcmd"
 	"github.com/omnisales/edgerelay/relay/server"
+	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 //go:generate go run ./generate
@@ -92,6 +93,9 @@ func Run(args []string) int {
 // Execute runs a command line until the command ends or ctx does. The options are those of NewParser.
 func Execute(ctx context.Context, args []string, t *cli.Terminal, options ...kong.Option) error {
 	file, err := servecmd.ReadConfigFile(args)
+	if err != nil && slices.Contains(args, "plugins") && slices.Contains(args, "test") {
+		return userinput.Mistake(err.Error() + "; --config is for a node's settings, and --plugin-config for a plugin's")
+	}
 	if err != nil {
 		return err
 	}

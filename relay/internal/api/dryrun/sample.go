@@ -1,7 +1,9 @@
 package dryrun
 
 import (
+	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 
@@ -47,7 +49,8 @@ func (s *SampleEvent) check() error {
 }
 
 // Load returns the event of a dry run. If the request names no event and has no data, the event is the sample of
-// the type that sample returns.
+// the type that sample returns. For a named type without a sample, it is the newest event. So the caller must be
+// allowed to read all of the tenant's events.
 func (s *SampleEvent) Load(h Runner, sample func(event string) (*catalogue.Type, error)) (*relay.Event, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -74,11 +77,47 @@ func (s *SampleEvent) Load(h Runner, sample func(event string) (*catalogue.Type,
 		}
 		return e, nil
 	}
+
+	if t, err := eventtypes.Of(h.Request).Find(s.event); err == nil && t.Sample == nil {
+		e, err := h.findRecent(context.Background(), []string{t.Name}, func(*relay.Event) bool { return true })
+		if e != nil || err != nil {
+			return e, err
+		}
+	}
+
 	t, err := sample(s.event)
 	if err != nil {
 		return nil, err
 	}
 	return newUnpublishedEvent(h.Request, t.Name, t.Sample), nil
+}
+
+var errFound = errors.New("the event was found")
+
+// findRecent returns the newest event of the given types that has data and fits, or nil if it finds none in time.
+func (h Runner) findRecent(ctx context.Context, types []string, fits func(*relay.Event) bool) (*relay.Event, error) {
+	leave, err := h.EnterPreview()
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+
+	ctx, cancel := context.WithTimeout(ctx, previewTime)
+	defer cancel()
+
+	var found *relay.Event
+	recent := eventtypes.Recent{Tenant: h.Tenant, Types: types}
+	_, err = recent.Each(ctx, h.Node.Partitions, func(e *relay.Event) error {
+		if e.Data == nil || !fits(e) {
+			return nil
+		}
+		found = e
+		return errFound
+	})
+	if found != nil || errors.Is(err, context.DeadlineExceeded) {
+		return found, nil
+	}
+	return nil, err
 }
 
 // newUnpublishedEvent returns an event that was never published.

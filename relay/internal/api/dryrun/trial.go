@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -22,6 +23,7 @@ type Trial struct {
 	Webhook *relay.Webhook   // nil: none
 	Use     relay.ChainEntry // of the webhook
 	sample  *catalogue.Type  // without a Sample, the event's data is empty
+	guessed bool             // no webhook and no parameter says which events the plugin is for
 }
 
 func (t Trial) data() []byte {
@@ -66,12 +68,12 @@ func (h Runner) TrialsFor(webhooks []*relay.Webhook, name, event string,
 			c := combination{string(u.Config), sample.Name}
 			if !seen[c] && uses(u) {
 				seen[c] = true
-				all = append(all, Trial{w, u, sample})
+				all = append(all, Trial{Webhook: w, Use: u, sample: sample})
 			}
 		}
 	}
 	if len(all) == 0 {
-		all = append(all, Trial{sample: otherwise})
+		all = append(all, Trial{sample: otherwise, guessed: event == ""})
 	}
 	return all, nil
 }
@@ -111,6 +113,13 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
 		}
 	}
+	if s.Decision == relay.DecisionError && t.guessed {
+		if found := h.findInboundOutput(ctx, chain); found.event != "" {
+			event = found.event
+			s = found.step
+		}
+	}
+
 	result := relay.Trial{
 		Event:    event,
 		Decision: s.Decision,
@@ -176,6 +185,44 @@ func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial)
 		return found.event != ""
 	}}
 	_, _ = p.CompareAll(ctx, []*relay.Webhook{t.Webhook}, []*relay.Webhook{&changed}) // after an error, the sample counts
+	return found
+}
+
+// findInboundOutput runs a module with the newest event of each inbound type until it returns a body. Other decisions
+// don't count, because a plugin may pass on or drop the events that it is not meant for.
+func (h Runner) findInboundOutput(ctx context.Context, chain []relay.ResolvedPlugin) (found foundDelivery) {
+	visible := eventtypes.Of(h.Request)
+	untried := map[string]bool{}
+	visible.Types.FindFirst(h.Tenant, func(t *catalogue.Type) bool {
+		if visible.Expected(t.Name) {
+			untried[t.Name] = true
+		}
+		return false
+	})
+
+	types := slices.Sorted(maps.Keys(untried))
+	switch {
+	case len(types) == 0:
+		return found
+	case len(types) > maxIndexedTypes:
+		types = []string{""}
+	}
+
+	_, _ = h.findRecent(ctx, types, func(e *relay.Event) bool { // after an error, the sample counts
+		if !untried[e.Type] {
+			return false
+		}
+		delete(untried, e.Type)
+
+		in := h.chainInput(e)
+		in.DryRun = true
+		var out relay.ChainResult
+		err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out)
+		if err == nil && out.Steps[0].Decision == relay.DecisionOutput {
+			found = foundDelivery{e.Type, out.Steps[0]}
+		}
+		return found.event != ""
+	})
 	return found
 }
 

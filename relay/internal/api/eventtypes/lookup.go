@@ -76,7 +76,7 @@ func (t Visible) WithSample(event string) (*catalogue.Type, error) {
 	found, err := t.Find(event)
 	if err == nil && found.Sample == nil {
 		err = relay.InvalidBecause("event", fmt.Sprintf("the event type %s has no sample; "+
-			"add one with PUT /api/event-types/%s", found.Name, found.Name))
+			"add one with PUT /api/event-types/%s, or with edgerelay event-types put --sample", found.Name, found.Name))
 	}
 	return found, err
 }

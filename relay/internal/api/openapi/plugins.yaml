@@ -116,7 +116,7 @@ paths:
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
                 event: {type: string, maxLength: 128, description: The event type.}
-                data: {type: object, description: "The event's data. By default the sample of the event type."}
+                data: {type: object, description: "The event's data. By default the sample of the event type. For a type without a sample, its newest event is used."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}
                 webhook_id: {type: string, description: "The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a webhook with the URL `https://receiver.example/webhook`."}
               dependentRequired: {data: [event], ordering_key: [event_id], language: [source]}
@@ -144,7 +144,7 @@ paths:
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
                 event: {type: string, maxLength: 128, description: The event type.}
-                data: {type: object, description: "The event's data. By default the sample of the event type."}
+                data: {type: object, description: "The event's data. By default the sample of the event type. For a type without a sample, its newest event is used."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}
                 webhook_id: {type: string, description: "The webhook whose URL, method, format and headers `request` shows. The plugin can read its id and name. Default: a webhook with the URL `https://receiver.example/webhook`."}
               dependentRequired: {data: [event], ordering_key: [event_id]}

@@ -190,7 +190,7 @@ paths:
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
                 event: {type: string, maxLength: 128, description: The event type.}
-                data: {type: object, description: "The event's data. By default the sample of the event type."}
+                data: {type: object, description: "The event's data. By default the sample of the event type. For a type without a sample, its newest event is used."}
               dependentRequired: {data: [event], ordering_key: [event_id]}
               not: {required: [event, event_id]}
             examples:

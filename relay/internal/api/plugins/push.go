@@ -85,6 +85,9 @@ func (h Handler) Push() error {
 		message := dryrun.TrialFailed(h.Node.Registry, h.Tenant, p, &tried)
 		if n := len(s.UsedBy); n > 0 {
 			message += fmt.Sprintf(". Webhooks that use this version from now on: %d", n)
+		} else if trials[0].Webhook == nil {
+			message += ". No webhook uses the plugin yet. If it is meant for other events or needs a config, " +
+				"test it with those"
 		}
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_failed", Message: message})
 	} else if needed > len(trials) {

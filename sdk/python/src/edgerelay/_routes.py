@@ -2400,7 +2400,8 @@ class TestCodeRequest(TypedDict):
     event: NotRequired[str]
     """The event type."""
     data: NotRequired[dict[str, Any]]
-    """The event's data. By default the sample of the event type."""
+    """The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+    """
     config: NotRequired[dict[str, Any] | None]
     """The plugin's config, as in a webhook."""
     webhook_id: NotRequired[str]
@@ -2421,7 +2422,8 @@ class TestFilterRequest(TypedDict):
     event: NotRequired[str]
     """The event type."""
     data: NotRequired[dict[str, Any]]
-    """The event's data. By default the sample of the event type."""
+    """The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+    """
 
 
 class TestPluginRequest(TypedDict):
@@ -2434,7 +2436,8 @@ class TestPluginRequest(TypedDict):
     event: NotRequired[str]
     """The event type."""
     data: NotRequired[dict[str, Any]]
-    """The event's data. By default the sample of the event type."""
+    """The event's data. By default the sample of the event type. For a type without a sample, its newest event is used.
+    """
     config: NotRequired[dict[str, Any] | None]
     """The plugin's config, as in a webhook."""
     webhook_id: NotRequired[str]
