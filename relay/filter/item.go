@@ -34,20 +34,21 @@ func itemVariables(root ast.Expr) (names []string) {
 //	!body.errors.exists(e, e.row == index)  → body.errors.filter(e, e.row == index)
 //	!(item.id in body.errors)               → body.errors[string(item.id)]
 //	body.items[index].ok                    → body.items[index]
-func compileItem(rule *ast.AST, names []string) *Filter {
+func compileItem(rule *ast.AST, names []string) (item *Filter, mayShare bool) {
 	l := lookups{rule, names}
 
 	var source string
 	ast.PreOrderVisit(rule.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if source == "" {
-			source = cmp.Or(l.search(e), l.element(e))
+			source, mayShare = l.search(e)
+			source = cmp.Or(source, l.element(e))
 		}
 	}))
 
 	s := itemScope
 	s.anyResult = true
-	item, _ := s.compile(source, checkCost) // the rule works without it
-	return item
+	item, _ = s.compile(source, checkCost) // the rule works without it
+	return item, mayShare
 }
 
 // lookups finds the places where a rule looks up its item.
@@ -72,14 +73,16 @@ func (l lookups) element(e ast.Expr) string {
 	return ""
 }
 
-// search returns the source of the elements that pass all of a loop's comparisons with the item, or "".
-func (l lookups) search(e ast.Expr) string {
+// search returns the source of the elements that pass all of a loop's comparisons with the item, or "". Unless one of
+// them tests for equality, several items may share an element.
+func (l lookups) search(e ast.Expr) (source string, mayShare bool) {
 	if e.Kind() != ast.ComprehensionKind || !mentions(e.AsComprehension().IterRange(), "body") {
-		return ""
+		return "", false
 	}
 	loop := e.AsComprehension()
 
 	var conditions []string
+	mayShare = true
 	ast.PostOrderVisit(loop.LoopStep(), ast.NewExprVisitor(func(e ast.Expr) {
 		call := e.AsCall()
 		isComparison := slices.Contains(comparisons, call.FunctionName())
@@ -87,6 +90,9 @@ func (l lookups) search(e ast.Expr) string {
 			return
 		}
 
+		if call.FunctionName() == operators.Equals || call.FunctionName() == operators.NotEquals {
+			mayShare = false
+		}
 		if call.FunctionName() == operators.NotEquals {
 			conditions = append(conditions, "!("+l.sourceOf(e)+")")
 		} else {
@@ -94,11 +100,11 @@ func (l lookups) search(e ast.Expr) string {
 		}
 	}))
 	if conditions == nil {
-		return ""
+		return "", false
 	}
 
 	all := strings.Join(conditions, " && ")
-	return fmt.Sprintf("%s.filter(%s, %s)", l.sourceOf(loop.IterRange()), loop.IterVar(), all)
+	return fmt.Sprintf("%s.filter(%s, %s)", l.sourceOf(loop.IterRange()), loop.IterVar(), all), mayShare
 }
 
 var comparisons = []string{operators.Equals, operators.NotEquals, operators.In, "contains", "startsWith", "endsWith"}
@@ -122,12 +128,41 @@ func (r *Rule) ItemText(response *Response) string {
 		return ""
 	}
 
+	if results, ok := v.(traits.Lister); ok && r.mayShare {
+		response.noteResults(results)
+	}
+
 	text := appendValue(nil, v)
 	response.Cost += meter{maxCost: maxRuleCost}.weigh(v)
 	if len(text) > maxItemText {
 		return strings.ToValidUTF8(string(text[:maxItemText]), "") + "…"
 	}
 	return string(text)
+}
+
+// noteResults records which results are about the current item.
+func (r *Response) noteResults(results traits.Lister) {
+	if r.itemsByResult == nil {
+		r.itemsByResult = map[string][]int{}
+	}
+
+	for i := range results.Size().(types.Int) {
+		text := string(appendValue(nil, results.Get(i)))
+		if items := r.itemsByResult[text]; !slices.Contains(items, r.item.index) {
+			r.itemsByResult[text] = append(items, r.item.index)
+		}
+	}
+}
+
+// ItemsWithSharedResult returns the indexes of the items whose ItemText had a result that names another item too. An
+// index may be repeated.
+func (r *Response) ItemsWithSharedResult() (indexes []int) {
+	for _, items := range r.itemsByResult {
+		if len(items) > 1 {
+			indexes = append(indexes, items...)
+		}
+	}
+	return indexes
 }
 
 // appendValue appends a value of a JSON body, for people to read.

@@ -21,6 +21,8 @@ type Response struct {
 	// Cost is the cost of the rules applied so far, in units of 0.1 µs.
 	Cost uint64
 
+	itemsByResult map[string][]int // see noteResults
+
 	headers map[string]string
 	json    any
 	inner   any // the object or list in a body that was encoded twice; nil: there is none

@@ -24,6 +24,7 @@ type Rule struct {
 	readsFields bool // it takes body for an object or a list
 	readsItem   bool
 	item        *Filter // returns the part of a response that is about one item; nil: unknown
+	mayShare    bool    // item returns a list of results, each of which may name several items
 }
 
 // maxRuleCost lets a rule search a response of 1 MiB with a short regular expression. It is about 0.3 s.
@@ -69,7 +70,7 @@ func compileRule(s scope, source string) (_ *Rule, err error) {
 
 		if names := itemVariables(root); names != nil {
 			r.readsItem = true
-			r.item = compileItem(parsed.NativeRep(), names)
+			r.item, r.mayShare = compileItem(parsed.NativeRep(), names)
 		}
 		return checkCost(parsed)
 	})

@@ -35,14 +35,18 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 
 	routine := o.State == relay.Succeeded && (!dl.reresolved || dl.moved)
 	kept := e.takeDetails(dl, size, routine)
-	if kept || dl.reresolved || droppedByError(o, dl) {
+	if !kept && !dl.reresolved {
+		o.OmitItemResult()
+	}
+
+	// An erasure finds attempts by their details, so an error that may quote the event needs some.
+	mayQuote := o.Error != "" && relay.ParseAttemptError(o.Error).Quote != nil
+	if kept || dl.reresolved || mayQuote || droppedByError(o, dl) {
 		details := w.details(dl, webhook, r, kept && !shared)
 		if !kept {
 			details.Plugins = withoutLogs(details.Plugins)
 		}
 		o.Details = encodeDetails(details)
-	} else { // an erasure finds attempts by their details
-		o.OmitItemResult()
 	}
 }
 

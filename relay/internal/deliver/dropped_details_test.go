@@ -10,7 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-func TestDropAfterAnErrorIsRecordedBeyondTheShareOfDetails(t *testing.T) {
+// beyondTheShareOfDetails returns a worker, and a delivery whose owner has used up its share.
+func beyondTheShareOfDetails() (*worker, *delivery) {
 	now := time.Unix(1_800_000_000, 0)
 	e := &Engine{opt: Options{Registry: registry.New(), Now: func() time.Time { return now }}}
 	dl := &delivery{slot: slot{owner: relay.Owner{Tenant: 1}}}
@@ -18,8 +19,23 @@ func TestDropAfterAnErrorIsRecordedBeyondTheShareOfDetails(t *testing.T) {
 		for e.takeDetails(dl, size, false) {
 		}
 	}
+	return &worker{engine: e}, dl
+}
 
-	w := worker{engine: e}
+func TestErrorWithAQuoteHasDetailsForAnErasureToFind(t *testing.T) {
+	w, dl := beyondTheShareOfDetails()
+	for text, want := range map[string]bool{"plugin: check@1: anna": true, "smtp_550: anna": true, "timeout": false} {
+		o := relay.Outcome{State: relay.Dead, Error: text, Batch: &relay.SentBatch{Size: 2}}
+		w.keepDetails(&o, dl, &sender.Webhook{Webhook: &relay.Webhook{}}, &attemptResult{})
+
+		if (o.Details != nil) != want {
+			t.Errorf("the error %q has the details %q", text, o.Details)
+		}
+	}
+}
+
+func TestDropAfterAnErrorIsRecordedBeyondTheShareOfDetails(t *testing.T) {
+	w, dl := beyondTheShareOfDetails()
 	for _, step := range []relay.PluginStep{{Decision: relay.DecisionError}, {Decision: relay.DecisionDrop}} {
 		dl.chain.ChainResult = &relay.ChainResult{Steps: []relay.PluginStep{step}}
 		o := relay.Outcome{State: relay.Filtered}

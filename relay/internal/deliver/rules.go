@@ -85,5 +85,10 @@ func (w *worker) judgeItems(
 			webhook.Rules.Quote(&items[i], response, &w.buffers, w.engine.maskerOf(attempts[i].dl, webhook))
 		}
 	}
+
+	// A result about several items may quote any of them, and erasing one event would not find the other copies.
+	for _, i := range response.ItemsWithSharedResult() {
+		items[i].Error = items[i].Error.WithoutItemResult()
+	}
 	return items
 }
