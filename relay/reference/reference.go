@@ -86,15 +86,6 @@ func WithOwnID(eventType string, fields []string) []string {
 	return slices.Concat(fields, []string{"id"})
 }
 
-// NameOf returns the name of one of a type's fields for users. The id of an order is called order_id, which tells it
-// from the id of a customer.
-func NameOf(eventType string, fields []string, field string) string {
-	if field == "id" && slices.Contains(fields, ownID(eventType)) {
-		return ownID(eventType)
-	}
-	return field
-}
-
 func ownID(eventType string) string {
 	subject, _, _ := strings.Cut(eventType, ".")
 	return subject + "_id"

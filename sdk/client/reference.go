@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"net/http"
+	"slices"
 )
 
 // FindEvents lists the events that have the value ref in one of their type's references, and that f selects, newest
@@ -21,6 +22,8 @@ func (c *Client) FindEvents(
 type EraseOptions struct {
 	// Field selects one reference, such as customer_id. Default: all.
 	Field string
+	// Anywhere also covers events that have the whole value in a field that is not a reference. It excludes Field.
+	Anywhere bool
 	// DryRun only counts the events.
 	DryRun bool
 	// Progress, if not nil, gets the number of events so far before each further request.
@@ -39,13 +42,27 @@ type Erasure struct {
 	ByField map[string]int `json:"by_field"` // by the first reference that has the value
 	// TypesWithoutReferences has the types whose stored events were not searched.
 	TypesWithoutReferences []string `json:"types_without_references"`
+	// OtherFields counts the events that EraseOptions.Field has left out, by the reference that has the value.
+	OtherFields map[string]int `json:"other_fields,omitempty"`
+	// Deliveries has the deliveries that the erasure cancels. Nodes before 0.5.0 don't report them.
+	Deliveries []CancelledDeliveries `json:"deliveries,omitempty"`
+}
+
+// CancelledDeliveries counts the deliveries of one event type to one webhook that an erasure cancels.
+type CancelledDeliveries struct {
+	WebhookID   string `json:"webhook_id"`
+	WebhookName string `json:"webhook_name"`
+	Event       string `json:"event"`
+	Waiting     int    `json:"waiting"`
+	Failed      int    `json:"failed"`
 }
 
 type erasureRequest struct {
-	Ref    string `json:"ref"`
-	Field  string `json:"field,omitzero"`
-	DryRun bool   `json:"dry_run,omitzero"`
-	Cursor string `json:"cursor,omitzero"`
+	Ref      string `json:"ref"`
+	Field    string `json:"field,omitzero"`
+	Anywhere bool   `json:"anywhere,omitzero"`
+	DryRun   bool   `json:"dry_run,omitzero"`
+	Cursor   string `json:"cursor,omitzero"`
 }
 
 // erasureStep is the response to one erasureRequest.
@@ -57,8 +74,10 @@ type erasureStep struct {
 // EraseEvents erases the data of all events that have the value ref in one of their type's references. It sends as
 // many requests as that takes. After an error, call it again until it succeeds, because data may still be on a disk.
 func (c *Client) EraseEvents(ctx context.Context, ref string, opt EraseOptions) (*Erasure, error) {
-	in := erasureRequest{Ref: ref, Field: opt.Field, DryRun: opt.DryRun}
-	total := &Erasure{DryRun: opt.DryRun, ByEvent: map[string]int{}, ByField: map[string]int{}}
+	in := erasureRequest{Ref: ref, Field: opt.Field, Anywhere: opt.Anywhere, DryRun: opt.DryRun}
+	total := &Erasure{
+		DryRun: opt.DryRun, ByEvent: map[string]int{}, ByField: map[string]int{}, OtherFields: map[string]int{},
+	}
 
 	for {
 		step, err := one[erasureStep](ctx, c, call{method: http.MethodPost, path: "/api/events/erase"}, in)
@@ -88,5 +107,18 @@ func (e *Erasure) add(step *Erasure) {
 	}
 	for name, n := range step.ByField {
 		e.ByField[name] += n
+	}
+	for name, n := range step.OtherFields {
+		e.OtherFields[name] += n
+	}
+
+	for _, more := range step.Deliveries {
+		same := func(d CancelledDeliveries) bool { return d.WebhookID == more.WebhookID && d.Event == more.Event }
+		if i := slices.IndexFunc(e.Deliveries, same); i >= 0 {
+			e.Deliveries[i].Waiting += more.Waiting
+			e.Deliveries[i].Failed += more.Failed
+		} else {
+			e.Deliveries = append(e.Deliveries, more)
+		}
 	}
 }

@@ -6,7 +6,8 @@ import (
 )
 
 func TestEraseEventsFollowsTheCursorAndAddsUp(t *testing.T) {
-	const counts = `{"success":true,"data":{"events":2,"by_event":{"a":2},"by_field":{"email":2},"next_cursor":`
+	const counts = `{"success":true,"data":{"events":2,"by_event":{"a":2},"by_field":{"email":2},` +
+		`"other_fields":{"id":1},"deliveries":[{"webhook_id":"w","waiting":1,"failed":2}],"next_cursor":`
 	cl, s := scripted(t, answer(200, counts+`"c"}}`), answer(200, counts+`null}}`))
 
 	var progress []int
@@ -18,6 +19,10 @@ func TestEraseEventsFollowsTheCursorAndAddsUp(t *testing.T) {
 
 	if e.Events != 4 || e.ByEvent["a"] != 4 || e.ByField["email"] != 4 || !slices.Equal(progress, []int{2}) {
 		t.Errorf("got %+v after %v", e, progress)
+	}
+	cancelled := []CancelledDeliveries{{WebhookID: "w", Waiting: 2, Failed: 4}}
+	if e.OtherFields["id"] != 2 || !slices.Equal(e.Deliveries, cancelled) {
+		t.Errorf("got %+v", e)
 	}
 	if got := s.got[1].body; got != `{"ref":"x","field":"email","dry_run":true,"cursor":"c"}` {
 		t.Errorf("the second request is %s", got)

@@ -138,6 +138,7 @@ func TestErasedReferenceIsNotRecorded(t *testing.T) {
 		var seen string
 		for _, bad := range []string{
 			`{}`, `{"ref":""}`, ref, ref + `,"field":""}`, ref + `,"field":"emial"}`, ref + `,"cursor":"x"}`,
+			ref + `,"ref":"b"}`, ref + `,"anywere":true}`, ref + `,"anywhere":true,"field":"email"}`,
 			`{"ref":"` + strings.Repeat(shopper, 20) + `"}`,
 		} {
 			seen += n.Must(t, 400, "POST", "/api/events/erase", bad).Raw

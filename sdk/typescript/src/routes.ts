@@ -512,8 +512,16 @@ export interface EraseEventDataQuery {
 export interface EraseEventsRequest {
   /** The whole value, such as an e-mail address or a customer's id. At most 256 bytes. */
   ref: string;
-  /** Looks only at this reference, such as `customer_id`. By default, at all. */
+  /**
+   * Looks only at this reference, such as `customer_id`. That name also selects `customer.id`, and `id` in a customer's
+   * own events. By default, all references count.
+   */
   field?: string;
+  /**
+   * Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It
+   * reads all stored events of the tenant. Not with `field`.
+   */
+  anywhere?: boolean;
   /** Only counts the events. */
   dry_run?: boolean;
   /** The `next_cursor` of the previous response. The other fields must stay the same. */
@@ -528,10 +536,22 @@ export interface Erasure {
   by_event: Record<string, number>;
   /** The events by the first reference that has the value. */
   by_field: Record<string, number>;
-  /** The types whose stored events were not searched. Give them `references`, and erase again. */
+  /** The events that `field` has left out, by the reference that has the value. Absent if there are none. */
+  other_fields?: Record<string, number>;
+  /** The deliveries that the erasure cancels, by webhook and event type. Absent if there are none. */
+  deliveries?: ErasureDeliverie[];
+  /** The types whose stored events were not searched. Give them `references`, or set `anywhere`. */
   types_without_references: string[];
   /** Null if the work is complete. Otherwise send it as `cursor`. */
   next_cursor: string | null;
+}
+
+export interface ErasureDeliverie {
+  webhook_id: string;
+  webhook_name: string;
+  event: string;
+  waiting: number;
+  failed: number;
 }
 
 export interface Event {

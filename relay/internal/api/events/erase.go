@@ -21,12 +21,23 @@ const erasureTime = 10 * time.Second
 
 // erasureJSON is the result of one request that erases or counts the events with a reference.
 type erasureJSON struct {
-	DryRun      bool           `json:"dry_run"`
-	Events      int            `json:"events"`
-	ByEvent     map[string]int `json:"by_event"`
-	ByField     map[string]int `json:"by_field"`
-	NotSearched []string       `json:"types_without_references"`
-	NextCursor  *string        `json:"next_cursor"`
+	DryRun      bool            `json:"dry_run"`
+	Events      int             `json:"events"`
+	ByEvent     map[string]int  `json:"by_event"`
+	ByField     map[string]int  `json:"by_field"`
+	OtherFields map[string]int  `json:"other_fields,omitempty"`
+	Deliveries  []cancelledJSON `json:"deliveries,omitempty"`
+	NotSearched []string        `json:"types_without_references"`
+	NextCursor  *string         `json:"next_cursor"`
+}
+
+// cancelledJSON counts the deliveries of one event type to one webhook that an erasure cancels.
+type cancelledJSON struct {
+	WebhookID   string `json:"webhook_id"`
+	WebhookName string `json:"webhook_name"`
+	Event       string `json:"event"`
+	Waiting     int    `json:"waiting"`
+	Failed      int    `json:"failed"`
 }
 
 var warnErasureIncomplete = relay.Warning{
@@ -42,50 +53,81 @@ func (h Handler) EraseReference() error {
 		return err
 	}
 
-	result := &erasureJSON{DryRun: q.CountOnly, ByEvent: map[string]int{}, ByField: map[string]int{}}
-	result.NotSearched, err = h.typesWithoutReferences(q.Tenants)
+	notSearched := []string{}
+	if !q.Anywhere {
+		notSearched, err = h.typesWithoutReferences(q.Tenants)
+		if err != nil {
+			return err
+		}
+	}
+
+	if !q.CountOnly && q.Cursor == nil {
+		if err := h.RecordAudit("", web.Detail("field", q.Field), web.Detail("anywhere", q.Anywhere)); err != nil {
+			return err
+		}
+	}
+
+	total, err := h.takeErasureSteps(q)
 	if err != nil {
 		return err
 	}
 
-	if !q.CountOnly && q.Cursor == nil {
-		if err := h.RecordAudit("", web.Detail("field", q.Field)); err != nil {
-			return err
-		}
+	result := &erasureJSON{
+		DryRun:      q.CountOnly,
+		Events:      total.Events,
+		ByEvent:     total.ByType,
+		ByField:     total.ByField,
+		OtherFields: total.OtherFields,
+		Deliveries:  h.cancelledBy(total),
+		NotSearched: notSearched,
+	}
+	if total.Next == nil {
+		return h.Succeed(200, result)
 	}
 
-	for began := time.Now(); time.Since(began) < erasureTime; {
-		step, err := h.Partitions.EraseReference(context.Background(), q)
-		if err != nil {
-			return err
-		}
-
-		result.add(step)
-		if step.Next == nil {
-			return h.Succeed(200, result)
-		}
-		q.Cursor = step.Next
-	}
-
-	cursor := h.Node.Keyring.CursorCodec().Append(nil, h.Tenant, erasurePurpose(q), q.Cursor...)
+	cursor := h.Node.Keyring.CursorCodec().Append(nil, h.Tenant, erasurePurpose(q), total.Next...)
 	result.NextCursor = new(string(cursor))
 	return h.Succeed(200, result, warnErasureIncomplete)
 }
 
-func (j *erasureJSON) add(step *partitionstate.ErasureStep) {
-	j.Events += step.Events
-	for name, n := range step.ByType {
-		j.ByEvent[name] += n
+// takeErasureSteps returns the sum of the steps that fit into one request.
+func (h Handler) takeErasureSteps(q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error) {
+	total := partitionstate.NewErasureStep()
+	for began := time.Now(); ; q.Cursor = total.Next {
+		step, err := h.Partitions.EraseReference(context.Background(), q)
+		if err != nil {
+			return nil, err
+		}
+
+		total.Append(step)
+		if total.Next == nil || time.Since(began) >= erasureTime {
+			return total, nil
+		}
 	}
-	for name, n := range step.ByField {
-		j.ByField[name] += n
+}
+
+// cancelledBy returns the deliveries that a step cancels, sorted. It leaves out those to deleted webhooks.
+func (h Handler) cancelledBy(step *partitionstate.ErasureStep) (all []cancelledJSON) {
+	for kind, count := range step.Cancelled {
+		if w := h.Node.Registry.Webhook(kind.Webhook); w != nil {
+			all = append(all, cancelledJSON{w.ID, w.Name, kind.Type, count.Waiting, count.Failed})
+		}
 	}
+
+	slices.SortFunc(all, func(a, b cancelledJSON) int {
+		return cmp.Or(cmp.Compare(a.WebhookID, b.WebhookID), cmp.Compare(a.Event, b.Event))
+	})
+	return all
 }
 
 // erasurePurpose binds a cursor to its erasure, because the cursor of a count or of another value would skip events.
 // The cursor has only an encrypted checksum of the result.
 func erasurePurpose(q partitionstate.ReferenceErasure) string {
-	return fmt.Sprintf("erase %q %q %t %d", q.Value, q.Field, q.CountOnly, q.Tenants)
+	purpose := fmt.Sprintf("erase %q %q %t %d", q.Value, q.Field, q.CountOnly, q.Tenants)
+	if q.Anywhere {
+		purpose += " anywhere"
+	}
+	return purpose
 }
 
 func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
@@ -108,6 +150,8 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 			return decode.String(raw, key, &q.Value, web.SmallBody)
 		case key == "dry_run":
 			return decode.Bool(raw, key, &q.CountOnly)
+		case key == "anywhere":
+			return decode.Bool(raw, key, &q.Anywhere)
 		case key == "field":
 			return h.readErasureField(raw, &q)
 		case key == "cursor" && string(raw) == "null":
@@ -115,10 +159,13 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 		case key == "cursor":
 			return decode.String(raw, key, &cursor, web.SmallBody)
 		}
-		return decode.UnknownField(key, "ref", "field", "dry_run", "cursor")
+		return decode.UnknownField(key, "ref", "field", "anywhere", "dry_run", "cursor")
 	})
 	if err != nil {
 		return q, err
+	}
+	if q.Anywhere && q.Field != "" {
+		return q, relay.Invalid("field", "can't be combined with anywhere, which searches all fields; remove one of them")
 	}
 	if err := reference.CheckValue(q.Value); err != nil || cursor == "" {
 		return q, err
@@ -139,8 +186,8 @@ func (h Handler) readErasureField(raw []byte, q *partitionstate.ReferenceErasure
 	}
 
 	for _, tenant := range q.Tenants {
-		for _, references := range h.Node.Types.References(tenant) {
-			if slices.Contains(references, q.Field) {
+		for eventType, references := range h.Node.Types.References(tenant) {
+			if len(reference.Named(eventType, references, q.Field)) > 0 {
 				return nil
 			}
 		}

@@ -53,7 +53,9 @@ func TestLongErasureContinuesOnlyWithItsOwnCursor(t *testing.T) {
 		}
 		cursor := *response.Data.NextCursor
 
-		for _, other := range []string{`"ref":"a"`, `"ref":"b","dry_run":true`, count + `,"field":"email"`} {
+		for _, other := range []string{
+			`"ref":"a"`, `"ref":"b","dry_run":true`, count + `,"field":"email"`, count + `,"anywhere":true`,
+		} {
 			if e, ok := relay.AsError(send(other, cursor)); !ok || e.Field != "cursor" {
 				t.Errorf("the cursor with %s: %v", other, e)
 			}

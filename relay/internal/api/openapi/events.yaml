@@ -150,10 +150,11 @@ paths:
               additionalProperties: false
               properties:
                 ref: {type: string, minLength: 1, maxLength: 256, description: "The whole value, such as an e-mail address or a customer's id. At most 256 bytes."}
-                field: {type: string, minLength: 1, description: "Looks only at this reference, such as `customer_id`. By default, at all."}
+                field: {type: string, minLength: 1, description: "Looks only at this reference, such as `customer_id`. That name also selects `customer.id`, and `id` in a customer's own events. By default, all references count."}
+                anywhere: {type: boolean, default: false, description: "Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It reads all stored events of the tenant. Not with `field`."}
                 dry_run: {type: boolean, default: false, description: Only counts the events.}
                 cursor: {type: [string, 'null'], description: "The `next_cursor` of the previous response. The other fields must stay the same."}
-            example: {ref: john@example.com, dry_run: true}
+            example: {ref: john@example.com, anywhere: true, dry_run: true}
       responses:
         "200":
           description: "The result of this request. If work is left, it has the warning `erasure_incomplete`."
@@ -183,7 +184,21 @@ components:
         events: {type: integer, minimum: 0, description: "The number of events that this request has erased, or found in a dry run."}
         by_event: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by type.}
         by_field: {type: object, additionalProperties: {type: integer, minimum: 1}, description: The events by the first reference that has the value.}
-        types_without_references: {type: array, items: {type: string}, description: "The types whose stored events were not searched. Give them `references`, and erase again."}
+        other_fields: {type: object, additionalProperties: {type: integer, minimum: 1}, description: "The events that `field` has left out, by the reference that has the value. Absent if there are none."}
+        deliveries:
+          type: array
+          description: The deliveries that the erasure cancels, by webhook and event type. Absent if there are none.
+          items:
+            type: object
+            required: [webhook_id, webhook_name, event, waiting, failed]
+            additionalProperties: false
+            properties:
+              webhook_id: {type: string}
+              webhook_name: {type: string}
+              event: {type: string}
+              waiting: {type: integer, minimum: 0}
+              failed: {type: integer, minimum: 0}
+        types_without_references: {type: array, items: {type: string}, description: "The types whose stored events were not searched. Give them `references`, or set `anywhere`."}
         next_cursor: {type: [string, 'null'], description: "Null if the work is complete. Otherwise send it as `cursor`."}
     Retention:
       type: object

@@ -49,7 +49,11 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	if !p.Leads() {
 		return peer.ErrNoLeader
 	}
-	result, err := p.Propose(ctx, (&partitionstate.Erase{Stamp: p.stamp(), Sequence: sequence, MailReplies: true}).Encode())
+
+	command := partitionstate.Erase{
+		Stamp: p.stamp(), Sequence: sequence, MailReplies: true, ReplayedFailures: true, KeepRequestVersion: true,
+	}
+	result, err := p.Propose(ctx, command.Encode())
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ const (
 	erasedEventsPerFlush = 2048
 )
 
-// erasureCursor is the position of an erasure, which makes two passes over each partition for each tenant.
+// erasureCursor is the position of an erasure, which makes its passes over each partition for each tenant.
 type erasureCursor struct {
 	tenant    uint64 // position in ReferenceErasure.Tenants; after the last one, only the purge is left
 	partition uint64
@@ -33,13 +33,23 @@ type erasureCursor struct {
 	before    uint64 // as in partitionstate.Search.Run
 }
 
-func readErasureCursor(numbers []uint64, tenants, partitions int) (erasureCursor, error) {
+// passesOf returns the first and the last pass of an erasure.
+func passesOf(q *partitionstate.ReferenceErasure) (first, last partitionstate.ReferencePass) {
+	if q.Anywhere {
+		return partitionstate.EraseAnywhere, partitionstate.EraseAnywhere
+	}
+	return partitionstate.EraseIndexed, partitionstate.EraseUnindexed
+}
+
+func readErasureCursor(q *partitionstate.ReferenceErasure, partitions int) (erasureCursor, error) {
+	first, last := passesOf(q)
+	numbers := q.Cursor
 	if len(numbers) == 0 {
-		return erasureCursor{pass: partitionstate.EraseIndexed}, nil
+		return erasureCursor{pass: first}, nil
 	}
 
-	valid := len(numbers) == 4 && numbers[0] <= uint64(tenants) && numbers[1] < uint64(partitions) &&
-		(numbers[2] == uint64(partitionstate.EraseIndexed) || numbers[2] == uint64(partitionstate.EraseUnindexed))
+	valid := len(numbers) == 4 && numbers[0] <= uint64(len(q.Tenants)) && numbers[1] < uint64(partitions) &&
+		(numbers[2] == uint64(first) || numbers[2] == uint64(last))
 	if !valid {
 		return erasureCursor{}, relay.Invalid("cursor", "does not belong to this erasure; start again without it")
 	}
@@ -51,16 +61,17 @@ func (c erasureCursor) numbers() []uint64 {
 }
 
 // next returns the position after a part of a search that has returned rest.
-func (c erasureCursor) next(rest uint64, partitions int) erasureCursor {
+func (c erasureCursor) next(q *partitionstate.ReferenceErasure, rest uint64, partitions int) erasureCursor {
+	first, last := passesOf(q)
 	switch {
 	case rest != 0:
 		return erasureCursor{c.tenant, c.partition, c.pass, rest}
-	case c.pass == partitionstate.EraseIndexed:
-		return erasureCursor{c.tenant, c.partition, partitionstate.EraseUnindexed, 0}
+	case c.pass != last:
+		return erasureCursor{c.tenant, c.partition, last, 0}
 	case c.partition+1 < uint64(partitions):
-		return erasureCursor{c.tenant, c.partition + 1, partitionstate.EraseIndexed, 0}
+		return erasureCursor{c.tenant, c.partition + 1, first, 0}
 	}
-	return erasureCursor{c.tenant + 1, 0, partitionstate.EraseIndexed, 0}
+	return erasureCursor{c.tenant + 1, 0, first, 0}
 }
 
 // EraseReference takes one step, of a few seconds, to erase or count the events with a reference. After the last step,
@@ -80,12 +91,12 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 	if err != nil {
 		return nil, err
 	}
-	at, err := readErasureCursor(q.Cursor, len(q.Tenants), all.Count)
+	at, err := readErasureCursor(&q, all.Count)
 	if err != nil {
 		return nil, err
 	}
 
-	step := &partitionstate.ErasureStep{ByType: map[string]int{}, ByField: map[string]int{}}
+	step := partitionstate.NewErasureStep()
 	found := map[erasureCursor]*partitionstate.Matches{}
 	for began := time.Now(); at.tenant < uint64(len(q.Tenants)); {
 		if time.Since(began) > erasureStepTime || step.Events >= erasureStepEvents {
@@ -101,7 +112,7 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 		if err := e.erasePart(ctx, &q, int(at.partition), found[at], step); err != nil {
 			return nil, err
 		}
-		at = at.next(found[at].Rest, all.Count)
+		at = at.next(&q, found[at].Rest, all.Count)
 	}
 	if q.CountOnly {
 		return step, nil
@@ -135,7 +146,7 @@ func (e *Events) findToErase(
 	in := func(partition int) erasureCursor {
 		return erasureCursor{at.tenant, uint64(partition), at.pass, at.before}
 	}
-	if at.before != 0 {
+	if at.before != 0 || q.Anywhere { // a search of all data rarely ends within its first part
 		partitions = int(at.partition) + 1
 	}
 	scope := query.Scope{Wait: query.FullWait}
@@ -163,13 +174,7 @@ func (e *Events) erasePart(
 	ctx context.Context, q *partitionstate.ReferenceErasure, partition int, found *partitionstate.Matches,
 	step *partitionstate.ErasureStep,
 ) error {
-	for _, match := range found.ToErase {
-		step.Events++
-		step.ByType[match.Type]++
-		if match.Field != "" {
-			step.ByField[match.Field]++
-		}
-	}
+	step.Add(found)
 
 	p := e.partitions.At(partition)
 	if q.CountOnly || p == nil { // a partition is dropped when it has no events left
@@ -184,7 +189,7 @@ func (p *Partition) eraseEvents(ctx context.Context, matches []partitionstate.Re
 	defer cancel()
 
 	for len(matches) > 0 {
-		command := partitionstate.EraseEvents{Stamp: p.stamp()}
+		command := partitionstate.EraseEvents{Stamp: p.stamp(), PurgeReplayed: true, KeepRequestVersion: true}
 		deliveries := 0
 		var pause time.Duration
 		for len(matches) > 0 && len(command.Events) < erasedEventsPerEntry && deliveries < erasedDeliveriesPerEntry {

@@ -39,6 +39,10 @@ func publishOrders(r *replicatest.Cluster, n *replicatest.Node, prefix, email st
 // eraseShopper takes all steps of an erasure.
 func eraseShopper(r *replicatest.Cluster, n *replicatest.Node, countOnly bool) (events, steps int, err error) {
 	q := partitionstate.ReferenceErasure{Tenants: []uint32{2, 1}, Value: shopper, CountOnly: countOnly}
+	return takeSteps(r, n, q)
+}
+
+func takeSteps(r *replicatest.Cluster, n *replicatest.Node, q partitionstate.ReferenceErasure) (events, steps int, err error) {
 	for steps == 0 || q.Cursor != nil {
 		step, err := n.Service.Events.EraseReference(r.Context(), q)
 		if err != nil {
@@ -160,6 +164,11 @@ func TestErasureTakesStepsThroughOldAndRemotePartitions(t *testing.T) {
 		publishOrders(r, r.Nodes["n1"], "old", shopper, 100)
 		away := r.NodeWithoutReplica()
 		publishOrders(r, away, "new", shopper, 1000)
+
+		anywhere := partitionstate.ReferenceErasure{Tenants: []uint32{2, 1}, Value: shopper, Anywhere: true, CountOnly: true}
+		if events, _, err := takeSteps(r, away, anywhere); events != 1100 || err != nil {
+			r.Errorf("%d events anywhere, %v", events, err)
+		}
 
 		for _, countOnly := range []bool{true, false} {
 			if events, steps, err := eraseShopper(r, away, countOnly); events != 1100 || steps < 2 || err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -185,6 +186,11 @@ type textRequest struct {
 // Find implements partitionstate.Finder. A node of the previous release doesn't know the method. Then, and if the node
 // can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
 func (r remote) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
+	isErasure := q.Reference != nil && q.Reference.Pass != partitionstate.ListIndexed
+	if isErasure && !r.p.meta.FormatActive(state.Format10) { // an older node would find fewer events, and no deliveries
+		return nil, nil
+	}
+
 	node := r.node
 	if node == "" {
 		var ok bool

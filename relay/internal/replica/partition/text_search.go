@@ -54,7 +54,7 @@ func isBusy() bool {
 
 // Find implements partitionstate.Finder.
 func (l localReader) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
-	if q.Reference != nil && q.Reference.Pass != partitionstate.EraseUnindexed { // it reads only a few rows
+	if q.Reference != nil && q.Reference.Pass.UsesIndex() {
 		return q.Find(l, before)
 	}
 

@@ -102,8 +102,8 @@ func (a *applier) deleteExisting(lower, upper []byte) {
 }
 
 // deleteReplayedFailures deletes the failures of events that were replayed successfully. Their deliveries have no row
-// that leads to them.
-func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event) {
+// that leads to them. It returns their keys in tableDead.
+func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event) (keys [][]byte) {
 	bySequence := func(e *relay.Event, s uint64) int { return cmp.Compare(e.Sequence, s) }
 	for _, d := range a.deadDeliveries(from, to) {
 		i, ok := slices.BinarySearchFunc(events, d.sequence, bySequence)
@@ -113,10 +113,13 @@ func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event)
 		e := events[i]
 		id := keyFailure(relay.FailureID(e.Store, e.OrderingKey, e.ID, d.webhook))
 		if v, ok := a.get(id); ok && len(v) == 12 {
+			key := state.KeyByWebhook(tableDead, d.webhook, be64(v[4:]))
 			a.delete(id)
-			a.delete(state.KeyByWebhook(tableDead, d.webhook, be64(v[4:])))
+			a.delete(key)
+			keys = append(keys, key)
 		}
 	}
+	return keys
 }
 
 type deadDelivery struct {

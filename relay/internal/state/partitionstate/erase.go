@@ -18,13 +18,17 @@ type Erase struct {
 	Sequence uint64
 	// MailReplies also removes the text of a mail server from the errors of attempts.
 	MailReplies bool `since:"8,gateway"`
+	// ReplayedFailures also deletes the failures that were replayed successfully.
+	ReplayedFailures bool `since:"10,gateway"`
+	// KeepRequestVersion keeps the RequestVersion of attempts whose error is changed.
+	KeepRequestVersion bool `since:"10,gateway"`
 }
 
 // Encode writes the command.
 func (e *Erase) Encode() []byte {
 	b := binary.AppendUvarint(state.StampedCommand(kindErase, e.Stamp, 11), e.Sequence)
-	if e.MailReplies {
-		b = append(b, 1)
+	if flags := codec.Flags(e.MailReplies, e.ReplayedFailures, e.KeepRequestVersion); flags != 0 {
+		b = append(b, flags)
 	}
 	return b
 }
@@ -32,7 +36,7 @@ func (e *Erase) Encode() []byte {
 func readErase(d *codec.Reader) *Erase {
 	e := &Erase{Stamp: d.Sint(), Sequence: d.Uint()}
 	if len(d.Rest()) > 0 {
-		d.Flags(&e.MailReplies)
+		d.Flags(&e.MailReplies, &e.ReplayedFailures, &e.KeepRequestVersion)
 	}
 	return e
 }
@@ -48,14 +52,24 @@ func (a *applier) erase(c *Erase) {
 	stamp := a.advance(c.Stamp)
 	e, err := LoadHeader(a, c.Sequence)
 	a.setErr(err)
-	if e != nil {
-		a.result.Erased = a.eraseEvent(stamp, e, c.MailReplies)
+	if e == nil {
+		return
 	}
+
+	erased := a.eraseEvent(stamp, e, quoteErasure{c.MailReplies, c.KeepRequestVersion})
+	if c.ReplayedFailures {
+		erased.addFailures(a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})...)
+	}
+	a.result.Erased = erased
 }
+
+// quoteErasure says how an erasure rewrites attempts; see Erase. The command decides, because replicas of different
+// releases must write the same rows.
+type quoteErasure struct{ mailReplies, keepRequestVersion bool }
 
 // eraseEvent can run twice for an event, because a crash may have kept the old values on disk. Then it only returns the
 // same Spans again.
-func (a *applier) eraseEvent(stamp int64, e *relay.Event, mailReplies bool) *Erased {
+func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *Erased {
 	erased := &Erased{Event: e}
 	a.result.ErasedEvents = append(a.result.ErasedEvents, e)
 	a.eraseKey(erased, state.KeyByNumber(tableBody, e.Sequence))
@@ -67,7 +81,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, mailReplies bool) *Era
 		a.eraseKey(erased, state.KeyByNumber(tableDetails, n))
 	}
 	for _, n := range logIndexes {
-		a.eraseReason(erased, n, mailReplies)
+		a.eraseReason(erased, n, quotes)
 	}
 	if e.IndexedFields != 0 {
 		erased.addRow(state.KeyByNumber(tableEvent, e.Sequence))
@@ -84,7 +98,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, mailReplies bool) *Era
 	ends := finalOutcomes{}
 	for _, r := range a.deliveryRowsIn(e.Sequence, e.Sequence) {
 		if r.Failure != 0 {
-			erased.addFailure(r.webhook, r.Failure)
+			erased.addFailures(state.KeyByWebhook(tableDead, r.webhook, r.Failure))
 		}
 		a.cancelDeliveryRow(stamp, e, &r, &ends)
 	}
@@ -117,7 +131,7 @@ func nextKey(key []byte) []byte { return append(slices.Clone(key), 0) }
 
 // eraseReason removes text that may quote event data from the error in an attempt's row. The attempt's failure
 // has the same text; its row is deleted, and its old value is removed from disk too.
-func (a *applier) eraseReason(erased *Erased, logIndex uint64, mailReplies bool) {
+func (a *applier) eraseReason(erased *Erased, logIndex uint64, quotes quoteErasure) {
 	key, webhook, ok := a.attemptKey(logIndex)
 	if !ok {
 		return
@@ -134,34 +148,28 @@ func (a *applier) eraseReason(erased *Erased, logIndex uint64, mailReplies bool)
 
 	// Replicas of all releases must write the same rows, even if the quote is already gone.
 	failure := relay.ParseAttemptError(attempt.Error)
-	mayQuote := failure.InPlugin() || mailReplies && failure.Code == relay.AttemptSMTP ||
+	mayQuote := failure.InPlugin() || quotes.mailReplies && failure.Code == relay.AttemptSMTP ||
 		failure.Code == relay.AttemptRule && failure.Quote != nil
 	if !mayQuote {
 		return
 	}
-	a.set(key, appendAttempt(nil, &relay.Outcome{
-		State:         attempt.State,
-		Sequence:      attempt.Sequence,
-		Attempt:       attempt.Attempt,
-		StatusCode:    attempt.StatusCode,
-		Error:         relay.WithoutQuotes(attempt.Error),
-		StartedAt:     attempt.StartedAt,
-		DurationUS:    attempt.DurationUS,
-		NextAt:        attempt.NextAt,
-		ResponseBytes: attempt.ResponseBytes,
-		Node:          attempt.Node,
-		Judged:        attempt.Judged,
-		Batch:         attempt.Batch,
-	}, attempt.Replay))
+
+	attempt.Error = relay.WithoutQuotes(attempt.Error)
+	attempt.HasDetails = false
+	if !quotes.keepRequestVersion {
+		attempt.RequestVersion = 0
+	}
+	a.set(key, encodeAttempt(&attempt))
 	erased.addRow(key)
 }
 
-// addFailure has a failure's old values removed from disk. A replayed delivery that failed again keeps its place in
-// the queue, so its latest attempt doesn't tell it.
-func (e *Erased) addFailure(webhook uint32, index uint64) {
-	key := state.KeyByWebhook(tableDead, webhook, index)
-	if !slices.ContainsFunc(e.Spans, func(span [2][]byte) bool { return bytes.Equal(span[0], key) }) {
-		e.addRow(key)
+// addFailures has the old values of failures removed from disk. A replayed delivery that failed again keeps its place
+// in the queue, so its latest attempt doesn't lead to its key.
+func (e *Erased) addFailures(keys ...[]byte) {
+	for _, key := range keys {
+		if !slices.ContainsFunc(e.Spans, func(span [2][]byte) bool { return bytes.Equal(span[0], key) }) {
+			e.addRow(key)
+		}
 	}
 }
 

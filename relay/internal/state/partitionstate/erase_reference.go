@@ -10,27 +10,14 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// ReferenceErasure asks for one step of erasing, or counting, all events with a reference.
-type ReferenceErasure struct {
-	Tenants   []uint32
-	Value     string
-	Field     string // see Reference
-	CountOnly bool
-	Cursor    []uint64 // ErasureStep.Next of the step before; nil for the first step
-}
-
-// ErasureStep is the result of one step of a ReferenceErasure.
-type ErasureStep struct {
-	Events          int // found in this step
-	ByType, ByField map[string]int
-	Next            []uint64 // nil: the erasure is complete
-}
-
 // EraseEvents is Erase for the events that were found by a reference. They can't be found again afterwards, so the
 // command stores their spans in a row, until ConfirmPurge.
 type EraseEvents struct {
 	Stamp  int64
 	Events []EventToErase
+	// PurgeReplayed adds all replayed failures to the spans, not only those that an attempt leads to.
+	PurgeReplayed      bool `since:"10,gateway"`
+	KeepRequestVersion bool `since:"10,gateway"` // see Erase
 }
 
 // EventToErase names an event, and the parts of its header that are erased too because they contain a reference.
@@ -46,6 +33,10 @@ func (e *EraseEvents) Encode() []byte {
 		b = binary.AppendUvarint(b, event.Sequence)
 		b = append(b, codec.Flags(event.OrderingKey, event.Customer, event.Channels))
 	}
+
+	if flags := codec.Flags(e.PurgeReplayed, e.KeepRequestVersion); flags != 0 {
+		b = append(b, flags)
+	}
 	return b
 }
 
@@ -57,10 +48,15 @@ func readEraseEvents(d *codec.Reader) *EraseEvents {
 		event.Sequence = d.Uint()
 		d.Flags(&event.OrderingKey, &event.Customer, &event.Channels)
 	}
+
+	if len(d.Rest()) > 0 {
+		d.Flags(&c.PurgeReplayed, &c.KeepRequestVersion)
+	}
 	return c
 }
 
 func (a *applier) eraseEvents(c *EraseEvents) {
+	quotes := quoteErasure{mailReplies: true, keepRequestVersion: c.KeepRequestVersion}
 	var spans [][2][]byte
 	for _, event := range c.Events {
 		e, err := LoadHeader(a, event.Sequence)
@@ -69,9 +65,13 @@ func (a *applier) eraseEvents(c *EraseEvents) {
 			continue
 		}
 
-		erased := a.eraseEvent(a.advance(c.Stamp), e, true)
+		erased := a.eraseEvent(a.advance(c.Stamp), e, quotes)
 		// This must come first, because the ids of failures depend on the ordering key.
-		a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
+		replayed := a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
+		if c.PurgeReplayed {
+			erased.addFailures(replayed...)
+		}
+
 		a.eraseLabels(erased, event)
 		spans = append(spans, erased.Spans...)
 	}

@@ -13,26 +13,38 @@ import (
 type Reference struct {
 	Value  string
 	Fields map[string][]string // by event type: catalogue.Types.References
-	Field  string              // only this field counts; "": all do
+	Field  string              // only the fields with this name count (reference.Named); "": all do
 	Pass   ReferencePass
 }
 
 // ReferencePass says which events a search by reference reads.
 type ReferencePass uint8
 
-// An erasure makes the last two passes. No event is found by both.
+// An erasure makes the passes EraseIndexed and EraseUnindexed, which find different events, or only EraseAnywhere.
 const (
 	ListIndexed    ReferencePass = iota // the events that the index finds, if they still have their data
 	EraseIndexed                        // the events that the index finds
 	EraseUnindexed                      // the events from before their type had its present fields
+	EraseAnywhere                       // all events; the value may be in any field
 )
+
+// UsesIndex reports whether a pass reads only the few events that the index finds.
+func (p ReferencePass) UsesIndex() bool { return p == ListIndexed || p == EraseIndexed }
 
 // ReferenceMatch is an event that an erasure has found.
 type ReferenceMatch struct {
 	EventToErase
 	Type    string
-	Field   string // that has the value; "" if the data is gone or the type no longer names the field
+	Field   string // that has the value; "" if the data is gone or the field is not a reference
 	Targets int
+
+	Unfinished []DeliveryToCancel `json:",omitempty"`
+}
+
+// DeliveryToCancel is a waiting or failed delivery of a ReferenceMatch.
+type DeliveryToCancel struct {
+	Webhook uint32
+	Failed  bool `json:",omitempty"`
 }
 
 // candidatesPerRead is how many events of the index are compared with their data at a time.
@@ -44,6 +56,7 @@ type referenceCursor struct {
 	value          reference.Value
 	hash, overflow uint32
 	found          Matches
+	toErase        []*relay.Event // the headers of found.ToErase
 
 	// otherSpellings is empty in an erasure, because the order #727 and the customer 727 belong to different people.
 	otherSpellings []reference.Value
@@ -57,21 +70,25 @@ func (s *Search) findReference(r state.Reader, before uint64) (*Matches, error) 
 		value:        value,
 		hash:         value.Hash(s.Store),
 		overflow:     reference.Overflow(s.Store),
+		found:        Matches{OtherFields: map[string]int{}},
 	}
 	if s.Reference.Pass == ListIndexed {
 		c.otherSpellings = reference.OtherSpellings(s.Reference.Value)
 	}
 
-	err := c.bounds(before)
-	if err != nil {
-		return &c.found, err
+	var err error
+	switch s.Reference.Pass {
+	case EraseAnywhere:
+		c.found.Rest, err = c.readAll(before)
+	case EraseUnindexed:
+		c.found.Rest, err = c.readUnindexed(before)
+	default:
+		c.found.Rest, err = c.readIndex(before)
+	}
+	if err == nil {
+		err = c.addUnfinished()
 	}
 
-	if s.Reference.Pass == EraseUnindexed {
-		c.found.Rest, err = c.readUnindexed()
-	} else {
-		c.found.Rest, err = c.readIndex()
-	}
 	slices.Sort(c.found.Sequences)
 	c.found.Cost = c.cost
 	return &c.found, err
@@ -82,7 +99,11 @@ func (c *referenceCursor) hasEnough() bool {
 }
 
 // readIndex reads one generation after the other, and returns where to continue.
-func (c *referenceCursor) readIndex() (rest uint64, err error) {
+func (c *referenceCursor) readIndex(before uint64) (rest uint64, err error) {
+	if err := c.bounds(before); err != nil {
+		return 0, err
+	}
+
 	oldest, _, err := state.FirstRow(c.r, state.KeyByNumber(tableEvent, c.floor), []byte{tableEvent + 1}, false)
 	if err != nil || oldest == nil {
 		return 0, err
@@ -139,7 +160,11 @@ func (c *referenceCursor) candidates(first, last uint64) (sequences []uint64, er
 }
 
 // readUnindexed reads the data of the events that the index may lack, and returns where to continue.
-func (c *referenceCursor) readUnindexed() (rest uint64, err error) {
+func (c *referenceCursor) readUnindexed(before uint64) (rest uint64, err error) {
+	if err := c.bounds(before); err != nil {
+		return 0, err
+	}
+
 	isCandidate := func(e *relay.Event) bool {
 		return slices.Contains(e.References, c.hash) || slices.Contains(e.References, c.overflow)
 	}
@@ -154,6 +179,22 @@ func (c *referenceCursor) readUnindexed() (rest uint64, err error) {
 	return rest, err
 }
 
+// readAll reads the data of all events, and returns where to continue.
+func (c *referenceCursor) readAll(before uint64) (rest uint64, err error) {
+	return c.eachBlock(before, func(events []*relay.Event) (rest uint64, err error) {
+		events = slices.DeleteFunc(events, func(e *relay.Event) bool { return e.ErasedAt != 0 })
+		if len(events) == 0 {
+			return 0, nil
+		}
+
+		err = c.compare(events)
+		if c.hasEnough() {
+			rest = events[0].Sequence
+		}
+		return rest, err
+	})
+}
+
 // compare adds those events to the result whose data has the value. events must be ascending.
 func (c *referenceCursor) compare(events []*relay.Event) error {
 	sequences := make([]uint64, len(events))
@@ -166,8 +207,13 @@ func (c *referenceCursor) compare(events []*relay.Event) error {
 		i, _ := slices.BinarySearch(sequences, sequence)
 		hasData[i] = true
 		c.cost += 1 + len(data)/bytesPerRow
-		if field, ok := c.fieldWithValue(events[i], data); ok && c.hasText(events[i], data) {
+
+		field, ok := c.fieldWithValue(events[i], data)
+		switch {
+		case ok && c.hasText(events[i], data):
 			c.add(events[i], field, data)
+		case !ok && field != "":
+			c.found.OtherFields[field]++
 		}
 	})
 	if err != nil || c.Reference.Pass == ListIndexed {
@@ -186,7 +232,7 @@ func (c *referenceCursor) compare(events []*relay.Event) error {
 // They may mislead, but such an event has no data and no delivery to lose.
 func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 	wanted := c.Reference
-	if wanted.Field != "" && !slices.Contains(wanted.Fields[e.Type], wanted.Field) && !c.wasIndexedByOtherFields(e) {
+	if wanted.Field != "" && len(c.selectedFields(e)) == 0 {
 		return false
 	}
 	hasHash := slices.Contains(e.References, c.hash)
@@ -195,22 +241,32 @@ func (c *referenceCursor) matchesWithoutData(e *relay.Event) bool {
 	}
 
 	partIsEnough := hasHash || strings.Contains(wanted.Value, "@") // the 7 in store-7 may mean anything
-	return slices.ContainsFunc(append([]string{e.OrderingKey, e.Customer}, e.Channels...), func(label string) bool {
+	return slices.ContainsFunc(labelsOf(e), func(label string) bool {
 		isValue := strings.TrimSpace(label) == strings.TrimSpace(wanted.Value)
 		return isValue || partIsEnough && c.value.ShownBy(label, nil, nil)
 	})
 }
 
-// fieldWithValue reports whether the value is a reference of an event, and returns ReferenceMatch.Field.
-func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, ok bool) {
-	fields := c.Reference.Fields[e.Type]
-	if only := c.Reference.Field; only != "" {
-		mayBeReference := slices.Contains(fields, only) || c.wasIndexedByOtherFields(e)
-		spellings := reference.WithOwnID(e.Type, []string{only})
-		return only, mayBeReference && c.value.FieldIn(spellings, data) != ""
+func labelsOf(e *relay.Event) []string {
+	return append([]string{e.OrderingKey, e.Customer}, e.Channels...)
+}
+
+// fieldWithValue returns the name of a reference that has the value, or "", and whether the search selects the event.
+func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, selected bool) {
+	only := c.Reference.Field
+	if only != "" && c.value.FieldIn(c.selectedFields(e), data) != "" {
+		return only, true
 	}
-	if field = c.value.FieldIn(fields, data); field != "" {
-		return reference.NameOf(e.Type, fields, field), true
+
+	fields := c.Reference.Fields[e.Type]
+	field = reference.NameOf(e.Type, fields, c.value.FieldIn(fields, data))
+	switch {
+	case only != "":
+		return field, false
+	case field != "":
+		return field, true
+	case c.Reference.Pass == EraseAnywhere:
+		return "", c.value.MentionedIn(data, labelsOf(e))
 	}
 	for _, spelling := range c.otherSpellings {
 		if spelling.FieldIn(fields, data) != "" {
@@ -218,6 +274,16 @@ func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field str
 		}
 	}
 	return "", c.wasIndexedByOtherFields(e) && c.value.AnywhereIn(data)
+}
+
+// selectedFields returns the fields of an event that Reference.Field selects.
+func (c *referenceCursor) selectedFields(e *relay.Event) []string {
+	only := c.Reference.Field
+	selected := reference.Named(e.Type, c.Reference.Fields[e.Type], only)
+	if c.wasIndexedByOtherFields(e) {
+		return append(reference.WithOwnID(e.Type, []string{only}), selected...)
+	}
+	return selected
 }
 
 // wasIndexedByOtherFields reports whether the value was a reference of an event before its type was changed or deleted.
@@ -250,5 +316,25 @@ func (c *referenceCursor) add(e *relay.Event, field string, data []byte) {
 		Customer:    shows(e.Customer),
 		Channels:    slices.ContainsFunc(e.Channels, shows),
 	}
-	c.found.ToErase = append(c.found.ToErase, ReferenceMatch{erase, e.Type, field, len(e.Targets)})
+	match := ReferenceMatch{EventToErase: erase, Type: e.Type, Field: field, Targets: len(e.Targets)}
+	c.found.ToErase = append(c.found.ToErase, match)
+	c.toErase = append(c.toErase, e)
+}
+
+// addUnfinished adds the waiting and failed deliveries to the events that an erasure has found.
+func (c *referenceCursor) addUnfinished() error {
+	for i, e := range c.toErase {
+		deliveries, err := Deliveries(c.r, e)
+		if err != nil {
+			return err
+		}
+
+		match := &c.found.ToErase[i]
+		for _, d := range deliveries {
+			if failed := d.State == relay.Dead; failed || !d.State.Terminal() {
+				match.Unfinished = append(match.Unfinished, DeliveryToCancel{d.Webhook, failed})
+			}
+		}
+	}
+	return nil
 }

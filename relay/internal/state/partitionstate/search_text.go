@@ -25,6 +25,8 @@ type Matches struct {
 	Cost      int      // in rows
 
 	ToErase []ReferenceMatch `json:",omitempty"` // the same events, in the passes of an erasure
+	// OtherFields counts the events that Reference.Field has left out, by the reference that has the value.
+	OtherFields map[string]int `json:",omitempty"`
 }
 
 // Finder is a Reader that runs searches where its data is. The readers of relay/internal/replica/partition

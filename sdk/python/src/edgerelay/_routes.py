@@ -20,19 +20,19 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "Concern", "ConfirmBackupRequest",
 "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
 "DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
-"DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "Event", "EventFilterError",
-"EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery", "GetStatsQuery",
-"GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job", "JobResults", "Jwt",
-"Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
-"ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListEventsQuery",
-"ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery",
-"ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition",
-"Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition",
-"Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound",
-"PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun",
-"PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
-"PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery", "Problem",
-"PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
+"DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "ErasureDeliverie", "Event",
+"EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
+"GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundRequest", "Job",
+"JobResults", "Jwt", "Key", "KeyWithKey", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery",
+"ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery",
+"ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
+"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery",
+"LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage",
+"Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
+"PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
+"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
+"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
+"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "RefusedEvents",
 "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
 "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ResendEventsRequest", "ResendUnsentEventsRequest",
 "Retention", "Retry", "RetryInput", "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest",
@@ -552,7 +552,13 @@ class EraseEventsRequest(TypedDict):
     ref: str
     """The whole value, such as an e-mail address or a customer's id. At most 256 bytes."""
     field: NotRequired[str]
-    """Looks only at this reference, such as `customer_id`. By default, at all."""
+    """Looks only at this reference, such as `customer_id`. That name also selects `customer.id`, and `id` in a
+    customer's own events. By default, all references count.
+    """
+    anywhere: NotRequired[bool]
+    """Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It
+    reads all stored events of the tenant. Not with `field`.
+    """
     dry_run: NotRequired[bool]
     """Only counts the events."""
     cursor: NotRequired[str | None]
@@ -567,10 +573,22 @@ class Erasure(TypedDict):
     """The events by type."""
     by_field: dict[str, int]
     """The events by the first reference that has the value."""
+    other_fields: NotRequired[dict[str, int]]
+    """The events that `field` has left out, by the reference that has the value. Absent if there are none."""
+    deliveries: NotRequired[list[ErasureDeliverie]]
+    """The deliveries that the erasure cancels, by webhook and event type. Absent if there are none."""
     types_without_references: list[str]
-    """The types whose stored events were not searched. Give them `references`, and erase again."""
+    """The types whose stored events were not searched. Give them `references`, or set `anywhere`."""
     next_cursor: str | None
     """Null if the work is complete. Otherwise send it as `cursor`."""
+
+
+class ErasureDeliverie(TypedDict):
+    webhook_id: str
+    webhook_name: str
+    event: str
+    waiting: int
+    failed: int
 
 
 class Event(TypedDict):
