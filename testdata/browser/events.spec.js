@@ -137,6 +137,7 @@ test(
 
     await findByReference(page, node);
     await eraseByReference(page);
+    await eraseAddressAnywhere(page, node);
   },
 );
 
@@ -178,6 +179,25 @@ async function eraseByReference(page) {
   await dialog.getByRole('button', {name: 'Erase 2 events'}).click();
   await expect(dialog).toContainText('Erased 2 events.');
   await expect(results(page)).toHaveCount(1);
+}
+
+/** Erases an address that one event has outside its references, and whose order waits for a webhook. */
+async function eraseAddressAnywhere(page, node) {
+  const webhook = {name: 'ERP', url: 'https://erp.example/', events: ['order.created'], paused: true};
+  await node.must(201, 'POST', '/api/webhooks', webhook);
+  await node.publish('order.created', {email: 'ann@example.com'});
+  await node.publish('note.added', {author: 'ann@example.com'});
+
+  const dialog = page.getByRole('dialog');
+  await page.goto('/webhooks/search?text=ann@example.com');
+  await page.getByRole('button', {name: 'Erase …'}).click();
+  await expect(dialog.getByLabel('Search all fields')).toBeChecked();
+  await dialog.getByRole('button', {name: 'Count events'}).click();
+  await expect(dialog).toContainText(/note.added \(1\).*order.created to ERP: 1 waiting/s);
+  await screenshots(page, 'erase-anywhere');
+
+  await dialog.getByRole('button', {name: 'Erase 2 events'}).click();
+  await expect(dialog).toContainText('Erased 2 events.');
 }
 
 test('an event shows what happened at each webhook', async ({page, node, receiver}) => {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -15,17 +17,18 @@ import (
 
 type eventEraseCmd struct {
 	IDs         []string     `arg:"" optional:"" name:"id" help:"Ids of the events."`
-	OrderingKey string       `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
+	OrderingKey cli.NonEmpty `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
 	Ref         cli.NonEmpty `placeholder:"VALUE" help:"Erase all events with this reference, such as an e-mail address."`
 	Field       cli.NonEmpty `placeholder:"NAME" help:"With --ref: look only at this reference, such as customer_id."`
+	Anywhere    bool         `help:"With --ref: look at all fields, not only at references. Use it for e-mail addresses."`
 	Yes         bool         `short:"y" help:"Erase without asking."`
 	DryRun      bool         `help:"With --ref: only count the events."`
 }
 
 // Help explains the confirmation.
 func (eventEraseCmd) Help() string {
-	return "With --ref, the command counts the events first, and asks before it erases them. " +
-		"Without a terminal, or with -o json, it erases them only with --yes."
+	return "With --ref, the command first shows the events by type and the deliveries that it would cancel, and asks. " +
+		"Without a terminal, or with -o json, it erases only with --yes."
 }
 
 // Run erases the events' data.
@@ -33,25 +36,29 @@ func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
 	switch {
 	case c.Ref != "" && (len(c.IDs) > 0 || c.OrderingKey != ""):
 		return userinput.Mistake("use either --ref, or ids and --ordering-key")
+	case c.Anywhere && c.Field != "":
+		return userinput.Mistake("use either --field or --anywhere")
 	case c.Ref != "":
 		return c.eraseByReference(ctx, s, s.Asker(ctx))
 	case len(c.IDs) == 0:
 		return userinput.Mistake("give the ids of the events, or --ref")
-	case c.DryRun || c.Field != "":
-		return userinput.Mistake("--dry-run and --field need --ref")
+	case c.DryRun || c.Field != "" || c.Anywhere:
+		return userinput.Mistake("--anywhere, --dry-run and --field need --ref")
+	case slices.Contains(c.IDs, ""):
+		return userinput.Mistake("an id must not be empty")
 	}
 
 	consent := cli.Consent{Yes: c.Yes}
 	if err := consent.ConfirmLosses(ctx, s, c.losses(ctx, s)); err != nil {
 		return err
 	}
-	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, c.OrderingKey) })
+	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, string(c.OrderingKey)) })
 }
 
 // losses returns the deliveries that end with the events that are named by id.
 func (c *eventEraseCmd) losses(ctx context.Context, s *cli.Session) (losses []string) {
 	for _, id := range c.IDs {
-		e, err := s.GetEvent(ctx, id, c.OrderingKey)
+		e, err := s.GetEvent(ctx, id, string(c.OrderingKey))
 		if err != nil {
 			continue // the events of a deleted tenant can be erased, but not read
 		}
@@ -115,17 +122,38 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 	show := func(events int) {
 		progress.Draw(func() string { return fmt.Sprintf("still working, events so far: %d", events) })
 	}
-	opt := client.EraseOptions{Field: string(c.Field), DryRun: dryRun, Progress: show}
-	return s.EraseEvents(ctx, string(c.Ref), opt)
+	opt := client.EraseOptions{Field: string(c.Field), Anywhere: c.Anywhere, DryRun: dryRun, Progress: show}
+	erasure, err := s.EraseEvents(ctx, string(c.Ref), opt)
+	if err == nil && erasure.Events == 0 && listOfValues.MatchString(string(c.Ref)) {
+		return nil, userinput.Mistake("--ref looks like a list, and no event has it as one value; " +
+			"run the command once for each value")
+	}
+	return erasure, err
+}
+
+// listOfValues matches two addresses, two lines, and values with a comma between them. "Smith, Ann" is one value.
+var listOfValues = regexp.MustCompile(`@.*[ ,;].*@|\S\s*\n\s*\S|,\S|\d, `)
+
+// warn prints the events that an erasure leaves out, and the deliveries that it cancels.
+func (c *eventEraseCmd) warn(s *cli.Session, e *client.Erasure) {
+	if len(e.TypesWithoutReferences) > 0 {
+		s.Warn(fmt.Sprintf("these event types were not searched, because they have no references: %s. "+
+			"To include them, use --anywhere, or run %s",
+			strings.Join(e.TypesWithoutReferences, ", "),
+			s.Command("event-types", "put", "TYPE", "--references", "FIELD")))
+	}
+	if len(e.OtherFields) > 0 {
+		s.Warn("--field leaves out the events that have the value in other references: " + joinCounts(e.OtherFields))
+	}
+
+	for _, d := range e.Deliveries {
+		s.Warn(fmt.Sprintf("the erasure %s of %s to the webhook %s (%s)",
+			cli.LostDeliveries(d.Waiting, d.Failed), d.Event, d.WebhookName, d.WebhookID))
+	}
 }
 
 func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
-	if len(e.TypesWithoutReferences) > 0 {
-		fmt.Fprintf(s.Err, "warning: these event types were not searched, because they have no references: %s. "+
-			"To include one, run %s\n",
-			strings.Join(e.TypesWithoutReferences, ", "),
-			s.Command("event-types", "put", "TYPE", "--references", "FIELD"))
-	}
+	c.warn(s, e)
 
 	total, err := json.Marshal(e)
 	if err != nil {
@@ -139,14 +167,21 @@ func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 	return s.Print(client.Answer{Raw: total, Warnings: e.Warnings}, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %d %s with this reference\n", verb, e.Events, cli.Plural(e.Events, "event", "events"))
 		cli.PrintPairs(w, "by type", joinCounts(e.ByEvent), "by field", joinCounts(e.ByField))
-
-		isAddress := strings.Contains(string(c.Ref), "@")
-		if e.DryRun && len(e.ByField) > 1 && !isAddress {
-			fmt.Fprintln(w, "If the value means different people in these fields, select one with --field NAME.")
-		}
-		if !e.DryRun || e.Events == 0 {
-			fmt.Fprintf(w, "To find the value in fields that are not references, run %s.\n",
-				s.Command("events", "list", "--text", "VALUE"))
-		}
+		c.printAdvice(s, w, e)
 	})
+}
+
+func (c *eventEraseCmd) printAdvice(s *cli.Session, w io.Writer, e *client.Erasure) {
+	isAddress := strings.Contains(string(c.Ref), "@")
+	switch {
+	case isAddress && !c.Anywhere:
+		fmt.Fprintln(w, "Fields that are not references may have the address too. To cover them, use --anywhere.")
+	case !e.DryRun || e.Events == 0:
+		fmt.Fprintf(w, "To find other events that contain the value, run %s.\n",
+			s.Command("events", "list", "--text", "VALUE"))
+	case !isAddress && c.Anywhere:
+		fmt.Fprintln(w, "Check the types, because --anywhere also finds an amount or another id with the same value.")
+	case !isAddress && len(e.ByField) > 1:
+		fmt.Fprintln(w, "If the value means different people in these fields, select one with --field NAME.")
+	}
 }

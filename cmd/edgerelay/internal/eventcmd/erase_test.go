@@ -28,7 +28,9 @@ func TestFindAndEraseByReference(t *testing.T) {
 
 		for _, mistake := range []string{
 			"list --ref ", "erase --yes --ref ", "erase", "erase older --ref 7", "erase older --dry-run",
-			"erase --yes --ref 6 --ref 7", "list --ref 6 --ref 7",
+			"erase --yes --ref 6 --ref 7", "list --ref 6 --ref 7", "erase --yes --ref 6,7", "erase older ",
+			"erase older --ordering-key ", "erase older --ordering-key a --ordering-key b", "erase older --anywhere",
+			"erase --ref 7 --field ", "erase --ref 7 --field author --field topic", "erase --ref 7 --field topic --anywhere",
 		} {
 			run("events "+mistake).Want(t, 2)
 		}
@@ -50,6 +52,40 @@ func TestEraseTellsAnOrderFromACustomerWithTheSameID(t *testing.T) {
 
 		run("events erase --ref 900 --dry-run").Want(t, 0, "1 customer_id, 1 order_id", "different people")
 		run("events erase --ref 900 --field customer_id --yes").Want(t, 0, "erased 1 event ", "1 customer.created")
+	})
+}
+
+func TestEraseByCustomerIDAtAProvider(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run("event-types put shop.customers.create --references id").Want(t, 0)
+		run("event-types put shop.orders.create --references id,customer.id").Want(t, 0)
+		run(`publish shop.customers.create -d {"id":7}`).Want(t, 0)
+		run(`publish shop.orders.create -d {"id":1,"customer":{"id":7}}`).Want(t, 0)
+		run(`publish shop.orders.create -d {"id":7,"customer":{"id":2}}`).Want(t, 0)
+
+		run("events erase --ref 7 --field customer_id --yes").Want(t, 0, "erased 2 events", "other references: 1 order_id")
+	})
+}
+
+func TestEraseAnywhereShowsTypesAndDeliveriesFirst(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		paused := n.Subscribe(t, "https://erp.example/", `,"paused":true`)
+		broken := n.Subscribe(t, servertest.Respond(t, 500, ""), `,"max_retries":1`)
+		run(`publish order.created -d {"gift_for":"ann@example.com"}`).Want(t, 0)
+		servertest.Eventually(t, "the failure", func() bool {
+			return len(n.Must(t, 200, "GET", "/api/webhooks/"+broken.ID+"/replay", "").IDs(t)) == 1
+		})
+
+		const erase = "events erase --ref ann@example.com"
+		run(erase).Want(t, 0, "found 0 events", "use --anywhere")
+		run(erase+" --anywhere").Want(t, 1, "1 order.created", "nothing was erased",
+			"cancels 1 waiting delivery of order.created", paused.ID, "discards 1 failed one", broken.ID)
+		run(erase+" --anywhere --yes").Want(t, 0, "erased 1 event ", "cancels 1 waiting")
+		run(erase+" --anywhere").Want(t, 0, "found 0 events")
 	})
 }
 

@@ -3,6 +3,7 @@
 import {html, useState, useEffect, useRef, apiRequest, count, plural, Text} from '../../kit.js';
 import {
   ActionButton,
+  Checkbox,
   ErrorNote,
   Field,
   Modal,
@@ -13,8 +14,9 @@ import {
 } from '../../components/parts.js';
 
 /**
+ * @typedef {{webhook_id: string, webhook_name: string, event: string, waiting: number, failed: number}} Cancelled
  * @typedef {{events: number, by_event: Record<string, number>, by_field: Record<string, number>,
- *   types_without_references: string[], next_cursor: string | null}} Erasure
+ *   deliveries?: Cancelled[], types_without_references: string[], next_cursor: string | null}} Erasure
  */
 
 /** @type {(a: Record<string, number>, b: Record<string, number>) => Record<string, number>} */
@@ -22,6 +24,17 @@ function addCounts(a, b) {
   const sum = new Map(Object.entries(a));
   for (const [name, n] of Object.entries(b)) sum.set(name, (sum.get(name) ?? 0) + n);
   return Object.fromEntries(sum);
+}
+
+/** @type {(a?: Cancelled[], b?: Cancelled[]) => Cancelled[]} */
+function addDeliveries(a = [], b = []) {
+  const sum = new Map();
+  for (const d of [...a, ...b]) {
+    const key = d.webhook_id + ' ' + d.event;
+    const {waiting = 0, failed = 0} = sum.get(key) ?? {};
+    sum.set(key, {...d, waiting: waiting + d.waiting, failed: failed + d.failed});
+  }
+  return [...sum.values()];
 }
 
 /**
@@ -40,6 +53,7 @@ export async function runSteps(send, onProgress) {
       events: total.events + step.events,
       by_event: addCounts(total.by_event, step.by_event),
       by_field: addCounts(total.by_field, step.by_field),
+      deliveries: addDeliveries(total.deliveries, step.deliveries),
     };
   }
   return total;
@@ -47,7 +61,7 @@ export async function runSteps(send, onProgress) {
 
 /** @param {{reference?: string, onErased: () => void, onClose: () => void}} props */
 export function EraseDialog({reference = '', onErased, onClose}) {
-  const [counted, setCounted] = useState(/** @type {(Erasure & {ref: string}) | null} */ (null));
+  const [counted, setCounted] = useState(/** @type {(Erasure & {ref: string, anywhere?: true}) | null} */ (null));
   const [erased, setErased] = useState(/** @type {Erasure | null} */ (null));
   const [typed, setTyped] = useState(reference);
   const onBack = (/** @type {string} */ ref) => {
@@ -73,7 +87,7 @@ function useSteps() {
   const isClosed = useRef(false);
   useEffect(() => () => void (isClosed.current = true), []);
 
-  /** @param {{ref: string, field?: string, dry_run?: boolean}} body */
+  /** @param {{ref: string, field?: string, anywhere?: true, dry_run?: boolean}} body */
   const run = body => {
     const send = async (/** @type {string | null} */ cursor) => {
       // An erasure continues without its dialog.
@@ -90,16 +104,23 @@ function useSteps() {
 
 function CountForm({reference, onCounted}) {
   const {run, progress} = useSteps();
+  const [choice, setChoice] = useState(/** @type {boolean | null} */ (null));
+  // An address means the same person in every field, but a number doesn't.
+  const isAnywhere = (/** @type {string} */ ref) => choice ?? ref.includes('@');
   const form = useForm({ref: reference}, async values => {
     const ref = values.ref.trim();
     if (!ref) throw {field: 'ref', message: 'Enter a reference.'};
-    onCounted({...(await run({ref, dry_run: true})), ref});
+
+    const anywhere = isAnywhere(ref) || undefined; // older nodes refuse the field
+    onCounted({...(await run({ref, anywhere, dry_run: true})), ref, anywhere});
   });
 
   return html`<form class="stack" novalidate onSubmit=${form.onSubmit}>
     <p>Erases the payloads of all events about one shopper or order. You see their number first.</p>
     <${Field} label="Reference" hint="A whole e-mail address, customer ID or order ID." error=${form.errorOf('ref')}>
       <input spellcheck=${false} ...${form.input('ref')}/></>
+    <${Checkbox} checked=${isAnywhere(form.values.ref)} onChange=${setChoice}>
+      Search all fields, not only references</>
     ${progress}
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
     <div class="row"><${SubmitButton} form=${form}>Count events</></div></form>`;
@@ -113,7 +134,7 @@ function EraseForm({counted, onErased, onBack}) {
     const warn = (/** @type {Event} */ e) => e.preventDefault();
     addEventListener('beforeunload', warn);
     try {
-      onErased(await run({ref: counted.ref, field: field || undefined}));
+      onErased(await run({ref: counted.ref, anywhere: counted.anywhere, field: field || undefined}));
     } catch (error) {
       const failure = {message: 'The erasure is not complete: ' + error.message};
       if (isClosed.current) toast(failure.message, {isError: true});
@@ -126,29 +147,31 @@ function EraseForm({counted, onErased, onBack}) {
   const fields = Object.keys(counted.by_field).map(name => [name, name]);
   const {field} = form.values;
   // by_field counts an event only once, so a selected field may match more events than it says.
-  const [selection, setSelection] = useState({field: '', events: counted.events});
+  const [selection, setSelection] = useState({...counted, field: ''});
   const {events} = selection;
   const countAgain = async () => {
     const result = await run({ref: counted.ref, field: field || undefined, dry_run: true});
-    setSelection({field, events: result.events});
+    setSelection({...result, field});
   };
 
   // The second click of a double click on Count events must not erase them.
   const onClick = (/** @type {MouseEvent} */ e) => e.detail > 1 && e.preventDefault();
   return html`<form class="stack" onSubmit=${form.onSubmit}>
     <p class="wrap" role="status"><b>${plural(counted.events, 'event has', 'events have')}</b> the reference
-      “<${Text}>${counted.ref}</>”.</p>
-    <${Details} of=${counted}/>
+      “<${Text}>${counted.ref}</>”${counted.anywhere && ' in some field'}.</p>
+    <${Details} of=${selection}/>
     ${
       fields.length > 1 &&
+      !counted.anywhere &&
       !counted.ref.includes('@') &&
       html`<${Field} label="Field" hint="An order and a customer with the same number may belong to different people.">
         <${Select} value=${field} options=${[['', 'All fields'], ...fields]}
           onChange=${field => form.change({field})}/></>`
     }
+    <${Deliveries} title="These deliveries will be cancelled:" of=${selection}/>
     <p>${
       events > 0
-        ? 'Their payloads are deleted, and their pending and failed deliveries are cancelled. This can’t be undone.'
+        ? 'The events lose their payloads, and their pending and failed deliveries. This can’t be undone.'
         : 'If an earlier erasure was interrupted, its data may still be on a disk.'
     }</p>
     ${progress}
@@ -163,8 +186,20 @@ function EraseForm({counted, onErased, onBack}) {
 
 const Result = ({erased}) => html`
   <div class="note good" role="status"><b>Erased ${plural(erased.events, 'event')}.</b> Backups from before now
-    still have the payloads. To find the value in fields that are not references, search for it as text.</div>
-  <${Details} of=${erased}/>`;
+    still have the payloads. To find other events that contain the value, search for it as text.</div>
+  <${Details} of=${erased}/>
+  <${Deliveries} title="These deliveries were cancelled:" of=${erased}/>`;
+
+/** @param {{title: string, of: Erasure}} props */
+function Deliveries({title, of: {deliveries = []}}) {
+  if (deliveries.length === 0) return null;
+
+  const line = (/** @type {Cancelled} */ d) => {
+    const counts = [d.waiting > 0 && `${count(d.waiting)} waiting`, d.failed > 0 && `${count(d.failed)} failed`];
+    return html`<div>${d.event} to <${Text}>${d.webhook_name}</>: ${counts.filter(Boolean).join(', ')}</div>`;
+  };
+  return html`<div class="note warn wrap"><b>${title}</b>${deliveries.map(line)}</div>`;
+}
 
 /** @param {{of: Erasure}} props */
 function Details({of: {events, by_event, by_field, types_without_references: skipped}}) {
@@ -173,11 +208,14 @@ function Details({of: {events, by_event, by_field, types_without_references: ski
       .map(([name, n]) => `${name} (${count(n)})`)
       .join(', ');
 
+  const elsewhere = events - Object.values(by_field).reduce((sum, n) => sum + n, 0);
+  const fields = list(elsewhere > 0 ? {...by_field, 'other fields': elsewhere} : by_field);
+
   return html`
-    ${events > 0 && html`<p class="soft wrap">Types: ${list(by_event)}<br/>Fields: <${Text}>${list(by_field)}</></p>`}
+    ${events > 0 && html`<p class="soft wrap">Types: ${list(by_event)}<br/>Fields: <${Text}>${fields}</></p>`}
     ${
       skipped.length > 0 &&
-      html`<div class="note warn wrap"><b>Not searched:</b> ${skipped.join(', ')}. To include these events, give their
-        types references on the page Event types.</div>`
+      html`<div class="note warn wrap"><b>Not searched:</b> ${skipped.join(', ')}. To include these events, search all
+        fields, or give their types references on the page Event types.</div>`
     }`;
 }
