@@ -173,6 +173,10 @@ func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 
 func (c *eventEraseCmd) printAdvice(s *cli.Session, w io.Writer, e *client.Erasure) {
 	isAddress := strings.Contains(string(c.Ref), "@")
+	if !isAddress && e.Events == 0 {
+		fmt.Fprintln(w, "Unlike a search, an erasure needs a number as the events have it, with or without #.")
+	}
+
 	switch {
 	case isAddress && !c.Anywhere:
 		fmt.Fprintln(w, "Fields that are not references may have the address too. To cover them, use --anywhere.")
