@@ -2,6 +2,7 @@ package reference
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"unicode"
 	"unicode/utf8"
@@ -46,7 +47,7 @@ func extendsMailbox(before []byte) bool {
 	}
 
 	before = bytes.TrimRight(before, "'&") // they count only after a letter, as in o'neil
-	if isEscapedSpace(before, len(before)-2) {
+	if finalEscape.Match(before[max(0, len(before)-len(`\u003c`)):]) {
 		return false
 	}
 
@@ -54,10 +55,17 @@ func extendsMailbox(before []byte) bool {
 	return isInWord(last) || last == '.' || last == '_' || last == '+' || last == '-'
 }
 
+// finalEscape matches an escaped control character, quote or angle bracket, also in JSON that is inside a string.
+var finalEscape = regexp.MustCompile(`\\([tnr]|u00([01].|2[027]|3[ce]))$`)
+
 // extendsDomain reports whether the text after an address makes it another address. The dot of a sentence doesn't.
 func extendsDomain(after []byte) bool {
 	next, _ := utf8.DecodeRune(bytes.TrimLeft(bytes.TrimPrefix(after, []byte(".")), "-"))
 	return isInWord(next)
 }
 
-func isInWord(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Digit, unicode.Mark) }
+// isInWord reports whether a character continues an address. Some scripts put no space between it and their own words.
+func isInWord(r rune) bool {
+	hasNoSpaces := unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai)
+	return !hasNoSpaces && unicode.In(r, unicode.Letter, unicode.Digit, unicode.Mark)
+}

@@ -17,8 +17,8 @@ var idNames = map[string]string{
 	"orders":                      "order_id",
 }
 
-// NameOf returns the name of one of a type's fields for users. The id of an order is called order_id, which tells it
-// from the id of a customer.
+// NameOf returns the name of one of a type's fields for users. The id of an order is called order_id, which
+// distinguishes it from the id of a customer.
 func NameOf(eventType string, fields []string, field string) string {
 	if field == "id" && slices.Contains(fields, ownID(eventType)) {
 		return ownID(eventType)
@@ -27,8 +27,9 @@ func NameOf(eventType string, fields []string, field string) string {
 		return field
 	}
 
+	// If the type has a field of that name, id belongs to something else, such as a note about the customer.
 	words := strings.Split(strings.ToLower(eventType), ".")
-	if name, ok := idNames[words[max(0, len(words)-2)]]; ok {
+	if name, ok := idNames[words[max(0, len(words)-2)]]; ok && !slices.Contains(fields, name) {
 		return name
 	}
 	return field

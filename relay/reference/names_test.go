@@ -17,6 +17,7 @@ func TestNameSelectsTheFieldsThatMeanIt(t *testing.T) {
 		{"pay.customer.created", "data.object.id", "customer_id", "data.object.id"},
 		{"pay.customer.source.created", "data.object.id data.object.customer", "customer_id", "data.object.customer"},
 		{"invoice.paid", "invoice_id id", "invoice_id", "invoice_id id"},
+		{"crm.customer.note_added", "id customer_id", "customer_id", "customer_id"},
 		{"signup", "customer_id referrer.customer_id", "customer_id", "customer_id"},
 		{"restock", "purchase_order_id", "order_id", ""},
 		{"restock", "supplier.id", "id", ""},

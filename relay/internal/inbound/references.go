@@ -19,11 +19,14 @@ var shopifyReferences = referenceTable{
 		"":              {"id", "order_id", "email", "customer.id"},
 	},
 	added: map[string][]string{
-		"orders":        {"order_number", "contact_email", "customer.email", "order_id"},
+		"orders":        {"order_number", "contact_email", "customer.email"},
 		"orders.edited": nil,
 		"draft_orders":  {"name", "customer.email"},
 		"customers":     nil,
 		"":              {"customer_id", "customer.email", "email_address"},
+
+		"orders.risk_assessment_changed": {"order_id"},
+		"customers_marketing_consent":    nil,
 	},
 }
 

@@ -29,3 +29,14 @@ func TestReferencesOfProvidersFindTheShopper(t *testing.T) {
 		}
 	}
 }
+
+func TestIDOfAnOrderOrCustomerIsSelectedByItsName(t *testing.T) {
+	for topic, name := range map[string]string{
+		"orders.create": "order_id", "customers.update": "customer_id", "customers_marketing_consent.update": "customer_id",
+	} {
+		fields := slices.Concat(fieldsOfTopic(shopifyReferences.basic, topic), fieldsOfTopic(shopifyReferences.added, topic))
+		if named := reference.Named("shop."+topic, fields, name); !slices.Contains(named, "id") {
+			t.Errorf("in %s, %s selects %v", topic, name, named)
+		}
+	}
+}

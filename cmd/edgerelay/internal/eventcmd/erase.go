@@ -27,8 +27,8 @@ type eventEraseCmd struct {
 
 // Help explains the confirmation.
 func (eventEraseCmd) Help() string {
-	return "With --ref, the command first shows the events by type and the deliveries that it would cancel, and asks. " +
-		"Without a terminal, or with -o json, it erases only with --yes."
+	return "With --ref and without --yes, the command first shows the events by type and the deliveries that it " +
+		"would cancel, and asks. Without a terminal, or with -o json, it erases only with --yes."
 }
 
 // Run erases the events' data.
@@ -131,8 +131,8 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 	return erasure, err
 }
 
-// listOfValues matches two addresses, two lines, and values with a comma between them. "Smith, Ann" is one value.
-var listOfValues = regexp.MustCompile(`@.*[ ,;].*@|\S\s*\n\s*\S|,\S|\d, `)
+// listOfValues matches two addresses, two lines, and ids with a comma between them. "Smith, Ann" is one value.
+var listOfValues = regexp.MustCompile(`@.*[ ,;].*@|\S\s*\n\s*\S|^(\S*\d\S*, ?)+\S*\d\S*$`)
 
 // warn prints the events that an erasure leaves out, and the deliveries that it cancels.
 func (c *eventEraseCmd) warn(s *cli.Session, e *client.Erasure) {

@@ -186,8 +186,7 @@ type textRequest struct {
 // Find implements partitionstate.Finder. A node of the previous release doesn't know the method. Then, and if the node
 // can't be reached, it returns nil: the caller reads the data itself, and waits for a new leader if necessary.
 func (r remote) Find(q *partitionstate.Search, before uint64) (*partitionstate.Matches, error) {
-	isErasure := q.Reference != nil && q.Reference.Pass != partitionstate.ListIndexed
-	if isErasure && !r.p.meta.FormatActive(state.Format10) { // an older node would find fewer events, and no deliveries
+	if q.Reference != nil && !r.p.meta.FormatActive(state.Format10) { // an older node would find fewer events
 		return nil, nil
 	}
 

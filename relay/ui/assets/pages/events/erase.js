@@ -157,7 +157,7 @@ function EraseForm({counted, onErased, onBack}) {
   // The second click of a double click on Count events must not erase them.
   const onClick = (/** @type {MouseEvent} */ e) => e.detail > 1 && e.preventDefault();
   return html`<form class="stack" onSubmit=${form.onSubmit}>
-    <p class="wrap" role="status"><b>${plural(counted.events, 'event has', 'events have')}</b> the reference
+    <p class="wrap" role="status"><b>${plural(events, 'event has', 'events have')}</b> the reference
       “<${Text}>${counted.ref}</>”${counted.anywhere && ' in some field'}.</p>
     <${Details} of=${selection}/>
     ${
@@ -209,7 +209,7 @@ function Details({of: {events, by_event, by_field, types_without_references: ski
       .join(', ');
 
   const elsewhere = events - Object.values(by_field).reduce((sum, n) => sum + n, 0);
-  const fields = list(elsewhere > 0 ? {...by_field, 'other fields': elsewhere} : by_field);
+  const fields = list(elsewhere > 0 ? {...by_field, 'other or unknown': elsewhere} : by_field);
 
   return html`
     ${events > 0 && html`<p class="soft wrap">Types: ${list(by_event)}<br/>Fields: <${Text}>${fields}</></p>`}
