@@ -28,7 +28,8 @@ func TestMistakenSelectionsAreRefused(t *testing.T) {
 				}
 			}
 			refused("since", "GET", path+"?since=20250116", "")
-			refused("until", "GET", path+"?since=20&until=10", "")
+			refused("until", "GET", path+"?since=1737027000&until=1737023400", "")
+			n.Must(t, 200, "GET", path+"?since=1737023401&until=1737023400", "")
 			refused("event_id", "GET", path+"?event_id=a,b", "")
 		}
 

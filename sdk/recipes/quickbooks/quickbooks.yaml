@@ -1,5 +1,6 @@
 # Books the total of each new order as a sales receipt in QuickBooks Online.
 # Amounts are not converted. The delivery of an order in another currency than the company's fails.
+# The sample of a test event is in USD, so it is dropped for other companies.
 # Tested against a mock.
 #
 # QUICKBOOKS_REALM_ID       the company's id

@@ -48,7 +48,7 @@ type Parsed = kong.Context
 
 // BindSession gives a command its Session for a tenant, after it has checked what the command line selects.
 func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
-	if err := checkSelection(k); err != nil {
+	if err := CheckSelection(k); err != nil {
 		return err
 	}
 

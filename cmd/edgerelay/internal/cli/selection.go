@@ -20,7 +20,7 @@ type selector struct {
 	rule string
 }
 
-// selectors has the flags that select, in all commands with a Session. Arguments select even if they are not listed.
+// selectors has the flags that select, in all commands that call a node. Arguments select even if they are not listed.
 var selectors = map[string]selector{
 	"actor": {}, "cases": {}, "dismiss": {}, "error": {}, "events": {}, "field": {}, "file": {}, "into-tenant": {},
 	"only": {}, "project": {}, "ref": {}, "since": {}, "state": {}, "status": {}, "store": {}, "tenant": {}, "text": {},
@@ -29,7 +29,7 @@ var selectors = map[string]selector{
 	"after":    {emptyIn: []string{"events tail", "listen"}}, // the first run of a script has no cursor
 	"channels": {emptyIn: []string{"publish", "webhooks create", "webhooks update"}},
 	"customer": {emptyIn: []string{"publish"}},
-	"event":    {emptyIn: []string{"publish"}},
+	"event":    {emptyIn: []string{"publish", "source kafka"}},
 	"event-id": {emptyIn: []string{"inbound create", "inbound update"}},
 	"filter":   {emptyIn: []string{"webhooks create", "webhooks update", "webhooks filter"}},
 	"ordering-key": {emptyIn: []string{
@@ -41,9 +41,9 @@ var selectors = map[string]selector{
 	"response-code": {form: regexp.MustCompile(`^[1-9]\d\d$`), rule: "an HTTP status code, such as 500"},
 }
 
-// checkSelection refuses a command line that would select something other than it says. An empty value, as from a shell
+// CheckSelection refuses a command line that would select something other than it says. An empty value, as from a shell
 // variable that is not set, would select everything. The second value of a flag would replace the first one.
-func checkSelection(k *Parsed) error {
+func CheckSelection(k *Parsed) error {
 	if k.Selected() == nil {
 		return nil
 	}

@@ -98,8 +98,9 @@ func announceTimeRange(w io.Writer, k *Parsed) error {
 		return nil
 	}
 
-	hasMilliseconds := strings.Contains(until.text, ".") // such a time from JSON selects its row
-	if until.Equal(since.Time) && !hasMilliseconds {
+	// A script may ask twice in one second. The same day or minute at both ends was meant to have a length.
+	lacksSeconds := until.dateHint() != "" || strings.Count(until.text, ":") == 1
+	if until.Equal(since.Time) && lacksSeconds {
 		return userinput.Mistake("the time range is empty: --until must be later than --since" + until.dateHint())
 	}
 

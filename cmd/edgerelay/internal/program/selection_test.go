@@ -114,6 +114,7 @@ func TestSelectionIsWhatWasTyped(t *testing.T) {
 			want string
 		}{
 			{[]string{"--since", printed, "--until", printed}, 0, "1 delivery"},
+			{[]string{"--since", "1737023400", "--until", "1737023400"}, 0, "0 deliveries"},
 			{[]string{"--since", day}, 0, "time range: " + day + " 00:00:00 "},
 			{[]string{"--until", day}, 0, "to include that day"},
 			{[]string{"--since", day, "--until", day}, 2, "--until '" + day + " 23:59:59'"},
@@ -155,4 +156,10 @@ func TestUnwritableOutputIsAnError(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestReaderRefusesAnEmptyTenant(t *testing.T) {
+	for _, reader := range []string{"postgres", "mysql"} {
+		clitest.Run(t, "http://127.0.0.1:9", "source", reader, "--tenant", "").Want(t, 2, "--tenant is empty")
+	}
 }

@@ -41,6 +41,9 @@ type readerFlags struct {
 	Tenant   string   `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to publish for. Only for admin keys."`
 }
 
+// AfterApply refuses an empty or repeated --tenant, which would publish for another tenant.
+func (*readerFlags) AfterApply(k *cli.Parsed) error { return cli.CheckSelection(k) }
+
 var (
 	// quotedAddress matches an address in quotes, as the settings of applications have it.
 	quotedAddress = regexp.MustCompile(`^"(.*)"$|^'(.*)'$`)

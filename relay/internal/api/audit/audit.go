@@ -87,6 +87,9 @@ func (h Handler) readFilter() (func(*relay.Audit) bool, error) {
 	if p.Err != nil {
 		return nil, p.Err
 	}
+	if until < since {
+		return nil, relay.Invalid("until", "must not be before since")
+	}
 
 	return func(a *relay.Audit) bool {
 		inTenant := !h.TenantNamed || a.Store == h.Tenant

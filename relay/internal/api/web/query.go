@@ -128,7 +128,10 @@ func (p *Params) Time(name string, otherwise int64) int64 {
 func (p *Params) TimeRange() (since, until int64) {
 	since = p.Time("since", 0)
 	until = p.Time("until", math.MaxInt64)
-	if p.Err == nil && until < since {
+
+	// A program that polls may start just after its end, and expects an empty page. Otherwise the ends were swapped.
+	const toleranceMS = 60_000
+	if p.Err == nil && until < since-toleranceMS {
 		p.Err = relay.Invalid("until", "must not be before since")
 	}
 	return since, until

@@ -8,7 +8,7 @@ export default async function transform({ data: order }, ctx) {
   if (order.currency && order.currency.toUpperCase() !== currency.toUpperCase()) {
     const reason = `the order is in ${order.currency}, which is not the company's currency`;
     // apply tries the script with a sample in USD, which must not fail for other companies.
-    if (ctx.id.startsWith('evt_test_')) return ctx.drop(reason);
+    if (ctx.id.startsWith('evt_test_') && order.currency === 'USD') return ctx.drop(reason);
     throw new Error(reason);
   }
 
