@@ -237,7 +237,8 @@ test('the event that blocks an ordering key is attempted now, then given up', as
   await problems.getByRole('link', {name: 'ERP'}).click();
   await page.getByRole('region', {name: 'Status'}).getByRole('link', {name: 'View the event'}).click();
   await page.getByRole('button', {name: 'Try now'}).click();
-  await expect.poll(async () => (await delivery('poison')).attempts).toBe(2);
+  await expect(page.getByRole('status').filter({hasText: /^\d{3} in /})).toBeVisible();
+  expect((await delivery('poison')).attempts).toBe(1);
   await expectUsableEverywhere(page);
   await page.getByRole('button', {name: 'Give up'}).click();
   await expect(page.getByRole('button', {name: 'Resend'})).toBeVisible();

@@ -159,3 +159,37 @@ func TestRefusedEventKeepsWaitingAfterATestOrWhilePaused(t *testing.T) {
 		}
 	})
 }
+
+func TestResendOfAWaitingDeliveryUsesUpNoAttempt(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		for _, retryAfter := range []string{"", "600"} {
+			n := servertest.Start(t)
+			rc := receiveBusy(t, retryAfter)
+			path := "/api/webhooks/" + n.Subscribe(t, rc.url, hourlyRetry+`,"max_retries":2`).ID
+			click := func() {
+				waitForStatus(t, n, "one", "retrying")
+				n.Must(t, 200, "POST", path+"/resend", `{"event_id":"one"}`)
+				<-time.After(2 * time.Second)
+			}
+
+			publishWithKey(t, n, "one")
+			for range 3 {
+				click()
+			}
+			if got := rc.refused.Load(); got != 4 {
+				t.Errorf("Retry-After %q: %d attempts, want 4", retryAfter, got)
+			}
+
+			n.Must(t, 200, "POST", path+"/give-up", `{"event_id":"one"}`)
+			n.Must(t, 200, "POST", path+"/replay", `{"all":true}`)
+			n.Must(t, 200, "POST", path+"/try-now", "")
+			for range 3 {
+				click()
+			}
+
+			rc.repaired.Store(true)
+			click()
+			rc.wantArrived(t, 1)
+		}
+	})
+}

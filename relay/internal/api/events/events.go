@@ -39,6 +39,8 @@ type Store interface {
 	Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error)
 	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
 	EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error
+	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
+	TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error
 	// SelectChain makes an unfinished delivery use the webhook's current plugins, if all nodes support that.
 	SelectChain(ctx context.Context, webhook uint32, partition int, sequence uint64) (supported bool, err error)
 	// Erase deletes an event's data and the details of its attempts, also from the disk.

@@ -277,14 +277,16 @@ func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([
 // attemptNow brings the retry of an unfinished delivery forward, and ends a Retry-After or hold of its webhook. It
 // returns 1 if it did either. A warning says what else the delivery waits for.
 func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery) (n int, _ []relay.Warning, err error) {
-	if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
-		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, false); err != nil {
+	if waits := h.Waits.For(h.Request); waits.LeavesReceiverAlone(w) {
+		if waits.End(w) { // unlike TryOneNow, it limits how often a customer ends such a wait
+			return 1, nil, nil
+		}
+	} else if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
+		if err := h.Partitions.TryOneNow(context.Background(), w.Ordinal, f.partition, f.Event.Sequence); err != nil {
 			return 0, nil, err
 		}
-		n, d.NextAt = 1, 0
-	}
-	if waits := h.Waits.For(h.Request); waits.LeavesReceiverAlone(w) && waits.End(w) {
-		return 1, nil, nil
+		n = 1
+		d.NextAt = 0
 	}
 
 	reasons := h.newWaitingReasons(f, d)

@@ -39,6 +39,18 @@ func (e *Events) EndWait(ctx context.Context, webhook uint32, partition int, seq
 	return err
 }
 
+// TryOneNow is TryNow for one delivery. It also ends a Retry-After or hold that the partition's leader knows of.
+func (e *Events) TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error {
+	p := e.partitions.At(partition)
+	if p == nil || !p.meta.FormatActive(state.Format9) { // older nodes can't give an attempt back
+		return e.EndWait(ctx, webhook, partition, sequence, false)
+	}
+
+	c := partitionstate.TryNow{Stamp: e.stamp(), Webhook: webhook, Sequences: []uint64{sequence}}
+	_, err := p.ProposeAtLeader(ctx, c.Encode())
+	return err
+}
+
 // SelectChain makes an unfinished delivery use the webhook's current plugins. See partitionstate.SelectChain.
 // It returns false if a node of the cluster is too old for that.
 func (e *Events) SelectChain(ctx context.Context, webhook uint32, partition int, sequence uint64) (bool, error) {
