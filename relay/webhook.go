@@ -39,6 +39,8 @@ type Webhook struct {
 
 	Active bool `json:"active"`
 	Paused bool `json:"paused,omitempty"`
+	// LoginByCustomer is set if the webhook's customer is known to have entered all credentials for the receiver.
+	LoginByCustomer bool `json:"login_by_customer,omitempty" since:"10,gateway"`
 	// OffByTenant and PausedByTenant are set if the webhook's customer may not switch it on, or resume it.
 	OffByTenant    bool `json:"off_by_tenant,omitempty" since:"9,gateway"`
 	PausedByTenant bool `json:"paused_by_tenant,omitempty" since:"9,gateway"`

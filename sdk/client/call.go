@@ -298,6 +298,7 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 		req.Header.Set("Edgerelay-Store", c.tenant)
 	}
 	setIfMatch(req)
+	setAskFirst(req)
 	return req, nil
 }
 

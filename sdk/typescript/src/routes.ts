@@ -2796,15 +2796,15 @@ export interface WaitingDeliveries {
 export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
-  'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'notices_with_events' | 'type_in_use' |
-  'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'schema_refuses_events' | 'schema_not_previewed' |
-  'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' | 'past_retention' | 'webhook_changed' |
-  'failed_at_sender' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' |
-  'plugin_config_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept'
-  | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' |
-  'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' | 'same_for_all_items' | 'not_pruned' | 'url_in_use' |
-  'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' |
-  'no_recent_event_matches';
+  'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'out_of_order' | 'credentials_moved' |
+  'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' |
+  'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' |
+  'past_retention' | 'webhook_changed' | 'failed_at_sender' | 'large_body' | 'plugin_unpinned' | 'plugin_trial_failed' |
+  'plugin_trial_incomplete' | 'plugin_config_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' |
+  'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' |
+  'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' |
+  'same_for_all_items' | 'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample' |
+  'erasure_incomplete' | 'secret_missing' | 'event_id_missing' | 'no_recent_event_matches';
   message: string;
   field?: string;
 }
@@ -3777,11 +3777,11 @@ export class Routes extends Caller {
    * plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a
    * delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time
    * range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
-   * With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, as
-   * its next attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses
-   * the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left alone and not
-   * counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the
-   * webhook is paused or switched off, the events wait until it is active, and the response has the warning
+   * With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now,
+   * without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. In both
+   * cases it uses the current plugins from now on, unless `as_accepted` is true. Other pending deliveries are left
+   * alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns
+   * 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning
    * `webhook_held`.
    *
    * Use either `event_id`, `since`, or `missing` with `while_switched_off`.

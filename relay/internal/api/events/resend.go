@@ -77,8 +77,8 @@ func (h Handler) Resend(w *relay.Webhook) error {
 		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
 		j := h.resendJob(w, &c)
-		warnings = append(h.warnPastRetention(j), h.warnPluginRemoval(j)...)
-		s, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
+		s, warnings, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
+		warnings = slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings)
 	}
 	if err != nil {
 		return err
@@ -159,11 +159,21 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if h.Node.Registry.Hides(w, f.Event.Type) {
 		return 0, nil, eventtypes.ErrHidden("event_id", f.Event.Type)
 	}
+
+	var outOfOrder []relay.Warning
+	keepsItsPlace := d != nil && !d.State.Terminal()
+	if !keepsItsPlace && f.Event.OrderingKey != "" {
+		outOfOrder = jobs.WarnOrder(w)
+	}
+	if err := h.AskFirst(outOfOrder); err != nil {
+		return 0, nil, err
+	}
+
 	err = h.RecordAudit(w.ID, web.Detail("event_id", f.Event.ID), web.Detail("as_accepted", c.AsAccepted))
 	if err != nil {
 		return 0, nil, err
 	}
-	if d != nil && !d.State.Terminal() && f.Event.ErasedAt == 0 {
+	if keepsItsPlace && f.Event.ErasedAt == 0 {
 		notMoved, err := h.useCurrentChain(w, c, f)
 		if err != nil {
 			return 0, nil, err
@@ -194,7 +204,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 		return 0, nil, err
 	}
 	n, err := h.Partitions.Resend(context.Background(), w, f.partition, f.Event.Sequence, c.AsAccepted)
-	return n, nil, err
+	return n, outOfOrder, err
 }
 
 // restrictCustomer refuses a customer's resend of an event that was kept from the webhook, with the error for an event

@@ -23,7 +23,12 @@ func (h Handler) ResendUnsent(w *relay.Webhook) error {
 	j := h.resendJob(w, &c)
 	j.Unsent = true
 	j.Since = max(j.Since, h.unsentSince(w))
-	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j))
+
+	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
+	if err != nil {
+		return err
+	}
+	return h.Succeed(200, s, warnings...)
 }
 
 // unsentSince returns from when on a job must read events to find the unsent ones, in unix ms.

@@ -209,9 +209,14 @@ func (h Handler) Replay(w *relay.Webhook) error {
 		}
 	}
 	if len(c.ids) > 0 && len(c.ids) <= replayAtOnce && c.PerSecond == 0 && !c.DryRun {
-		return h.Result(h.replayNow(w, &c))
+		return h.replayNow(w, &c)
 	}
-	return h.Result(h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.selection(w, &c)))
+
+	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.selection(w, &c))
+	if err != nil {
+		return err
+	}
+	return h.Succeed(200, s, warnings...)
 }
 
 // selection returns the job that would replay the failures which a request selects.
@@ -224,13 +229,25 @@ func (h Handler) selection(w *relay.Webhook, c *replayRequest) *relay.ReplayJob 
 	return j
 }
 
-func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) (s jobs.ReplayedJSON, err error) {
+func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) error {
+	warnings := jobs.WarnOrder(w)
+	if err := h.AskFirst(warnings); err != nil {
+		return err
+	}
+
 	details := append(h.Jobs.For(h.Request).FailureDetails(w.Ordinal, c.ids), web.Detail("as_accepted", c.AsAccepted))
 	if err := h.RecordAudit(w.ID, details...); err != nil {
-		return s, err
+		return err
 	}
-	s.Replayed, err = h.Partitions.Replay(context.Background(), w, c.ids, c.AsAccepted)
-	return s, err
+	n, err := h.Partitions.Replay(context.Background(), w, c.ids, c.AsAccepted)
+	if err != nil {
+		return err
+	}
+
+	if n == 0 {
+		warnings = nil
+	}
+	return h.Succeed(200, jobs.ReplayedJSON{Replayed: n}, warnings...)
 }
 
 func (h Handler) mustExist(w *relay.Webhook, id string) error {

@@ -43,6 +43,8 @@ type Jobs interface {
 	Statuses(jobs ...*relay.ReplayJob) ([]partitionstate.JobStatus, error)
 	// LeaveOut sets LeftOut of a new job for all webhooks.
 	LeaveOut(ctx context.Context, j *relay.ReplayJob) error
+	// OrderedWebhooks returns the ordered webhooks to which a job for all webhooks would send a failure.
+	OrderedWebhooks(ctx context.Context, j *relay.ReplayJob) ([]*relay.Webhook, error)
 	// CountJob counts the deliveries that a job would send. whole is false if ctx ended before everything was counted.
 	CountJob(ctx context.Context, j *relay.ReplayJob) (count int, whole bool, err error)
 }
@@ -133,9 +135,11 @@ type ReplayedJSON struct {
 
 // StartOrCount starts a job in the request's tenant, or only counts its deliveries if dry_run is set. If the job ends
 // soon, the response has its result.
-func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (s ReplayedJSON, err error) {
+func (h Handler) StartOrCount(
+	f *Fields, w *relay.Webhook, j *relay.ReplayJob,
+) (s ReplayedJSON, warnings []relay.Warning, err error) {
 	if err := eventtypes.CheckSelection(h.Request, j.Event); err != nil {
-		return s, err
+		return s, nil, err
 	}
 
 	j.Store = h.Tenant
@@ -144,13 +148,33 @@ func (h Handler) StartOrCount(f *Fields, w *relay.Webhook, j *relay.ReplayJob) (
 	defer cancel()
 	if j.AllWebhooks {
 		if err := h.Jobs.LeaveOut(counting, j); err != nil {
-			return s, err
+			return s, nil, err
 		}
+	}
+
+	warnings, err = h.warnJobOrder(w, j)
+	if err != nil {
+		return s, nil, err
 	}
 	if f.DryRun {
 		n, whole, err := h.Jobs.CountJob(counting, j)
-		return ReplayedJSON{Count: &n, AtLeast: !whole, LeftOut: h.leftOut(j)}, err
+		if n == 0 && whole {
+			warnings = nil
+		}
+		return ReplayedJSON{Count: &n, AtLeast: !whole, LeftOut: h.leftOut(j)}, warnings, err
 	}
+	if err := h.AskFirst(warnings); err != nil {
+		return s, nil, err
+	}
+
+	s, err = h.start(w, j)
+	if s.Replayed == 0 && s.JobID == "" {
+		warnings = nil
+	}
+	return s, warnings, err
+}
+
+func (h Handler) start(w *relay.Webhook, j *relay.ReplayJob) (s ReplayedJSON, err error) {
 	j.ID = "job_" + hex.EncodeToString(web.RandomBytes(h.Random(), 16))
 	target := j.ID
 	if w != nil {

@@ -149,7 +149,7 @@ paths:
           description: The number of deliveries that were queued again.
           content:
             application/json:
-              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}}}
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
               example: {success: true, data: {replayed: 1}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/webhooks/{id}/replay/causes:
@@ -265,7 +265,7 @@ paths:
           description: The number of deliveries that were queued again.
           content:
             application/json:
-              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}}}
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/outages:
     get:

@@ -33,6 +33,7 @@ func assemble(routes []Route) (*Object, error) {
 
 		route.addParameters(operation)
 		route.addETag(doc, operation)
+		route.addAskFirst(operation)
 		route.addHeaders(operation.At("responses"))
 		route.addErrors(operation.At("responses"))
 	}

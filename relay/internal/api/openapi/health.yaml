@@ -99,7 +99,7 @@ paths:
           description: The number of deliveries that were queued.
           content:
             application/json:
-              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}}}
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
         "409": {$ref: '#/components/responses/Conflict'}
 components:
   schemas:

@@ -124,6 +124,8 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 	w.changes = allChangesOf(h.Record(old, webhookValuesOf), h.Record(w.after, webhookValuesOf))
 	if stored != nil {
 		p.warnUnchanged(item, &in, stored)
+		moved, _ := h.MovedCredentials(stored, w.after)
+		p.warn(item.field, moved...)
 	}
 
 	step.Changes = w.changes

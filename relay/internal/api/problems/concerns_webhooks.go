@@ -112,7 +112,7 @@ func (r *report) explainState(item *concernJSON, c Condition) {
 
 // addFailures adds one item for the deliveries that failed in an outage of the receiver, and one for the others.
 func (r *report) addFailures(item concernJSON, p *Problem, outage relay.Outage) {
-	item.Remedy = "" // the commands are more exact
+	item.Remedy = strings.TrimSpace(orderCaution(p.Webhook)) // the commands replace the rest of the remedy
 	more := ""
 	if outage.Deliveries > 0 {
 		r.addOutage(item, p.Webhook, outage)

@@ -104,10 +104,11 @@ func (p *Problem) concerns() (all []relay.Concern) {
 
 	if p.Failed > 0 {
 		add(kindFailed, p.Failed, fmt.Sprintf("Failed deliveries: %d.", p.Failed),
-			"Remove the cause, then replay or dismiss the deliveries.")
+			"Remove the cause, then replay or dismiss the deliveries."+orderCaution(w))
 	}
 	if p.Unsent > 0 {
-		add(kindUnsent, p.Unsent, describeUnsent(p.counts.Unsent), "Remove the cause, then send or dismiss the events.")
+		add(kindUnsent, p.Unsent, describeUnsent(p.counts.Unsent),
+			"Remove the cause, then send or dismiss the events."+orderCaution(w))
 	}
 	if p.Late > 0 {
 		add(kindLate, p.counts.Pending, p.describeLate(), "Remove what holds the deliveries back.")

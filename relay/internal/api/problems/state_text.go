@@ -84,12 +84,15 @@ var stateKinds = []StateKind{
 	{wait: relay.WaitPluginFailing, label: "Plugin failing", severity: severityProblem, problem: "failing",
 		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
 			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
+			if c.OnError != relay.OnErrorDeliverOriginal {
+				effect[1] += orderCaution(c.Webhook)
+			}
 			return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so " + effect[0] + ".", effect[1]
 		}},
 	{wait: relay.WaitFailing, label: "Failing", severity: severityProblem, problem: "failing",
 		Describe: func(r *web.Request, c *Condition) (string, string) {
 			return "Every attempt" + c.since() + " has failed" + c.cause(r) + ".",
-				"Remove the cause, then replay the deliveries that have used up their attempts."
+				"Remove the cause, then replay the deliveries that have used up their attempts." + orderCaution(c.Webhook)
 		}},
 	{wait: relay.WaitKeyBlocked, label: "Key blocked", severity: severityProblem, problem: "key_blocked",
 		Describe: func(_ *web.Request, c *Condition) (string, string) {
@@ -253,3 +256,11 @@ const (
 
 // TimeInText formats a time (unix ms) for a sentence.
 func TimeInText(ms int64) string { return relay.FormatTime(time.UnixMilli(ms).Unix()) }
+
+// orderCaution returns the sentence that follows any advice to send old events, or "" if the webhook is not ordered.
+func orderCaution(w *relay.Webhook) string {
+	if !w.Ordered {
+		return ""
+	}
+	return " The webhook is ordered, so check first that old events can't overwrite newer data at the receiver."
+}

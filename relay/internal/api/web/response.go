@@ -16,6 +16,7 @@ var statuses = map[string]int{
 	CodeMethod: 405, CodeSlow: 408, relay.CodeConflict: 409, relay.CodeIDConflict: 409, CodeTrialFailed: 409,
 	relay.CodeTooLarge: 413, CodeMedia: 415, CodeHeaders: 431, relay.CodeOverloaded: 429, relay.CodeUnavailable: 503,
 	relay.CodeMetaUnavailable: 503, relay.CodeOutcomeUnknown: 503, relay.CodeInternal: 500, CodePrecondition: 412,
+	codeUnconfirmed: 428,
 }
 
 // Error codes of the HTTP layer.

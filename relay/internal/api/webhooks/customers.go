@@ -17,9 +17,9 @@ import (
 // checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could
 // read there what responses mask. was is the webhook before the change.
 func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
-	w, keeps := in.Webhook, func(field string) bool { return !in.Given[field] || in.kept[field] }
+	w := in.Webhook
 	moved := !sameOrigin(was.URL, w.URL)
-	tokenMoved := w.Auth != nil && w.Auth.TokenURL != "" && (was.Auth == nil || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL))
+	tokenMoved := tokenURLMoved(was, w)
 	again := func(field, what, otherwise string) error { // people read this in the portal
 		return relay.InvalidBecause(field, "saved secrets are not sent to another host; enter "+what+" again"+otherwise)
 	}
@@ -30,23 +30,29 @@ func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
 			"can't get another one; create a new webhook, or ask the sender to change the URL")
 	case moved && in.kept["url"]:
 		return again("url", "the whole URL", "")
-	case moved && len(w.Headers) > 0 && keeps("headers"):
+	case moved && len(w.Headers) > 0 && in.keeps("headers"):
 		return again("headers", "the value of each header", ", or remove the headers")
-	case w.Auth != nil && keeps("auth") && (moved || tokenMoved):
+	case w.Auth != nil && in.keeps("auth") && (moved || tokenMoved):
 		return again("auth", authSecretNames(w.Auth), ", or remove the authentication")
-	case keeps("auth") && !sameUseOfLogin(was, w):
-		return relay.InvalidBecause("auth", "saved secrets are not used for other requests; enter "+
-			authSecretNames(w.Auth)+" again, or ask the sender of the events")
+	case in.keeps("auth") && !sameUseOfLogin(was, w):
+		return errOtherRequest("auth", authSecretNames(w.Auth))
 	case in.kept[relay.FieldPrivateKey] && !sameAssertion(was.Auth, w.Auth):
 		return relay.InvalidBecause(relay.FieldPrivateKey, "a saved key doesn't sign other claims; enter the key again")
 	case w.Auth != nil && in.kept["auth.token_url"] && (moved || tokenMoved):
 		return again("auth.token_url", "the whole token URL", "")
-	case (moved || tokenMoved) && w.TLS != nil && w.TLS.Key != nil && was.TLS != nil && w.TLS.Key == was.TLS.Key:
+	case (moved || tokenMoved) && keepsClientKey(was, w):
 		return again("tls.key", "the key of the client certificate", ", remove the certificate, or create a new webhook")
 	case moved && w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil && w.Signature.Secret == was.Signature.Secret:
 		return again("signature.secret", "the secret of the additional signature", ", remove that signature, or create a new webhook")
 	}
 	return nil
+}
+
+// keeps reports whether the request leaves out a field, or has the mask for one of its secrets.
+func (in *Input) keeps(field string) bool { return !in.Given[field] || in.kept[field] }
+
+func keepsClientKey(was, w *relay.Webhook) bool {
+	return w.TLS != nil && w.TLS.Key != nil && was.TLS != nil && w.TLS.Key == was.TLS.Key
 }
 
 // authSecretNames names the secrets of a for people.

@@ -13,6 +13,7 @@ func TestCustomersCannotMoveSecrets(t *testing.T) {
 	if err := (&Input{Handler: r, Webhook: w}).Apply([]byte(`{"url":"https://a.example/hook?key=s3cret","headers":{"X-Key":"s3cret"}}`)); err != nil {
 		t.Fatal(err)
 	}
+	w.LoginByCustomer = true
 	const auth = `{"type":"oauth2","token_url":"https://other.example/t","client_id":"shop","client_secret":`
 	for body, field := range map[string]string{
 		`{"url":"https://a.example/other"}`:                                                                     "",
@@ -44,6 +45,7 @@ func TestCustomersCannotMoveKeys(t *testing.T) {
 	r, w := withAuth(t, `{"type":"basic","username":"a"}`)
 	r.Principal.Customer, r.Principal.Role = "green", relay.RoleCustomer
 	w.Auth, w.TLS = nil, &relay.TLS{Key: &relay.Sealed{}}
+	w.LoginByCustomer = true
 	const signed = `"signature":{"preset":"stripe","secret":`
 	if err := (&Input{Handler: r, Webhook: w}).Apply([]byte(`{` + signed + `"s3cret"}}`)); err != nil {
 		t.Fatal(err)
@@ -91,6 +93,7 @@ func TestCustomersCannotChangeFilters(t *testing.T) {
 // The masked part of a token URL is a stored secret too, even if the client secret is new.
 func TestCustomersCannotMoveAMaskedTokenURL(t *testing.T) {
 	r, w := withAuth(t, oauth2Auth)
+	w.LoginByCustomer = true
 	r.Principal.Customer, r.Principal.Role = "green", relay.RoleCustomer
 	for _, c := range []struct {
 		url, tokenURL string

@@ -76,6 +76,9 @@ func (in *Input) Apply(body []byte) error {
 			return err
 		}
 	}
+	if err := in.guardSendersLogin(&was); err != nil {
+		return err
+	}
 	if err := in.checkAuthorization(); err != nil {
 		return err
 	}

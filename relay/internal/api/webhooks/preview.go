@@ -20,6 +20,9 @@ func (h Handler) Preview(w *relay.Webhook) error {
 		return err
 	}
 
+	moved, _ := h.MovedCredentials(w, &changed)
+	in.Warnings = append(in.Warnings, moved...)
+
 	was := cmp.Or(w.Batch, &relay.Batch{})
 	now := cmp.Or(changed.Batch, &relay.Batch{})
 	itemRulesDiffer := now.ItemSuccess != was.ItemSuccess || now.ItemGiveUp != was.ItemGiveUp

@@ -156,6 +156,11 @@ func (in *Input) readHeaders(raw []byte) error {
 				return err
 			}
 			in.kept["headers"] = true
+
+			if stored, ok := in.Webhook.Headers[name]; ok { // encrypting it again would look like a change
+				sealed[name] = stored
+				return nil
+			}
 		}
 		sealed[name], err = secrets.Seal(in.Node, in.Webhook, "header:"+name, []byte(value))
 		return err

@@ -145,7 +145,13 @@ func (h Handler) change(apply func(w *relay.Webhook) error) (*relay.Webhook, err
 			return nil, err
 		}
 		changed.UpdatedAt = h.Node.Now().Unix()
-		ctx := h.Audited(w.ID, audit.ChangesOf(h.auditRecord(w), h.auditRecord(&changed))...)
+
+		risks, moved := h.MovedCredentials(w, &changed)
+		if err := h.AskFirst(risks); err != nil {
+			return nil, err
+		}
+
+		ctx := h.Audited(w.ID, append(audit.ChangesOf(h.auditRecord(w), h.auditRecord(&changed)), moved)...)
 		stored, err := h.Meta.PutWebhook(ctx, &changed)
 		if web.ShouldRepeat(err, try) {
 			continue
@@ -173,6 +179,9 @@ func (h Handler) Update() error {
 	if err != nil {
 		return err
 	}
+
+	moved, _ := h.MovedCredentials(&before, w)
+	warnings = append(warnings, moved...)
 
 	h.Waits.For(h.Request).AfterChange(&before, w)
 	if w.Revision != before.Revision {

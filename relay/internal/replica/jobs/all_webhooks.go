@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // LeaveOut sets the webhooks that a new job for all webhooks leaves out although they have failures that it selects.
@@ -37,6 +38,36 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 	return nil
 }
 
+// OrderedWebhooks returns the ordered webhooks to which a job for all webhooks would send a failure.
+func (j *Jobs) OrderedWebhooks(ctx context.Context, job *relay.ReplayJob) (found []*relay.Webhook, err error) {
+	ordered := map[uint32]*relay.Webhook{}
+	for _, ordinal := range webhooksOf(j.registry, job) {
+		if w := j.registry.Webhook(ordinal); w != nil && w.Ordered {
+			ordered[ordinal] = w
+		}
+	}
+	if len(ordered) == 0 {
+		return nil, nil
+	}
+
+	ordinals := slices.Sorted(maps.Keys(ordered))
+	results, err := failuresQuery.All(ctx, j.events, failuresArgs{job, ordinals})
+	if err != nil {
+		return nil, err
+	}
+	failed := map[uint32]int{}
+	for counts := range results.Values {
+		maps.Copy(failed, counts)
+	}
+
+	for _, ordinal := range ordinals {
+		if failed[ordinal] > 0 || len(results.Missing) > 0 { // an unavailable partition may have failures of any
+			found = append(found, ordered[ordinal])
+		}
+	}
+	return found, nil
+}
+
 // unavailable returns the webhooks of a tenant that a job for all webhooks must leave out, ascending, by reason.
 func (j *Jobs) unavailable(tenant uint32) (map[string][]uint32, error) {
 	open, _, err := metastate.UnfinishedJobs(j.meta.View())
@@ -64,10 +95,10 @@ func (j *Jobs) unavailable(tenant uint32) (map[string][]uint32, error) {
 	return byReason, err
 }
 
-// webhooks returns the webhooks of a job for all webhooks, ascending.
-func (p *part) webhooks() []uint32 {
-	return slices.DeleteFunc(p.registry.OfTenant(p.job.Store).Ordinals, func(webhook uint32) bool {
-		return slices.ContainsFunc(p.job.LeftOut, func(out relay.LeftOut) bool {
+// webhooksOf returns the webhooks of a job for all webhooks, ascending.
+func webhooksOf(r *registry.Registry, job *relay.ReplayJob) []uint32 {
+	return slices.DeleteFunc(r.OfTenant(job.Store).Ordinals, func(webhook uint32) bool {
+		return slices.ContainsFunc(job.LeftOut, func(out relay.LeftOut) bool {
 			_, found := slices.BinarySearch(out.Webhooks, webhook)
 			return found
 		})
@@ -93,7 +124,7 @@ type webhookPart struct {
 // it delays no other owner.
 func (p *part) takeOfAll(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
 	if p.queue == nil {
-		counts, err := p.countByWebhook(p.webhooks())
+		counts, err := p.countByWebhook(webhooksOf(p.registry, p.job))
 		if err != nil {
 			return false, err
 		}

@@ -84,7 +84,7 @@ func newPart(
 // count counts the remaining events.
 func (p *part) count(ctx context.Context) (n int, err error) {
 	if p.job.AllWebhooks {
-		counts, err := p.countByWebhook(p.webhooks())
+		counts, err := p.countByWebhook(webhooksOf(p.registry, p.job))
 		for _, count := range counts {
 			n += count
 		}
