@@ -77,3 +77,39 @@ test('a customer tries now, and resends an hour and one event', async ({page, no
   await button('Resend').click();
   await node.waitForAttempts(hook, 4);
 });
+
+test('old events and moved credentials need consent', async ({
+  page,
+  node,
+  receiver,
+  guard,
+  expectMessage,
+}) => {
+  guard.allowErrors('status of 428');
+  const auth = {type: 'basic', username: 'shop', password: 's3cret'};
+  const hook = await node.addWebhook({url: receiver.url, ordered: true, max_retries: 1, auth});
+  receiver.respond = () => ({status: 422});
+  await node.must(202, 'POST', '/api/events', {event: 'order.created', ordering_key: '1', data: {}});
+  await node.waitForFailures(hook, 1);
+  const button = name => page.getByRole('button', {name, exact: true});
+  const question = page.getByRole('dialog', {name: 'Before you continue'});
+
+  await page.goto('/webhooks/failures');
+  await button('Replay').click();
+  await expect(question).toContainText('old values or deleted records');
+  await expectAccessible(page);
+  await button('Continue').click();
+  await node.waitForAttempts(hook, 2);
+
+  await page.goto(`/webhooks/${hook}/settings`);
+  await page.getByLabel('URL', {exact: true}).fill('http://127.0.0.1:1/');
+  await button('Save changes').click();
+  await expect(question).toContainText('are used at http://127.0.0.1:1');
+  await expectToFit(page, 'repairs-ask');
+  await button('Cancel').click();
+  await expect(page.getByText('Cancelled.', {exact: true})).toBeVisible();
+
+  await button('Save changes').click();
+  await button('Continue').click();
+  await expectMessage(/^Saved$/);
+});

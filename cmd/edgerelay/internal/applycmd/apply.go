@@ -51,14 +51,12 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	for i, w := range plan.Warnings {
-		plan.Warnings[i].Message = config.locate(w.Field) + config.mask.message(w.Field, cli.InCommands(w.Message))
-	}
-	s.PrintWarnings(append(vars.warnings(), plan.Warnings...))
+	notes, risks := config.warningsOf(plan)
+	s.PrintWarnings(append(vars.warnings(), notes...))
 	config.maskPreviews(plan.Previews)
 
 	r := newReport(s, plan, c.DryRun)
-	losses := config.lossesOf(ctx, s.Client, plan.Steps)
+	losses := append(config.lossesOf(ctx, s.Client, plan.Steps), risks...)
 	if !c.DryRun {
 		if err := c.ConfirmLosses(ctx, s, losses); err != nil {
 			return err
@@ -192,7 +190,9 @@ func (c *Apply) planAgain(ctx context.Context, s *cli.Session, config *configura
 	if err != nil {
 		return nil, cli.Explain(err)
 	}
-	return plan.Steps, c.ConfirmLosses(ctx, s, config.lossesOf(ctx, s.Client, plan.Steps))
+
+	_, risks := config.warningsOf(plan)
+	return plan.Steps, c.ConfirmLosses(ctx, s, append(config.lossesOf(ctx, s.Client, plan.Steps), risks...))
 }
 
 // send makes the request of a step.

@@ -48,3 +48,18 @@ func removedBy(changes []client.Change) (removed []string) {
 	}
 	return removed
 }
+
+// warningsOf rewrites the warnings of a plan for people. It returns those that need consent as risks.
+func (c *configuration) warningsOf(plan *client.Plan) (notes []client.Warning, risks []string) {
+	for i := range plan.Warnings {
+		w := &plan.Warnings[i]
+		w.Message = c.locate(w.Field) + c.mask.message(w.Field, cli.InCommands(w.Message))
+
+		if w.Code == "credentials_moved" {
+			risks = append(risks, w.Message)
+		} else {
+			notes = append(notes, *w)
+		}
+	}
+	return notes, risks
+}

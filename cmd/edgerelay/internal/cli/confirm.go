@@ -10,11 +10,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// Consent is the flag of a command that may remove more than its arguments name.
+// Consent is the flag of a command that may do more than its arguments name.
 type Consent struct {
-	Yes bool `short:"y" help:"Don't ask before removing settings or waiting deliveries. Only a terminal is asked."`
+	Yes bool `short:"y" help:"Continue after a warning without asking. Only a terminal is asked."`
 
 	warned []string
 }
@@ -26,12 +28,36 @@ func (c *Consent) ConfirmLosses(ctx context.Context, s *Session, losses []string
 	c.warned = append(c.warned, losses...)
 	s.Warn(losses...)
 
-	ask := s.Asker(ctx)
-	isScript := ask == nil || !IsTerminal(s.Out) // a script that reads the output may have been started at a terminal
-	if len(losses) == 0 || c.Yes || isScript || ask("Continue?") {
+	if len(losses) == 0 || !c.asks(ctx, s) || s.Asker(ctx)("Continue?") {
 		return nil
 	}
 	return errors.New("cancelled, because the answer was not yes")
+}
+
+func (c *Consent) asks(ctx context.Context, s *Session) bool {
+	// A script that reads the output may have been started at a terminal.
+	isScript := s.Asker(ctx) == nil || !IsTerminal(s.Out)
+	return !c.Yes && !isScript
+}
+
+// Confirmed makes a request. At a terminal, it asks first if the node sees a risk in it. See client.AskFirst.
+func Confirmed[T any](
+	ctx context.Context, s *Session, c *Consent, request func(context.Context) (*T, error),
+) (*T, error) {
+	if !c.asks(ctx, s) {
+		return request(ctx)
+	}
+
+	result, err := request(client.AskFirst(ctx))
+	refusal, ok := errors.AsType[*client.Error](err)
+	if !ok || refusal.Code != client.CodeUnconfirmed {
+		return result, err
+	}
+
+	if err := c.ConfirmLosses(ctx, s, []string{refusal.Message}); err != nil {
+		return nil, err
+	}
+	return request(ctx)
 }
 
 // Warn prints warnings of the command itself.

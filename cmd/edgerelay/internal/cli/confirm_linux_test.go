@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // terminalWithInput makes a pseudo-terminal the standard input, and types a text.
@@ -60,6 +63,23 @@ func TestLossesNeedConsentAtATerminal(t *testing.T) {
 		consent := Consent{Yes: c.yes}
 		if err := consent.ConfirmLosses(t.Context(), s, []string{"a loss"}); (err == nil) != c.continues {
 			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestRiskyRequestIsRepeatedOnlyWithConsent(t *testing.T) {
+	for typed, agrees := range map[string]bool{"y\n": true, "n\n": false} {
+		terminal := terminalWithInput(t, typed)
+		s := &Session{Terminal: &Terminal{Out: terminal, Err: terminal}}
+
+		result, err := Confirmed(t.Context(), s, &Consent{}, func(ctx context.Context) (*string, error) {
+			if asksFirst := ctx != t.Context(); asksFirst {
+				return nil, &client.Error{Code: client.CodeUnconfirmed, Message: "a risk"}
+			}
+			return new("done"), nil
+		})
+		if (result != nil) != agrees || (err == nil) != agrees {
+			t.Errorf("%q: %v, %v", typed, result, err)
 		}
 	}
 }

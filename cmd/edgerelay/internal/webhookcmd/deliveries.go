@@ -220,7 +220,15 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	r, err := s.Resend(ctx, id, client.ResendRequest{EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, WhileSwitchedOff: c.WhileSwitchedOff, Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun})
+
+	request := client.ResendRequest{
+		EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, WhileSwitchedOff: c.WhileSwitchedOff,
+		Since: c.Since.Time, Until: c.Until.Time, Event: c.Event,
+		AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun,
+	}
+	r, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Replayed, error) {
+		return s.Resend(ctx, id, request)
+	})
 	if err != nil {
 		return err
 	}

@@ -154,12 +154,12 @@ func (c *webhookReplayCmd) Run(ctx context.Context, s *cli.Session) error {
 	request.PerSecond = c.PerSecond
 	request.DryRun = c.DryRun
 
-	var r *client.Replayed
-	if c.AllWebhooks {
-		r, err = s.ReplayAllWebhooks(ctx, request)
-	} else {
-		r, err = s.Replay(ctx, id, request)
-	}
+	r, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Replayed, error) {
+		if c.AllWebhooks {
+			return s.ReplayAllWebhooks(ctx, request)
+		}
+		return s.Replay(ctx, id, request)
+	})
 	if err != nil {
 		return err
 	}

@@ -21,14 +21,17 @@ type bulkFlags struct {
 	DryRun    bool   `help:"Only count them."`
 	Watch     bool   `help:"Show progress until all are queued. Ctrl-C stops watching, and the job continues."`
 	Wait      bool   `help:"Like --watch, but until each delivery of the job has arrived or failed again."`
+	cli.Consent
 }
 
 // printResult prints how many events were sent or would be sent. With --watch it shows the progress of the background job.
 func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string, r *client.Replayed) error {
 	switch {
 	case f.Wait && r.Job != nil:
+		s.PrintWarnings(r.Warnings)
 		return watchJob(ctx, s, r.Job.ID, true)
 	case (f.Watch || f.Wait) && r.JobID != "":
+		s.PrintWarnings(r.Warnings)
 		return watchJob(ctx, s, r.JobID, false)
 	}
 	return s.Print(r.Answer, func(w io.Writer) {

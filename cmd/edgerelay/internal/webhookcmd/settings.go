@@ -138,7 +138,7 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session, id, etag string,
 	f client.WebhookFields) error {
 	if !c.DryRun && !c.Strict {
-		return update(ctx, s, id, etag, f)
+		return c.update(ctx, s, id, etag, f)
 	}
 	p, err := s.PreviewWebhook(ctx, id, f)
 	if err != nil {
@@ -149,7 +149,7 @@ func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session,
 		if !s.JSON {
 			cli.PrintPreview(s.Out, p)
 		}
-		return update(ctx, s, id, etag, f)
+		return c.update(ctx, s, id, etag, f)
 	}
 	err = s.Print(p.Answer, func(w io.Writer) {
 		cli.PrintPreview(w, p)
@@ -162,8 +162,10 @@ func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session,
 }
 
 // update changes a webhook and shows it. After switching it on, it says how many events the webhook missed.
-func update(ctx context.Context, s *cli.Session, id, etag string, f client.WebhookFields) error {
-	w, err := s.UpdateWebhook(client.IfMatch(ctx, etag), id, f)
+func (c *webhookUpdateCmd) update(ctx context.Context, s *cli.Session, id, etag string, f client.WebhookFields) error {
+	w, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Webhook, error) {
+		return s.UpdateWebhook(client.IfMatch(ctx, etag), id, f)
+	})
 	if err := s.ShowWebhook(w, err); err != nil || f.IsActive == nil || !*f.IsActive || w.SwitchedOnAt.IsZero() {
 		return err
 	}

@@ -15,6 +15,7 @@ type webhookUnsentCmd struct {
 	ID      string `arg:"" name:"webhook" help:"Name or id of the webhook."`
 	Resend  bool   `xor:"action" help:"Send them, except those on which the filter still fails."`
 	Dismiss bool   `xor:"action" help:"Stop counting them."`
+	cli.Consent
 }
 
 // Run counts, sends or dismisses a webhook's unsent events.
@@ -26,7 +27,9 @@ func (c *webhookUnsentCmd) Run(ctx context.Context, s *cli.Session) error {
 
 	switch {
 	case c.Resend:
-		r, err := s.ResendUnsentEvents(ctx, id)
+		r, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Replayed, error) {
+			return s.ResendUnsentEvents(ctx, id)
+		})
 		if err != nil {
 			return err
 		}

@@ -82,12 +82,12 @@ const etags = new WeakMap();
 /** etagOf returns the ETag of a response's data, if it had one. @type {(data: any) => string | undefined} */
 export const etagOf = data => etags.get(data);
 
-/** @typedef {{ifMatch?: string, isRetry?: boolean}} RequestOptions */
+/** @typedef {{ifMatch?: string, askFirst?: boolean, isRetry?: boolean}} RequestOptions */
 
 // apiRequest sends a value as JSON, or a Blob as it is. It returns {data, next_cursor?, warnings?}, where data is the
 // text if the response is a script, and throws an ApiError.
 /** @type {(method: string, path: string, body?: any, options?: RequestOptions) => Promise<any>} */
-export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
+export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry} = {}) {
   // The browser would resolve these names, and send the request to another path.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
     throw new ApiError(404, {code: 'not_found', message: 'A name can’t consist of dots only.'});
@@ -98,6 +98,7 @@ export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
   if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
     headers['Edgerelay-Store'] = selectedTenant();
   if (ifMatch) headers['If-Match'] = ifMatch;
+  if (askFirst) headers['Edgerelay-Ask-First'] = 'true';
   // A proxy may need Authorization for itself. But during an upgrade, older nodes read only that header.
   if (session.key) headers['Edgerelay-Portal-Key'] = session.key;
   if (session.key && isRetry) headers.Authorization = 'Bearer ' + session.key;
@@ -114,12 +115,12 @@ export async function apiRequest(method, path, body, {ifMatch, isRetry} = {}) {
   }
   if (result.data instanceof Object) etags.set(result.data, resp.headers.get('ETag') ?? undefined);
   if (result.success) return result;
-  if (session.key && resp.status === 401 && !isRetry)
-    return apiRequest(method, path, body, {ifMatch, isRetry: true});
+  const retry = () => apiRequest(method, path, body, {ifMatch, askFirst, isRetry: true});
+  if (session.key && resp.status === 401 && !isRetry) return retry();
   const {error} = result;
   const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
   const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
-  if (mayBeOld && (await renewToken())) return apiRequest(method, path, body, {ifMatch, isRetry: true});
+  if (mayBeOld && (await renewToken())) return retry();
   if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
   if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
   let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs

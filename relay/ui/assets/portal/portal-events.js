@@ -1,17 +1,5 @@
 // The list of a customer's events in the portal, and the deliveries of each.
-import {
-  html,
-  apiRequest,
-  useApi,
-  useList,
-  useInterval,
-  useParams,
-  query,
-  Link,
-  Text,
-  Time,
-  TimeUntil,
-} from '../kit.js';
+import {html, useApi, useList, useInterval, useParams, query, Link, Text, Time, TimeUntil} from '../kit.js';
 import {
   ActionButton,
   Badge,
@@ -23,6 +11,7 @@ import {
   TimeRange,
   timeFilter,
 } from '../components/parts.js';
+import {confirmedRequest} from '../components/ask-first.js';
 import {Json} from '../components/code.js';
 import {Table} from '../lists/table.js';
 import {Excerpt} from '../lists/excerpt.js';
@@ -106,7 +95,7 @@ function EventDrawer({id, webhooks, onClose}) {
 function Delivery({e, d, name = 'Webhook', onChange}) {
   const resend = async () => {
     const event = {event_id: e.id, ordering_key: e.ordering_key ?? undefined};
-    const result = await apiRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, event);
+    const result = await confirmedRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, event);
     onChange();
     return result;
   };

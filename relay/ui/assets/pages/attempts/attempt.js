@@ -13,6 +13,7 @@ import {
   hasRole,
 } from '../../kit.js';
 import {Badge, ActionButton} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 import {Code, Json, Diff, Logs} from '../../components/code.js';
 import {requestCommand} from './request-command.js';
 import {errorTitle, responseExcerpt} from '../../text/delivery-error.js';
@@ -115,7 +116,8 @@ export const resendResult = ({data, warnings}) =>
 function Actions({a, onEventPage}) {
   const [command, setCommand] = useState();
   const {event_id, ordering_key} = a;
-  const resend = () => apiRequest('POST', `/api/webhooks/${a.webhook_id}/resend`, {event_id, ordering_key});
+  const resend = () =>
+    confirmedRequest('POST', `/api/webhooks/${a.webhook_id}/resend`, {event_id, ordering_key});
   const hasCommand = a.request?.body != null && /^http/i.test(a.request.url ?? '');
   const showCommand = async () => setCommand(requestCommand(a.request, a.request.url));
   return html`<div class="row">

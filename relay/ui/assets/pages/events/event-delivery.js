@@ -17,6 +17,7 @@ import {
   Time,
 } from '../../kit.js';
 import {Badge, ActionButton, Loaded} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 import {Attempt} from '../attempts/attempt.js';
 import {errorTitle, failureText} from '../../text/delivery-error.js';
 
@@ -104,7 +105,7 @@ function Resend({d, e, onChange}) {
   const resend = async () => {
     const before = (await lastAttempt())?.id;
     const samePlugins = isWaiting(d) && {as_accepted: true}; // "Try now" changes only the time
-    await apiRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, {...body, ...samePlugins});
+    await confirmedRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, {...body, ...samePlugins});
     setOutcome(null);
     setSent(true);
     const finish = () => {

@@ -1,17 +1,7 @@
 // The webhooks that an event was not sent to, each with the reason.
-import {
-  html,
-  useState,
-  useApi,
-  useDebounced,
-  apiRequest,
-  query,
-  plural,
-  hasRole,
-  Link,
-  Text,
-} from '../../kit.js';
+import {html, useState, useApi, useDebounced, query, plural, hasRole, Link, Text} from '../../kit.js';
 import {ActionButton, Field, Loaded, Panel} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 
 /** The badge of each reason, and the end of the sentence that counts webhooks with it. */
 const reasons = {
@@ -44,7 +34,7 @@ export function NotSent({e, onChange}) {
 function Row({n, e, onChange}) {
   const body = {event_id: e.id, ...(e.ordering_key && {ordering_key: e.ordering_key})};
   const send = async () => {
-    const result = await apiRequest('POST', `/api/webhooks/${n.webhook_id}/resend`, body);
+    const result = await confirmedRequest('POST', `/api/webhooks/${n.webhook_id}/resend`, body);
     onChange();
     return result;
   };

@@ -19,6 +19,7 @@ import {
   hasRole,
 } from '../../kit.js';
 import {Badge, ActionButton, Panel, Empty, NoMatches, Loaded} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 import {TimeRange, timeFilter} from '../../components/time-range.js';
 import {Table} from '../../lists/table.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
@@ -97,7 +98,7 @@ export function Failures({w, resends = 0, onChange}) {
     setReplays(n => n + 1);
   };
   const send = async (body, webhookId = id) => {
-    const result = await apiRequest('POST', failurePaths(webhookId).replay, {
+    const result = await confirmedRequest('POST', failurePaths(webhookId).replay, {
       ...body,
       ...(showsDismissed && {dismissed: true}),
     });

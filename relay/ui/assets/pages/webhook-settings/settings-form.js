@@ -2,6 +2,7 @@
 // stay when the page is left.
 import {html, useState, useEffect, apiRequest, hasRole} from '../../kit.js';
 import {ActionButton, ErrorNote, Modal, Warnings, SubmitButton, toast} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {formOf, changedFields} from './settings-fields.js';
 import {Preview} from '../../components/preview.js';
@@ -19,7 +20,7 @@ export function SettingsForm({w, sections, onChange, onSave}) {
   const [warnings, setWarnings] = useState([]);
   const path = '/api/webhooks/' + w.id;
   const save = async (values, stored, options) => {
-    const saved = await apiRequest('PATCH', path, changedFields(stored, values), options);
+    const saved = await confirmedRequest('PATCH', path, changedFields(stored, values), options);
     setWarnings(saved.warnings || []);
     onSave(saved.data);
     toast('Saved');

@@ -2,6 +2,7 @@
 // The offer to send the events that a webhook should have got.
 import {html, useApi, useEffect, useInterval, useState, apiRequest, hasRole, plural} from '../../kit.js';
 import {ActionButton} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 
 const countingTime = 2000; // ms until the server's count has followed a change
 
@@ -22,7 +23,7 @@ export function MissedEvents({w}) {
   if (!unsent.data?.count) return null;
 
   const send = async () => {
-    const {data} = await apiRequest('POST', path + '/resend', {});
+    const {data} = await confirmedRequest('POST', path + '/resend', {});
     setAnswers(answers + 1);
 
     if (data.job_id) return 'Sending in the background. The progress is shown with the failed deliveries.';

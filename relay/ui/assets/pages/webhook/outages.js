@@ -1,7 +1,8 @@
 // @ts-check
 // Deliveries that failed while a receiver was unavailable, and what can be done about them.
-import {html, apiRequest, hasRole, plural, Link, Time} from '../../kit.js';
+import {html, hasRole, plural, Link, Time} from '../../kit.js';
 import {ActionButton} from '../../components/parts.js';
+import {confirmedRequest} from '../../components/ask-first.js';
 
 /**
  * @typedef {{webhook_id: string, webhook_name: string, deliveries: number, at_least: boolean, since: string,
@@ -30,7 +31,7 @@ export function OutageActions({outage: o, onReplay}) {
   if (!hasRole('replay')) return null;
   const base = '/webhooks/' + o.webhook_id;
   const replay = async () => {
-    const {data} = await apiRequest('POST', `/api${base}/replay`, {since: o.since});
+    const {data} = await confirmedRequest('POST', `/api${base}/replay`, {since: o.since});
     onReplay();
     return data;
   };
