@@ -22,7 +22,10 @@ func TestSpentRefreshTokenSendsNoCurrentTokenToAnotherHostOfACustomer(t *testing
 			return fmt.Sprintf(`{"name":"b","url":%q,"events":["*"],"auth":%s}`, url, auth)
 		}
 
-		n.Must(t, 201, "POST", "/api/webhooks", webhook(p.URL+"/invoices"), customer)
+		second := n.Must(t, 201, "POST", "/api/webhooks", webhook(p.URL), customer).Object(t)["id"]
+		n.Must(t, 400, "PUT", fmt.Sprint("/api/webhooks/", second), `{"url":"`+p.URL+`/invoices"}`, customer)
+		n.Must(t, 400, "POST", "/api/webhooks", webhook(p.URL+"/invoices"), customer)
+
 		e := n.Must(t, 400, "POST", "/api/webhooks", webhook("https://other.example/"), customer).Body.Error
 		if !strings.Contains(e.Message, "log in again") {
 			t.Errorf("got %+v", e)

@@ -162,7 +162,8 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 
 	var outOfOrder []relay.Warning
 	keepsItsPlace := d != nil && !d.State.Terminal()
-	if !keepsItsPlace && f.Event.OrderingKey != "" {
+	canBeSent := !f.Expired && f.Event.ErasedAt == 0
+	if canBeSent && !keepsItsPlace && f.Event.OrderingKey != "" {
 		outOfOrder = jobs.WarnOrder(w)
 	}
 	if err := h.AskFirst(outOfOrder); err != nil {
@@ -288,10 +289,13 @@ func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([
 // returns 1 if it did either. A warning says what else the delivery waits for.
 func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery) (n int, _ []relay.Warning, err error) {
 	if waits := h.Waits.For(h.Request); waits.LeavesReceiverAlone(w) {
-		if waits.End(w) { // unlike TryOneNow, it limits how often a customer ends such a wait
+		if waits.End(w) {
 			return 1, nil, nil
 		}
 	} else if d.State == relay.Retrying && d.NextAt > h.Node.Now().UnixMilli() {
+		if err := waits.CheckRate(); err != nil {
+			return 0, nil, err
+		}
 		if err := h.Partitions.TryOneNow(context.Background(), w.Ordinal, f.partition, f.Event.Sequence); err != nil {
 			return 0, nil, err
 		}

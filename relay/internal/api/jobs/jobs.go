@@ -144,9 +144,10 @@ func (h Handler) StartOrCount(
 
 	j.Store = h.Tenant
 	j.Customer = h.Principal.Customer
-	counting, cancel := context.WithTimeout(context.Background(), countWithin)
-	defer cancel()
 	if j.AllWebhooks {
+		counting, cancel := context.WithTimeout(context.Background(), countWithin)
+		defer cancel()
+
 		if err := h.Jobs.LeaveOut(counting, j); err != nil {
 			return s, nil, err
 		}
@@ -157,6 +158,9 @@ func (h Handler) StartOrCount(
 		return s, nil, err
 	}
 	if f.DryRun {
+		counting, cancel := context.WithTimeout(context.Background(), countWithin)
+		defer cancel()
+
 		n, whole, err := h.Jobs.CountJob(counting, j)
 		if n == 0 && whole {
 			warnings = nil

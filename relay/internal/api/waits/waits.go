@@ -44,7 +44,7 @@ const sideEffectTime = 3 * time.Second
 
 // TryNow serves POST /api/webhooks/{id}/try-now.
 func (h Handler) TryNow(w *relay.Webhook) error {
-	if err := h.checkRate(); err != nil {
+	if err := h.CheckRate(); err != nil {
 		return err
 	}
 	if err := h.RecordAudit(w.ID); err != nil {
@@ -58,7 +58,8 @@ func (h Handler) TryNow(w *relay.Webhook) error {
 	return h.Succeed(200, map[string]int{"pending": pending}, h.warnHeld(w)...)
 }
 
-func (h Handler) checkRate() error {
+// CheckRate returns an error if a customer asks too often to try now.
+func (h Handler) CheckRate() error {
 	return h.CheckCustomerRate(&h.rates, &customerRate, "requests to try now")
 }
 
@@ -81,7 +82,7 @@ func (h Handler) warnHeld(w *relay.Webhook) []relay.Warning {
 // End does what TryNow does as a side effect of another request, and reports whether it has finished in time. A large
 // backlog is finished in the background. After an error, the webhook's state keeps advising to try now.
 func (h Handler) End(w *relay.Webhook) bool {
-	if w.DeliveriesPaused() || h.checkRate() != nil {
+	if w.DeliveriesPaused() || h.CheckRate() != nil {
 		return false
 	}
 

@@ -93,11 +93,17 @@ func (in *Input) joinLogin(id string, others []*relay.Webhook) error {
 	}
 	shared := others[0].Auth.Login
 
-	sameUse := func(other *relay.Webhook) bool { return sameOrigin(other.URL, w.URL) && sameUseOfLogin(other, w) }
+	sameUse := func(other *relay.Webhook) bool {
+		mayAim := other.LoginByCustomer || other.URL == w.URL && other.Method == w.Method
+		return mayAim && sameOrigin(other.URL, w.URL) && sameUseOfLogin(other, w)
+	}
 	if in.Principal.Customer != "" && shared.Rotated && !slices.ContainsFunc(others, sameUse) {
 		return relay.Invalid(relay.FieldRefreshToken,
 			"was used up by a webhook with another host or other settings; log in again to get a new one")
 	}
+
+	isSenders := func(other *relay.Webhook) bool { return !other.LoginByCustomer }
+	in.joinsSendersLogin = shared.Rotated && slices.ContainsFunc(others, isSenders)
 
 	w.Auth.Login.ID = shared.ID // the metadata group adds the tokens
 	return nil

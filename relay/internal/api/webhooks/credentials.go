@@ -22,11 +22,13 @@ func (h Handler) credentialsOf(w *relay.Webhook) map[credential]bool {
 	all := map[credential]bool{}
 	addURL := func(field, address string) {
 		path, query, _ := strings.Cut(address, "?")
-		if query != "" {
-			all[credential{field, query}] = true
+		for parameter := range strings.FieldsFuncSeq(query, func(r rune) bool { return r == '&' }) {
+			all[credential{field, parameter}] = true
 		}
 		if shown, masked := strings.CutSuffix(maskURL(path), secrets.Mask); masked {
-			all[credential{field, strings.TrimPrefix(path, shown)}] = true
+			for segment := range strings.FieldsFuncSeq(strings.TrimPrefix(path, shown), func(r rune) bool { return r == '/' }) {
+				all[credential{field, segment}] = true
+			}
 		}
 	}
 	addURL("url", w.URL)

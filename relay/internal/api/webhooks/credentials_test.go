@@ -63,6 +63,8 @@ func TestCustomerKeepsTheSendersMaskedValuesOnlyForTheSameRequest(t *testing.T) 
 	}{
 		{token, `"headers":{"X-Token":"***"}`, true},
 		{token, `"headers":{"X-Token":"***","X-HTTP-Method-Override":"DELETE"}`, false},
+		{`"headers":{"X-Token":"s3cret","X-Env":"live"}`, `"headers":{"X-Token":"new","X-Env":"***"}`, true},
+		{`"headers":{"X-JWT":"s3cret"}`, `"method":"DELETE"`, false},
 		{token, `"headers":null,"method":"PUT"`, true},
 		{`"headers":{"X-Env":"live"}`, `"url":"https://a.example/other"`, true},
 		{`"url":"https://a.example/a?key=s3cret"`, `"url":"https://a.example/b?***"`, false},
@@ -82,6 +84,7 @@ func TestCredentialsThatMoveAreNamed(t *testing.T) {
 	h, plain := withAuth(t, "null")
 	for _, c := range []struct{ stored, change, want string }{
 		{"", moved, ""},
+		{`"url":"https://a.example/?k=s3cret&e=1"`, `"url":"https://b.example/?k=s3cret&e=2"`, "url to https://b.example"},
 		{basic, `"url":"https://A.example/other"`, ""},
 		{basic, moved + `,"auth":null`, ""},
 		{basic, moved + "," + strings.Replace(basic, "s3cret", "new", 1), ""},

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +12,7 @@ import (
 )
 
 // loginHeader matches the names of headers that usually have a login.
-var loginHeader = regexp.MustCompile(`(?i)auth|key|token|secret|pass|cookie|session|credential`)
+var loginHeader = regexp.MustCompile(`(?i)auth|key|token|secret|pass|cookie|session|credential|jwt|bearer|access|sign`)
 
 // guardSendersLogin returns an error if a customer uses the sender's login for another request. Many customers share
 // the hosts of cloud services, so the same host is not enough. It also records whose login the webhook has.
@@ -28,7 +27,8 @@ func (in *Input) guardSendersLogin(was *relay.Webhook) error {
 
 	field, what := in.keptLogin(was)
 	if field == "" {
-		w.LoginByCustomer = true
+		w.LoginByCustomer = !in.joinsSendersLogin
+		return nil
 	}
 	if w.LoginByCustomer || bytes.Equal(requestSettings(was), requestSettings(w)) {
 		return nil
@@ -53,6 +53,9 @@ func isLogin(field string) bool {
 // returns "" if there is none.
 func (in *Input) keptLogin(was *relay.Webhook) (field, what string) {
 	w := in.Webhook
+	unchanged, _ := in.compareCredentials(was, w)
+	isLoginHeader := func(field string) bool { return strings.HasPrefix(field, "headers.") && isLogin(field) }
+
 	switch {
 	case w.Auth != nil && in.keeps("auth"):
 		return "auth", authSecretNames(w.Auth)
@@ -60,7 +63,7 @@ func (in *Input) keptLogin(was *relay.Webhook) (field, what string) {
 		return "auth.token_url", "the whole token URL"
 	case keepsClientKey(was, w):
 		return "tls.key", "the key of the client certificate"
-	case in.keeps("headers") && slices.ContainsFunc(slices.Collect(maps.Keys(w.Headers)), loginHeader.MatchString):
+	case in.keeps("headers") && slices.ContainsFunc(unchanged, isLoginHeader):
 		return "headers", "the value of each header"
 	case in.keeps("url") && maskURL(w.URL) != w.URL:
 		return "url", "the whole URL"

@@ -28,6 +28,8 @@ type Input struct {
 
 	credentials  *destination.TLSConfig // from the field tls, if it was given
 	refreshToken string                 // from the field auth
+	// joinsSendersLogin is set if refreshToken is spent, and leads to the tokens of a login that the tenant has entered.
+	joinsSendersLogin bool
 }
 
 // Apply changes Webhook by a request's body, and validates the result.
