@@ -57,7 +57,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 		return err
 	}
 
-	t.suggester = newSuggester(k, f, tenant)
+	t.repeatFlags(k, f, tenant)
 	k.Bind(&Session{Client: api, JSON: f.Output == "json", Terminal: t})
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 
 	"github.com/alecthomas/kong"
 
@@ -24,9 +25,13 @@ var Vars = kong.Vars{
 
 // Execute parses a command line and runs its command, whose Run method may take ctx, the Terminal and the Session as
 // arguments. locate adds to an error where its cause is. A command fails if its output could not be written.
-func Execute(ctx context.Context, parser *kong.Kong, args []string, t *Terminal, locate func(error) error) error {
+// allCommands is called only to complete a suggested command.
+func Execute(
+	ctx context.Context, parser *kong.Kong, allCommands func() *kong.Node, args []string, t *Terminal,
+	locate func(error) error,
+) error {
 	out := &escaper{to: t.Out}
-	t = &Terminal{Out: out, Err: &escaper{to: t.Err}}
+	t = &Terminal{Out: out, Err: &escaper{to: t.Err}, suggester: suggester{commands: sync.OnceValue(allCommands)}}
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),

@@ -11,17 +11,18 @@ import (
 // suggester makes suggested commands reach the same node and tenant as the command that runs. It never repeats the API
 // key. The zero value adds nothing.
 type suggester struct {
-	commands *kong.Node
-	node     []string // flags and their values
+	commands func() *kong.Node // all of them, because the parser may have only the one that runs
+	node     []string          // flags and their values
 	tenant   []string
 }
 
-func newSuggester(k *Parsed, f *NodeFlags, tenant string) suggester {
+// repeatFlags notes which flags of a command line choose the node and the tenant.
+func (s *suggester) repeatFlags(k *Parsed, f *NodeFlags, tenant string) {
 	given := func(flag string) bool {
 		return slices.ContainsFunc(k.Args, func(arg string) bool { return strings.HasPrefix(arg+"=", flag+"=") })
 	}
 
-	s := suggester{commands: k.Model.Node}
+	*s = suggester{commands: s.commands}
 	hasPassword := strings.Contains(f.Server, "@")
 	if given("--server") && !hasPassword {
 		s.node = append(s.node, "--server", Unquote(f.Server))
@@ -37,7 +38,6 @@ func newSuggester(k *Parsed, f *NodeFlags, tenant string) suggester {
 	default:
 		s.tenant = []string{"--tenant", tenant}
 	}
-	return s
 }
 
 // Command returns a command line that a user can paste. args follow the program's name.
@@ -71,7 +71,7 @@ func (s *suggester) CompleteCommands(message string) string {
 
 // clientCommand returns how many words, with the program's name, select a command that has a Connection, or 0.
 func (s *suggester) clientCommand(words []string) int {
-	node := s.commands
+	node := s.commands()
 	connects := false
 	for i, word := range words[1:] {
 		child := slices.IndexFunc(node.Children, func(n *kong.Node) bool { return n.Name == word })

@@ -62,6 +62,8 @@ func TestDoctorChecksEveryStore(t *testing.T) {
 		if s := clitest.Run(t, n.URL, "doctor", "--tenant", "theirs").Want(t, 0, append(lost, "0 of 1 are active")...); strings.Contains(s.Out, "idle") {
 			t.Errorf("another store than the one named:\n%s", s.Out)
 		}
+		clitest.Run(t, n.URL, "doctor", "--server", n.URL).Want(t, 0, "edgerelay webhooks replay --server "+n.URL)
+
 		t.Setenv("EDGERELAY_API_KEY", strings.TrimPrefix(theirs, "Authorization: Bearer "))
 		if s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "1 delivery to shop", "0 of 1 are active"); strings.Contains(s.Out, "--tenant") {
 			t.Errorf("a store's own key needs no --tenant:\n%s", s.Out)

@@ -2,6 +2,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -109,7 +110,12 @@ func Execute(ctx context.Context, args []string, t *cli.Terminal, options ...kon
 	if needsHelp(parser.Model.Node, args) {
 		args = append(args, "--help")
 	}
-	return cli.Execute(ctx, parser, args, t, file.WithLine)
+
+	allCommands := func() *kong.Node {
+		whole, _ := NewParser(options...) // only a mistake in the tags makes it fail
+		return cmp.Or(whole, parser).Model.Node
+	}
+	return cli.Execute(ctx, parser, allCommands, args, t, file.WithLine)
 }
 
 // NewParser returns a parser of all commands. The options take precedence over the program's own.

@@ -46,7 +46,7 @@ func start(t *testing.T, server, dsn string, args ...string) *running {
 	go func() {
 		defer close(r.done)
 		terminal := &cli.Terminal{Out: r, Err: r}
-		r.code = cli.Report(r, cli.Execute(ctx, parser, append(args, "--dsn-file", file), terminal, func(err error) error { return err }))
+		r.code = cli.Report(r, cli.Execute(ctx, parser, nil, append(args, "--dsn-file", file), terminal, func(err error) error { return err }))
 	}()
 	t.Cleanup(func() {
 		if r.stop(); t.Failed() {
