@@ -49,6 +49,9 @@ func hasBurst(times []time.Time, n int, within time.Duration) bool {
 // isOverdue reports whether the next good request should have come by now. Until then, a flood of refusals may just
 // be faster than the provider.
 func isOverdue(verified []time.Time, now time.Time) bool {
+	// Each kind of record has its own limit, so there are holes among the older ones.
+	verified = verified[:min(len(verified), KeptRecords)]
+
 	var longestGap time.Duration
 	for i := 1; i < len(verified); i++ {
 		longestGap = max(longestGap, verified[i-1].Sub(verified[i]))

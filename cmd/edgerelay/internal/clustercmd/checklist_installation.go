@@ -20,11 +20,8 @@ const minRetrySpan = 30 * time.Minute
 // signInDays is how long a sign-in shows that the provider works.
 const signInDays = 7
 
-// outageEvents are the system events that somebody must get.
-var outageEvents = []string{"webhook.failing", "webhook.disabled", "delivery.needs_attention"}
-
-// outagePatterns cover outageEvents. delivery.* would also send one event for each failed delivery.
-const outagePatterns = "webhook.*,delivery.needs_attention"
+// outageEvent is the system event that somebody must get. webhook.failing would also come for each customer's webhook.
+const outageEvent = "delivery.needs_attention"
 
 // installation has the facts that the checklist judges.
 type installation struct {
@@ -192,8 +189,7 @@ func hasPortalLinks(ctx context.Context, c *client.Client) (bool, error) {
 // receiver of ordinary events doesn't count, because it can't be told of its own outage.
 func reportsOutages(w *client.Webhook) bool {
 	works := w.Status == "active" && w.State.Severity != "problem"
-	missesSome := slices.ContainsFunc(outageEvents, func(name string) bool { return !registry.Covers(w.Events, name) })
-	hearsOfAll := !missesSome && w.Customer == "" && len(w.Channels) == 0 && w.Filter == ""
+	hearsOfAll := registry.Covers(w.Events, outageEvent) && w.Customer == "" && len(w.Channels) == 0 && w.Filter == ""
 	getsOrdinaryEvents := slices.ContainsFunc(w.Events, func(pattern string) bool { return !relay.Reserved(pattern) })
 	return works && hearsOfAll && !getsOrdinaryEvents
 }

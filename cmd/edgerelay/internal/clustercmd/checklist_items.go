@@ -144,7 +144,7 @@ func (in *installation) checkAlerts() string {
 	}
 	return fmt.Sprintf("no separate, working webhook reports all outages in %s: "+
 		"run edgerelay webhooks create --tenant %s --name Alerts --events '%s' --url URL",
-		describeTenants(in.withoutAlerts), in.withoutAlerts[0], outagePatterns)
+		describeTenants(in.withoutAlerts), in.withoutAlerts[0], outageEvent)
 }
 
 func (in *installation) checkBackup() string {

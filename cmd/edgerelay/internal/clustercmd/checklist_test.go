@@ -96,7 +96,7 @@ func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 		test := func(tenant string, w servertest.Created) {
 			n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", `{}`, tenant)
 		}
-		const events = `","events":["webhook.*","delivery.*"`
+		const events = `","events":["delivery.needs_attention"`
 		alerts := `"url":"` + servertest.Respond(t, 200, "") + events
 		test(theirs, create(theirs, alerts+`]`))
 		for _, flaw := range []string{

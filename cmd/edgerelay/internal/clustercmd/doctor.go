@@ -56,6 +56,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 		if _, err := s.DismissConcern(ctx, d.Dismiss); err != nil {
 			return err
 		}
+		fmt.Fprintln(s.Err, "dismissed "+d.Dismiss)
 	}
 
 	var f findings

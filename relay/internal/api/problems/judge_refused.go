@@ -58,6 +58,9 @@ func (s *Service) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) 
 			c.Refused = r.Count
 		case c.Unowned && goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
 			c.Severity = relay.ConcernWarning
+		case r.Reason == reasonSignature && r.Count >= manyRefusals:
+			c.Severity = relay.ConcernNotice
+			c.Remedy = "If they came from your provider, send them again from there."
 		default:
 			c.Severity = relay.ConcernNotice
 			c.Remedy = ""
@@ -103,7 +106,8 @@ func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Con
 			Count:      r.Count,
 			Text: "The inbound endpoint " + name + " refuses all requests. " + refusalReasons[r.Reason].text +
 				" In all, " + eventsWere(r.Count) + " refused for this reason.",
-			Remedy: "Set the secret that the provider shows, and check that the provider still sends.",
+			Remedy: "Set the secret that the provider shows, and check that the provider still sends. " +
+				"Some providers don't repeat refused requests, so send these again from there.",
 		})
 	}
 

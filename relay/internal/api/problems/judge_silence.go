@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Flows knows which flows of events have stopped, or reach no webhook. The package flows implements it.
@@ -36,7 +37,10 @@ func (s *Service) silenceConcern(silence relay.Silence) relay.Concern {
 		c.Subject = w.ID + " " + silence.Type
 		c.Text = fmt.Sprintf("%s has got no %s since %s, although these events are still published. "+
 			"About %d an hour are usual.", w.Name, silence.Type, since, silence.Count)
-		c.Remedy = "Check the webhook's event types, channels, filter and plugins, and that it is switched on."
+		lastBucketWithEvents := silence.Since - partitionstate.StatsBucketMS
+		c.Text += " Events may be missing from " + TimeInText(lastBucketWithEvents) + " on."
+		c.Remedy = "Check the webhook's event types, channels, filter and plugins, and that it is switched on. " +
+			"Then resend the missing events."
 	default:
 		c.Text = fmt.Sprintf("No %s has been published since %s. About %d an hour are usual.",
 			silence.Type, since, silence.Count)

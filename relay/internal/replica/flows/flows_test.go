@@ -161,6 +161,21 @@ func TestStoppedFlowIsListedUntilItReturnsOrIsDismissed(t *testing.T) {
 	})
 }
 
+func TestNewFlowThatStopsAfterAChangeOfItsWebhookNeedsAttention(t *testing.T) {
+	withNode(t, func(n node) {
+		n.save(webhook("*"))
+		books := n.save(webhook("order"))
+		n.trade(21, "order")
+
+		books.Filter = "data.n == 2"
+		books.UpdatedAt = time.Now().Unix()
+		n.save(books)
+		n.trade(9, "order")
+
+		n.want("stopped order 240 to 2")
+	})
+}
+
 func TestEndOfAnImportIsListedForAnHour(t *testing.T) {
 	withNode(t, func(n node) {
 		n.save(webhook("*"))

@@ -160,6 +160,10 @@ func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window
 	for key, counts := range suspects {
 		maps.Copy(counts, earlier.flows[key])
 		kind, level := counts.judge(w, earlier.firstKept)
+		if kind == relay.SilenceYoung && f.changedDuring(key.Webhook, w.recent()) {
+			kind = relay.SilenceStopped // its type goes on, so the change is a likelier cause than closing time
+		}
+
 		if kind != "" && kind != open.stopped[key].Kind {
 			found[key] = relay.Silence{
 				Kind:    kind,
@@ -184,6 +188,12 @@ func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window
 		}
 	}
 	return nil
+}
+
+// changedDuring reports whether a webhook was edited in a window or after it.
+func (f *stopFinder) changedDuring(webhook uint32, w window) bool {
+	current := f.Registry.Webhook(webhook)
+	return current != nil && current.UpdatedAt > max(current.CreatedAt, startOf(w.From).Unix())
 }
 
 func ownersOf[V any](flows map[flow]V) []owner {
