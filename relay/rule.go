@@ -10,6 +10,11 @@ const (
 
 var ruleNames = []string{RuleSuccess, RuleGiveUp, RuleItemSuccess, RuleItemGiveUp}
 
+// MayQuoteEvent reports whether the error has a text from a plugin or receiver.
+func (o *Outcome) MayQuoteEvent() bool {
+	return o.Error != "" && ParseAttemptError(o.Error).Quote != nil
+}
+
 // OmitItemResult removes the result of the item from the error.
 func (o *Outcome) OmitItemResult() {
 	if o.Error != "" {

@@ -87,8 +87,10 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 		n.Kill()
 		n = n.Restart()
 		succeeds()
-		if a := n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"http://127.0.0.1:1/"}`); fmt.Sprint(a.Body.Warnings) != "[{tls_unused tls tls has no effect, because url uses http://}]" {
-			t.Errorf("warns %s", a.Raw)
+
+		moved := n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"http://127.0.0.1:1/"}`)
+		if w := moved.Body.Warnings; len(w) != 2 || w[0].Code != "tls_unused" || w[1].Code != "credentials_moved" {
+			t.Errorf("warns %v", w)
 		}
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"`+rc.URL+`","tls":null}`)
 		fails(id, untrusted)

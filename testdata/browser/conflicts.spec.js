@@ -145,15 +145,15 @@ test('a new event type does not replace one that was created meanwhile', async (
 });
 
 test('a customer and the tenant edit one webhook', async ({page, node, expectMessage}) => {
-  const hook = await node.addWebhook({customer: 'green', headers: {'X-Api-Key': 'old'}});
+  const hook = await node.addWebhook({customer: 'green', headers: {'X-Region': 'old'}});
   const path = '/api/webhooks/' + hook;
   await node.addKey({name: 'Admin', role: 'admin'});
   const {data: link} = await node.must(201, 'POST', '/api/portal-links', {customer: 'green'});
   await page.goto(link.url.replace('#', `/${hook}/settings#`));
-  await expect(page.getByLabel('Custom headers')).toHaveValue('X-Api-Key: ***');
-  await page.getByLabel('Custom headers').fill('X-Api-Key: ***\nX-Env: prod');
+  await expect(page.getByLabel('Custom headers')).toHaveValue('X-Region: ***');
+  await page.getByLabel('Custom headers').fill('X-Region: ***\nX-Env: prod');
 
-  const headers = {'X-Api-Key': 'rotated', 'X-Team': 'shop'};
+  const headers = {'X-Region': 'rotated', 'X-Team': 'shop'};
   await node.must(200, 'PATCH', path, {headers, is_active: false});
   await click(page, 'Save changes');
   await choose(page, {'Custom headers': 'Combine both'});

@@ -236,13 +236,14 @@ test('the list shows the outcome of new events, and filters them', async ({page,
   await expect(rows).toHaveText(Array(8).fill(/failed/i));
 });
 
-test('the list is filtered by event type and time', async ({page, node}) => {
+test('the list is filtered by event type and time', async ({page, node, guard}) => {
   await node.publish('order.created');
   await node.publish('order.shipped');
   await page.goto('/webhooks/events?event=order.shipped');
   await expect(page.getByRole('link', {name: 'order.shipped'})).toBeVisible();
   await expect(page.getByRole('link', {name: 'order.created'})).toHaveCount(0);
   await page.getByLabel('Time range').selectOption('Custom …');
+  guard.allowErrors('status of 400');
   await page.getByLabel('To', {exact: true}).fill('2020-01-01T00:00:00');
   await expect(page.getByText('must not be before')).toBeVisible();
   await page.getByLabel('From', {exact: true}).fill('2019-01-01T00:00:00');

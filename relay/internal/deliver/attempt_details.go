@@ -40,8 +40,7 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	}
 
 	// An erasure finds attempts by their details, so an error that may quote the event needs some.
-	mayQuote := o.Error != "" && relay.ParseAttemptError(o.Error).Quote != nil
-	if kept || dl.reresolved || mayQuote || droppedByError(o, dl) {
+	if kept || dl.reresolved || o.MayQuoteEvent() || droppedByError(o, dl) {
 		details := w.details(dl, webhook, r, kept && !shared)
 		if !kept {
 			details.Plugins = withoutLogs(details.Plugins)

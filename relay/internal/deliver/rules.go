@@ -88,7 +88,7 @@ func (w *worker) judgeItems(
 
 	// A result about several items may quote any of them, and erasing one event would not find the other copies.
 	for _, i := range response.ItemsWithSharedResult() {
-		items[i].Error = items[i].Error.WithoutItemResult()
+		items[i] = items[i].WithoutItemResult()
 	}
 	return items
 }

@@ -52,6 +52,12 @@ func (r Result) DeniesAccess() bool {
 // ErrorCode returns the code of a failure, without the receiver's text.
 func (r Result) ErrorCode() string { return r.Error.FullCode() }
 
+// WithoutItemResult returns the result without the receiver's text about an item of a batch.
+func (r Result) WithoutItemResult() Result {
+	r.Error = r.Error.WithoutItemResult()
+	return r
+}
+
 // MayBeAboutEvent reports whether another event might have succeeded instead of this failure.
 func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
 

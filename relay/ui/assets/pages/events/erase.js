@@ -61,7 +61,9 @@ export async function runSteps(send, onProgress) {
 
 /** @param {{reference?: string, onErased: () => void, onClose: () => void}} props */
 export function EraseDialog({reference = '', onErased, onClose}) {
-  const [counted, setCounted] = useState(/** @type {(Erasure & {ref: string, anywhere?: true}) | null} */ (null));
+  const [counted, setCounted] = useState(
+    /** @type {(Erasure & {ref: string, anywhere?: true}) | null} */ (null),
+  );
   const [erased, setErased] = useState(/** @type {Erasure | null} */ (null));
   const [typed, setTyped] = useState(reference);
   const onBack = (/** @type {string} */ ref) => {
@@ -195,7 +197,10 @@ function Deliveries({title, of: {deliveries = []}}) {
   if (deliveries.length === 0) return null;
 
   const line = (/** @type {Cancelled} */ d) => {
-    const counts = [d.waiting > 0 && `${count(d.waiting)} waiting`, d.failed > 0 && `${count(d.failed)} failed`];
+    const counts = [
+      d.waiting > 0 && `${count(d.waiting)} waiting`,
+      d.failed > 0 && `${count(d.failed)} failed`,
+    ];
     return html`<div>${d.event} to <${Text}>${d.webhook_name}</>: ${counts.filter(Boolean).join(', ')}</div>`;
   };
   return html`<div class="note warn wrap"><b>${title}</b>${deliveries.map(line)}</div>`;
