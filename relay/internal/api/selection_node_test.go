@@ -63,3 +63,15 @@ func TestDeletedTypeSelectsItsEvents(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyListsAcceptAnInboundTypeWithoutEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		sendToShop(t, n.AddShop(t), "orders/create", "1", shopOrder)
+
+		for event, status := range map[string]int{"shop.orders.*": 200, "shop.order.*": 400, "shop.order.create": 400} {
+			n.Must(t, 200, "GET", "/api/events?event="+event, "")
+			n.Must(t, status, "POST", "/api/failures/replay", `{"all":true,"dry_run":true,"event":"`+event+`"}`)
+		}
+	})
+}

@@ -65,6 +65,9 @@ func (s *suggester) CompleteCommands(message string) string {
 		if n == 0 || strings.Contains(message, text+" --help") {
 			return text
 		}
+		if words[1] == "tenants" { // they are suggested because the tenant is wrong
+			return ShellJoin(slices.Insert(words, n, s.node...)...)
+		}
 		return ShellJoin(slices.Insert(words, n, flags...)...)
 	})
 }

@@ -115,6 +115,7 @@ func TestSelectionIsWhatWasTyped(t *testing.T) {
 		}{
 			{[]string{"--since", printed, "--until", printed}, 0, "1 delivery"},
 			{[]string{"--since", "1737023400", "--until", "1737023400"}, 0, "0 deliveries"},
+			{[]string{"--all", "--error", "rule_item_success: no; the item's result is {}"}, 0, "ignores the item's result"},
 			{[]string{"--since", day}, 0, "time range: " + day + " 00:00:00 "},
 			{[]string{"--until", day}, 0, "to include that day"},
 			{[]string{"--since", day, "--until", day}, 2, "--until '" + day + " 23:59:59'"},

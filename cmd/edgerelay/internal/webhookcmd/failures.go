@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -117,6 +118,11 @@ func (c *failureFlags) request(
 		err = userinput.Mistake("--response-code and --error need --all, or --since and --until")
 	default:
 		id, err = optionalWebhook(ctx, s, c.ID)
+	}
+
+	if e := relay.ParseAttemptError(c.Error); e.Code == relay.AttemptRule && e.Quote != nil {
+		s.Warn("--error ignores the item's result, and selects all deliveries that this rule has refused; " +
+			"to select only some, give their ids")
 	}
 
 	r = client.ReplayRequest{

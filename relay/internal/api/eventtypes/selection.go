@@ -18,11 +18,12 @@ func Param(p *web.Params) string {
 	return PatternParam(p)
 }
 
-// PatternParam returns the parameter event, which is a type or a pattern.
+// PatternParam returns the parameter event, which is a type or a pattern. A list may wait for the first event of an
+// inbound type.
 func PatternParam(p *web.Params) string {
 	event := p.Get("event")
 	if p.Err == nil {
-		p.Err = CheckSelection(p.Request, event)
+		p.Err = checkSelection(p.Request, Of(p.Request), event)
 	}
 	return event
 }
@@ -30,6 +31,12 @@ func PatternParam(p *web.Params) string {
 // CheckSelection returns an error if a type or pattern can't select any event, as when it is misspelled. A deleted type
 // is accepted if it still has events. "" stands for all types.
 func CheckSelection(r *web.Request, event string) error {
+	existing := Of(r)
+	existing.inbound = nil
+	return checkSelection(r, existing, event)
+}
+
+func checkSelection(r *web.Request, types Visible, event string) error {
 	if event == "" || event == "*" {
 		return nil
 	}
@@ -41,7 +48,6 @@ func CheckSelection(r *web.Request, event string) error {
 	}
 
 	// A customer must not learn from the result whether a hidden type has events.
-	types := Of(r)
 	if isPattern {
 		if r.Principal.Customer != "" || types.Covered(event) || types.Expected(event) {
 			return nil
