@@ -193,7 +193,7 @@ type Value struct {
 func NewValue(text string) Value { return Value{normalize(nil, escape(text))} }
 
 // OtherSpellings returns the values that a person may also mean by a text. Shops show an order as #727, but some send
-// its number with the # and some without.
+// its number with the # and some without. A prefix such as WC- is often typed in lower case.
 func OtherSpellings(text string) (others []Value) {
 	text = strings.TrimSpace(text)
 	number := strings.TrimSpace(strings.TrimPrefix(text, "#"))
@@ -201,7 +201,8 @@ func OtherSpellings(text string) (others []Value) {
 		return nil
 	}
 
-	for _, spelling := range []string{number, "#" + number} {
+	upper := strings.ToUpper(number)
+	for _, spelling := range slices.Compact([]string{number, upper, "#" + number, "#" + upper}) {
 		if spelling != text {
 			others = append(others, NewValue(spelling))
 		}

@@ -1,8 +1,10 @@
 package api_test
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -16,12 +18,12 @@ func countByReference(t *testing.T, n *servertest.Node, value string) int {
 func TestOrderIsFoundWithAndWithoutItsNumberSign(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		for _, number := range []string{`727`, `"#1001"`, `"7270"`} {
+		for _, number := range []string{`727`, `"#1001"`, `"7270"`, `"WC-9"`} {
 			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order_id":`+number+`}}`)
 		}
 
 		for typed, want := range map[string]int{
-			"727": 1, "#727": 1, " # 727 ": 1, "1001": 1, "#1001": 1, "# 1001": 1, "#": 0, "#72": 0,
+			"727": 1, "#727": 1, " # 727 ": 1, "1001": 1, "#1001": 1, "# 1001": 1, "#": 0, "#72": 0, "#wc-9": 1,
 		} {
 			if found := countByReference(t, n, typed); found != want {
 				t.Errorf("%q finds %d events", typed, found)
@@ -62,5 +64,29 @@ func TestInboundTypeOfAnOlderVersionGetsAllReferencesUnlessItWasEdited(t *testin
 				t.Errorf("%s: %d found, automatic: %t", topic, found, isAutomatic)
 			}
 		}
+	})
+}
+
+func TestErasureUsesAllReferencesOfAnOlderTypeWithoutNewEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const path = "/api/event-types/shop.orders.create"
+		n := servertest.Start(t)
+		shop := n.AddShop(t)
+		n.Must(t, 200, "PUT", path, `{"hidden":true,"references":["id","name","email","customer.id"]}`)
+		sendToShop(t, shop, "orders/create", "1", `{"contact_email":"`+shopper+`"}`)
+		n.Must(t, 200, "PUT", path, `{"description":"From the inbound endpoint shop"}`)
+
+		if r := n.Must(t, 200, "GET", "/api/events?ref="+shopper, ""); !strings.Contains(r.Raw, "references_missing") {
+			t.Errorf("the search doesn't warn: %s", r.Raw)
+		}
+		if r := n.Must(t, 200, "POST", "/api/events/erase", `{"ref":"`+shopper+`"}`); fmt.Sprint(r.Object(t)["events"]) != "1" {
+			t.Errorf("erased: %s", r.Raw)
+		}
+	})
+}
+
+func TestErasureRefusesTheIDOfAllGuests(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		servertest.Start(t).Must(t, 400, "POST", "/api/events/erase", `{"ref":"0","field":"customer_id"}`)
 	})
 }

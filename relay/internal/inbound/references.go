@@ -1,6 +1,11 @@
 package inbound
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
 
 // referenceTable has the references of a provider's event types. A key is a topic or its first words, and "" is for
 // all other topics.
@@ -100,4 +105,22 @@ func fieldsOfTopic(table map[string][]string, topic string) []string {
 func (e *Endpoint) references(name string) (basic, added []string) {
 	topic := name[len(e.Name)+len("."):]
 	return fieldsOfTopic(e.provider.references.basic, topic), fieldsOfTopic(e.provider.references.added, topic)
+}
+
+// References is catalogue.Types.References for searches and erasures. A type from version 0.4.0 has all its fields
+// here, although it stores them only with its next event.
+func (s *Endpoints) References(types *catalogue.Types, tenant uint32) map[string][]string {
+	all := types.References(tenant)
+	for name := range all {
+		if !s.MayPublish(tenant, name) {
+			continue
+		}
+
+		endpointName, _, _ := strings.Cut(name, ".")
+		e := s.ByName(tenant, endpointName)
+		if t, ok := types.Find(tenant, name); ok && e != nil && e.LacksReferences(t) {
+			all[name] = slices.Concat(e.references(name))
+		}
+	}
+	return all
 }

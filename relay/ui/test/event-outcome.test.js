@@ -27,6 +27,7 @@ test('the words name what is worst', () => {
   assert.equal(textOf(delivery('busy', 'retrying')), 'On hold');
   assert.equal(textOf(delivery('old', 'succeeded')), 'Delivered');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('shop', 'filtered')), 'Delivered');
+  assert.equal(textOf(delivery('shop', 'succeeded'), delivery('crm', 'cancelled')), 'Cancelled: CRM');
   assert.equal(textOf(), 'Not sent');
 });
 

@@ -115,6 +115,9 @@ func IsRefusal(err error) bool {
 
 // LostDeliveries returns the end of a sentence about a deletion.
 func LostDeliveries(waiting, failed int) string {
+	if waiting == 0 && failed > 0 {
+		return fmt.Sprintf("discards %d failed %s", failed, Plural(failed, "delivery", "deliveries"))
+	}
 	return fmt.Sprintf("cancels %d waiting %s", waiting, Plural(waiting, "delivery", "deliveries")) +
 		Unless(failed == 0, fmt.Sprintf(" and discards %d failed %s", failed, Plural(failed, "one", "ones")))
 }

@@ -174,7 +174,7 @@ func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 func (c *eventEraseCmd) printAdvice(s *cli.Session, w io.Writer, e *client.Erasure) {
 	isAddress := strings.Contains(string(c.Ref), "@")
 	if !isAddress && e.Events == 0 {
-		fmt.Fprintln(w, "Unlike a search, an erasure needs a number as the events have it, with or without #.")
+		fmt.Fprintln(w, "Unlike a search, an erasure needs the exact spelling, with its # and capital letters.")
 	}
 
 	switch {

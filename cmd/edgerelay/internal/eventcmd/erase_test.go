@@ -83,7 +83,7 @@ func TestEraseAnywhereShowsTypesAndDeliveriesFirst(t *testing.T) {
 		const erase = "events erase --ref ann@example.com"
 		run(erase).Want(t, 0, "found 0 events", "use --anywhere")
 		run(erase+" --anywhere").Want(t, 1, "1 order.created", "nothing was erased",
-			"cancels 1 waiting delivery of order.created", paused.ID, "discards 1 failed one", broken.ID)
+			"cancels 1 waiting delivery of order.created", paused.ID, "discards 1 failed delivery", broken.ID)
 		run(erase+" --anywhere --yes").Want(t, 0, "erased 1 event ", "cancels 1 waiting")
 		run(erase+" --anywhere").Want(t, 0, "found 0 events")
 	})

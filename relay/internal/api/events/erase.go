@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -137,6 +138,7 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 	}
 	slices.Sort(q.Tenants)
 	q.Tenants = slices.Compact(q.Tenants)
+	q.Fields = func(tenant uint32) map[string][]string { return h.Node.Inbound.References(h.Node.Types, tenant) }
 
 	body, _, err := h.Body()
 	if err != nil {
@@ -167,6 +169,9 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 	if q.Anywhere && q.Field != "" {
 		return q, relay.Invalid("field", "can't be combined with anywhere, which searches all fields; remove one of them")
 	}
+	if strings.TrimSpace(q.Value) == "0" {
+		return q, relay.Invalid("ref", "must not be 0, which shops use for all guests; use the guest's e-mail address")
+	}
 	if err := reference.CheckValue(q.Value); err != nil || cursor == "" {
 		return q, err
 	}
@@ -186,7 +191,7 @@ func (h Handler) readErasureField(raw []byte, q *partitionstate.ReferenceErasure
 	}
 
 	for _, tenant := range q.Tenants {
-		for eventType, references := range h.Node.Types.References(tenant) {
+		for eventType, references := range q.Fields(tenant) {
 			if len(reference.Named(eventType, references, q.Field)) > 0 {
 				return nil
 			}

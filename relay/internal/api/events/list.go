@@ -45,7 +45,7 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 
 	if value := p.Get("ref"); value != "" {
 		p.Err = reference.CheckValue(value)
-		f.Reference = &partitionstate.Reference{Value: value, Fields: r.Node.Types.References(r.Tenant)}
+		f.Reference = &partitionstate.Reference{Value: value, Fields: r.Node.Inbound.References(r.Node.Types, r.Tenant)}
 	}
 
 	if p.Err == nil && r.Principal.Customer != "" {

@@ -43,6 +43,7 @@ func eraseShopper(r *replicatest.Cluster, n *replicatest.Node, countOnly bool) (
 }
 
 func takeSteps(r *replicatest.Cluster, n *replicatest.Node, q partitionstate.ReferenceErasure) (events, steps int, err error) {
+	q.Fields = catalogue.New().References
 	for steps == 0 || q.Cursor != nil {
 		step, err := n.Service.Events.EraseReference(r.Context(), q)
 		if err != nil {

@@ -8,6 +8,8 @@ type ReferenceErasure struct {
 	Anywhere  bool   // see EraseAnywhere
 	CountOnly bool
 	Cursor    []uint64 // ErasureStep.Next of the step before; nil for the first step
+
+	Fields func(tenant uint32) map[string][]string // returns Reference.Fields
 }
 
 // ErasureStep is the result of one step of a ReferenceErasure.

@@ -19,11 +19,11 @@ const states = [
   ['paused', '', 'paused'],
   ['switched_off', '', 'switched off'],
   ['pending', '', 'waiting'],
+  ['cancelled', '', 'cancelled'],
   ['succeeded', 'good', 'delivered'],
   ['filtered', '', 'filtered'],
-  ['cancelled', '', 'cancelled'],
 ];
-const troubles = ['failed', 'retrying', 'on hold', 'plugin stopped', 'paused', 'switched off'];
+const troubles = ['failed', 'retrying', 'on hold', 'plugin stopped', 'paused', 'switched off', 'cancelled'];
 
 /** The state of an unfinished delivery, by the state of a webhook that sends nothing. */
 const heldBy = {
