@@ -215,27 +215,39 @@ func TestNodeStartsWithAMajorityOfTheVoters(t *testing.T) {
 
 // Every node reports a wrong clock, and a warning is logged once, also if it is the clock of the node that compares
 // them.
-func TestWrongClockIsReportedOnce(t *testing.T) {
+func TestWrongClockIsReportedOnceByEachLeader(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.Net.SetFaults(clustertest.Faults{Delay: 50 * time.Millisecond})
 		leads := r.MetaLeader()
-		warned := func() (n int) { // whichever node led the metadata group then
-			for _, name := range replicatest.NodeNames {
-				n += r.Nodes[name].Log.Times("clock is off")
-			}
-			return n
+		seen := map[string]int{}
+		newWarnings := func(node string) int {
+			before := seen[node]
+			seen[node] = r.Nodes[node].Log.Times("clock is off")
+			return seen[node] - before
 		}
+
 		time.Sleep(time.Minute)
-		if n := warned(); n > 0 {
-			t.Errorf("%d warnings, but every clock is right", n)
-		}
-		for i, off := range []time.Duration{10 * time.Minute, -3 * time.Second} {
+		for _, off := range []time.Duration{10 * time.Minute, -3 * time.Second} {
+			for _, name := range replicatest.NodeNames {
+				if n := newWarnings(name); n > 0 {
+					t.Errorf("%s has warned %d times, but every clock is right", name, n)
+				}
+			}
+
+			former := r.MetaLeader()
 			r.Nodes[leads].ClockAhead.Store(int64(off))
 			time.Sleep(time.Minute)
-			if n := warned(); n != i+1 {
-				t.Errorf("%d warnings after %d wrong clocks", n, i+1)
+
+			// A leader whose own clock is wrong may notice that just before it hands over.
+			for _, name := range replicatest.NodeNames {
+				n := newWarnings(name)
+				mustWarn := name == r.MetaLeader()
+				mayWarn := mustWarn || name == former
+				if n > 1 || n == 0 && mustWarn || n == 1 && !mayWarn {
+					t.Errorf("%s has warned %d times of a clock that is off by %v", name, n, off)
+				}
 			}
 			if got := r.Nodes[r.MetaLeader()].Service.Cluster.ClockOffsets(); len(got) != 3 || (got[leads]-off).Abs() > 200*time.Millisecond {
 				t.Errorf("the metadata leader reports %v", got)
