@@ -12,7 +12,7 @@ func TestARoundSkipsLanesThatArePausedOrMustWait(t *testing.T) {
 	d := e.leadPartition()
 	d.lane(0).addBacklogRow(1)
 	d.lane(1).addBacklogRow(1)
-	e.Quotas.Limits(1).Pause(webhooks[1].URL, time.Now().Add(time.Hour))
+	e.Quotas.Limits(1).Pause(webhooks[1], time.Now().Add(time.Hour))
 	d.writeSpills()
 	if err := d.refillLanes(); err != nil || len(d.needMaintenance) != 0 {
 		t.Errorf("the next round reads %d lanes: %v", len(d.needMaintenance), err)

@@ -286,7 +286,7 @@ func TestNewURLEndsPause(t *testing.T) {
 		l.receiver(w, "well")
 		l.keyed(w, 0, 1, "")
 		l.awaitState("evt_1", relay.Succeeded)
-		l.engine.Quotas.Limits(w.Ordinal).Pause(w.URL, time.Now().Add(time.Hour)) // Retry-After: 3600
+		l.engine.Quotas.Limits(w.Ordinal).Pause(w, time.Now().Add(time.Hour)) // Retry-After: 3600
 		l.keyed(w, 0, 1, "")
 		l.change(w.Ordinal, func(w *relay.Webhook) { w.URL = "http://127.0.0.1:2000" })
 		l.awaitState("evt_2", relay.Succeeded)
@@ -456,7 +456,7 @@ func TestOrderedRowsContinueAfterPause(t *testing.T) {
 		defer l.Close(t)
 		l.keyed(w, 0, 2, "k")
 		time.Sleep(10 * time.Second)
-		l.engine.Quotas.Limits(w.Ordinal).Pause(w.URL, l.now().Add(time.Minute))
+		l.engine.Quotas.Limits(w.Ordinal).Pause(w, l.now().Add(time.Minute))
 		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })
 		time.Sleep(time.Minute)
 		l.awaitState("evt_2", relay.Succeeded)
@@ -474,7 +474,7 @@ func TestBacklogContinuesAfterPause(t *testing.T) {
 		resumed := *w
 		resumed.Paused = false
 		s.Registry.Put(&resumed)
-		s.engine.Quotas.Limits(w.Ordinal).Pause(w.URL, s.now().Add(300*time.Millisecond))
+		s.engine.Quotas.Limits(w.Ordinal).Pause(w, s.now().Add(300*time.Millisecond))
 		return partition
 	}
 	s.restart()

@@ -72,7 +72,7 @@ func (w *worker) retryDelay(o *relay.Outcome, webhook *relay.Webhook, seed uint6
 func (ep *endpoint) pause(w *relay.Webhook, retryAfter string) time.Duration {
 	opt := &ep.engine.opt
 	wait, ok := retry.ParseRetryAfter(retryAfter, opt.Now())
-	if wait = min(wait, opt.MaxRetryAfter); !ok || wait == 0 || !ep.limits.Pause(w.URL, opt.Now().Add(wait)) {
+	if wait = min(wait, opt.MaxRetryAfter); !ok || wait == 0 || !ep.limits.Pause(w, opt.Now().Add(wait)) {
 		return 0
 	}
 	return wait

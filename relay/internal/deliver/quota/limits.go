@@ -195,13 +195,13 @@ func (l *Limits) announce(of health.Outcomes) {
 	l.notifyBorrowers(was)
 }
 
-// Pause applies a pause that a receiver asked for, and informs the other nodes. It returns false if the webhook has a
-// new URL, because the pause is for the old receiver.
-func (l *Limits) Pause(url string, until time.Time) bool {
+// Pause applies a pause that a receiver or token endpoint asked for, and informs the other nodes. It returns false if
+// their addresses have changed since the version of the webhook that the attempt has used.
+func (l *Limits) Pause(used *relay.Webhook, until time.Time) bool {
 	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if l.config.URL != url {
+	if hasMoved(used, l.config) {
 		return false
 	}
 	was := l.summary()
@@ -262,6 +262,10 @@ func (l *Limits) idle(now time.Time) bool {
 		(l.lent == nil || l.lent.idle(now))
 }
 
+func hasMoved(old, current *relay.Webhook) bool {
+	return old.URL != current.URL || tokenURL(old) != tokenURL(current)
+}
+
 func tokenURL(w *relay.Webhook) string {
 	if w.Auth == nil {
 		return ""
@@ -272,14 +276,11 @@ func tokenURL(w *relay.Webhook) string {
 // configure applies the current version of the webhook.
 func (l *Limits) configure(config *relay.Webhook) {
 	now, old, was := l.m.opt.Now(), l.config, l.summary()
-	moved := old.URL != config.URL || tokenURL(old) != tokenURL(config)
+	moved := hasMoved(old, config)
 	resumed := old.DeliveriesPaused() && !config.DeliveriesPaused()
 	l.config = config
 	if moved && old.URL != "" { // the pause was for the old receiver or token endpoint
-		l.receiver.PausedUntil = time.Time{}
-		if l.borrowed != nil {
-			l.borrowed.unreported.Pause = time.Time{}
-		}
+		l.endOldPause(now)
 	}
 	if resumed {
 		l.receiver.Concurrency.Begin(config.MaxInFlight) // deliveries that waited must not arrive all at once
@@ -293,6 +294,25 @@ func (l *Limits) configure(config *relay.Webhook) {
 	}
 	l.rate.Configure(config.RateLimit, now, ahead)
 	l.notifyBorrowers(was)
+}
+
+// changeSpreads is ample time for all nodes to apply a change of a webhook.
+const changeSpreads = time.Second
+
+// endOldPause ends the pause of a receiver or token endpoint that was replaced. An owner with borrowers waits a moment,
+// because a node that still has the old address would try it, and start the pause again.
+func (l *Limits) endOldPause(now time.Time) {
+	var end time.Time
+	if l.lent != nil {
+		end = now.Add(changeSpreads)
+	}
+	if l.receiver.PausedUntil.After(end) {
+		l.receiver.PausedUntil = end
+	}
+
+	if l.borrowed != nil {
+		l.borrowed.unreported.Pause = time.Time{}
+	}
 }
 
 // nextStart returns when the limits that depend on time allow the next attempt. A time that is not in the future means

@@ -323,7 +323,7 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 			h.probes--
 		}
 		if retryAfter > 0 {
-			q.limits.Pause(h.URL, s.now.Add(time.Duration(retryAfter)*time.Second))
+			q.limits.Pause(h.Webhook, s.now.Add(time.Duration(retryAfter)*time.Second))
 		}
 		o := &relay.Outcome{Webhook: webhook, Attempt: 1, StatusCode: status, State: relay.Succeeded}
 		if status != http.StatusOK {
