@@ -76,7 +76,8 @@ func (c *pluginTestCmd) localEvent(ctx context.Context, s *cli.Session, given []
 
 		_, builtIn := catalogue.New().Find(0, c.Event)
 		if test.Data == nil && !builtIn && relay.ValidTypeName(c.Event) {
-			if test.Data, err = exampleData(ctx, s, c.Event); err != nil {
+			test.Data, err = exampleData(ctx, s, c.Event)
+			if err != nil {
 				return nil, nil, fmt.Errorf("there is no sample of %s, so use --data: %s", c.Event, cli.Explain(err))
 			}
 		}
