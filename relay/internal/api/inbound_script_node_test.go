@@ -20,6 +20,8 @@ func TestInboundScriptNeverPassesOnWhatItHasDeleted(t *testing.T) {
 			`{events: [{data: {}}, {topic: 'a'}]}`: masked,
 			`Promise.resolve({events: [{id: 1}]})`: masked,
 			`{events: [{data: body.typo}]}`:        "events[0].data is undefined",
+			`{events: [{data: body}]}`:             masked,
+			`{events: [{get data() {}}]}`:          "events[0].data is undefined",
 			`{events: [null]}`:                     "events[0] must be an object",
 			`{body: 'ok'}`:                         "only events and response",
 			`null`:                                 "return {events: []}",

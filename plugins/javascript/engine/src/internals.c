@@ -69,8 +69,14 @@ static ALWAYS_INLINE void copy_words(uint8_t *to, Text from, size_t n) {
     for (size_t i = 0; i < n; i += 8) put_u64(to + i, get_u64(from + i));
 }
 
-// QuickJS creates a built-in function at its first use, which would be again in every call. This creates them all.
+static JSAtom events_key, data_key;
+
+// QuickJS creates a built-in function at its first use, which would be again in every call. This creates them all,
+// and the keys above.
 void create_built_ins(JSContext *ctx) {
+    events_key = JS_NewAtom(ctx, "events");
+    data_key = JS_NewAtom(ctx, "data");
+
     struct list_head *link;
     list_for_each(link, &ctx->rt->gc_obj_list) { // new objects are added at the end
         JSObject *object = list_entry(link, JSObject, header.link);
@@ -379,14 +385,7 @@ static JSValue read_string(JSContext *ctx, Text *at) {
 
 // Reads a key and its colon.
 static JSAtom read_key(JSContext *ctx, Text *at) {
-    Text start = *at + 1, end = plain_end(start);
-    JSAtom key;
-    if (*end == '"') { // JS_NewAtomLen takes other text than ASCII for Latin-1 if such an atom exists
-        key = JS_NewAtomLen(ctx, (const char *)start, end - start);
-        *at = end + 1;
-    } else {
-        key = JS_NewAtomStr(ctx, JS_VALUE_GET_STRING(read_string(ctx, at)));
-    }
+    JSAtom key = JS_NewAtomStr(ctx, JS_VALUE_GET_STRING(read_string(ctx, at)));
     if (key == JS_ATOM_NULL) out_of_memory();
     ++*at;
     return key;
@@ -414,7 +413,9 @@ static JSProperty *add_member(JSContext *ctx, JSValueConst object, JSAtom key, i
 }
 
 static no_inline JSValue read_lazy_object(JSContext *ctx, Text *at, int depth) {
-    JSShape *shape = allocated(js_new_shape_nohash(ctx, JS_VALUE_GET_OBJ(ctx->class_proto[JS_CLASS_OBJECT]), 16, 16));
+    int room = depth == 1 ? 32 : 16; // the event's data has the most members
+    JSObject *prototype = JS_VALUE_GET_OBJ(ctx->class_proto[JS_CLASS_OBJECT]);
+    JSShape *shape = allocated(js_new_shape_nohash(ctx, prototype, room, room));
     JSValue object = created(JS_NewObjectFromShape(ctx, shape, JS_CLASS_OBJECT, NULL));
     while (*(*at)++ != '}') {
         Text start = *at;
@@ -811,6 +812,26 @@ Outcome write_json(JSContext *ctx, JSValueConst value, Text *json, size_t *lengt
     *json = w.start;
     *length = w.at - w.start;
     return outcome;
+}
+
+// Returns a member of a plain object, or undefined if it has none that can be read without running anything.
+static JSValueConst stored_member(JSValueConst object, JSAtom key) {
+    if (JS_GetClassID(object) != JS_CLASS_OBJECT) return JS_UNDEFINED;
+    JSProperty *property;
+    JSShapeProperty *found = find_own_property(&property, JS_VALUE_GET_OBJ(object), key);
+    return found && !(found->flags & JS_PROP_TMASK) ? property->u.value : JS_UNDEFINED;
+}
+
+// Reports whether a result is {events: [{data}, ...]}. finish of prelude.js has nothing to add to that, but would
+// take as long as a small script.
+bool has_complete_events(JSValueConst result) {
+    JSValueConst events = stored_member(result, events_key);
+    if (JS_GetClassID(events) != JS_CLASS_ARRAY || !JS_VALUE_GET_OBJ(events)->fast_array) return false;
+
+    JSObject *list = JS_VALUE_GET_OBJ(events);
+    for (uint32_t i = 0; i < list->u.array.count; i++)
+        if (JS_IsUndefined(stored_member(list->u.array.u.values[i], data_key))) return false;
+    return true;
 }
 
 // A promise that had no handler when it was rejected. It may get one later.

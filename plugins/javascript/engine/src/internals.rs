@@ -21,6 +21,7 @@ mod c {
         pub fn read_json(ctx: *mut JSContext, json: *const u8, lazy: bool) -> JSValue;
         pub fn read_exact_number(ctx: *mut JSContext, text: *const u8) -> JSValue;
         pub fn write_json(ctx: *mut JSContext, value: JSValue, json: *mut *const u8, length: *mut usize) -> i32;
+        pub fn has_complete_events(result: JSValue) -> bool;
         pub fn big_int_to_json(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
         pub fn date_to_iso_string(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
     }
@@ -118,6 +119,11 @@ pub fn write(value: &Value, mut length: usize) -> Result<Option<&'static [u8]>> 
         c::OMITTED => Ok(None),
         _ => Err(Error::Exception),
     }
+}
+
+/// Reports whether a result lists events that all have their data.
+pub fn has_complete_events(result: &Value) -> bool {
+    unsafe { c::has_complete_events(result.as_raw()) }
 }
 
 /// Returns the value that a number has in an event. JSON.parse has checked its syntax.
