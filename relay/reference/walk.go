@@ -54,7 +54,7 @@ func (w *walker) object(at int, p progress, fn visitor) int {
 		if inside, ok := w.enter(p, w.data[at+1:quote]); ok {
 			at = w.value(start, inside, fn)
 		} else {
-			at = skip(w.data, start)
+			at = canonical.ValueEnd(w.data, start)
 		}
 		at = w.afterComma(at)
 	}
@@ -108,26 +108,4 @@ func scalar(data []byte, at int) (value []byte, end int) {
 		return nil, end
 	}
 	return data[at:end], end
-}
-
-// skip returns the end of the value of a key.
-func skip(data []byte, at int) int {
-	for depth := 0; at < len(data); at++ {
-		switch data[at] {
-		case '"':
-			at = canonical.ClosingQuote(data, at)
-		case '{', '[':
-			depth++
-		case '}', ']':
-			if depth == 0 {
-				return at
-			}
-			depth--
-		case ',':
-			if depth == 0 {
-				return at
-			}
-		}
-	}
-	return at
 }

@@ -70,7 +70,7 @@ func (r *resultReader) readObject(path string, names []string) (object, error) {
 		r.rest = r.rest[len(key)+len(`"":`):]
 		start := r.rest
 		if names[i] != "events" {
-			r.skipValue()
+			r.rest = r.rest[canonical.ValueEnd(r.rest, 0):]
 		} else if err := r.readItems(); err != nil {
 			return object{}, err
 		}
@@ -110,23 +110,4 @@ func (r *resultReader) take(c byte) bool {
 	}
 	r.rest = r.rest[1:]
 	return true
-}
-
-// skipValue moves to the comma or brace that ends a member.
-func (r *resultReader) skipValue() {
-	text := r.rest
-	depth := 0
-	for at := 0; ; at++ {
-		switch c := text[at]; {
-		case c == '"':
-			at = canonical.ClosingQuote(text, at)
-		case depth == 0 && (c == ',' || c == '}'):
-			r.rest = text[at:]
-			return
-		case c == '{', c == '[':
-			depth++
-		case c == '}', c == ']':
-			depth--
-		}
-	}
 }
