@@ -265,6 +265,14 @@ test('after an outage, the list offers longer retries and a resend', async ({
   const webhook = await node.get('/api/webhooks/' + hook);
   expect(webhook).toMatchObject({max_retries: 10, retry: {initial_delay_ms: 5000}});
   await page.locator('[data-outage]').getByRole('button', {name: 'Resend'}).click();
+
+  // The outage starts at the first failure, which is too late as the time of an event.
+  await page.getByRole('dialog').getByRole('combobox').first().selectOption('Failed and skipped');
+  await expect(page.getByText('Choose a start date.')).toBeVisible();
+  await expect(page.getByRole('dialog').getByLabel('From', {exact: true})).toHaveValue('');
+  await page.keyboard.press('Escape');
+
+  await page.locator('[data-outage]').getByRole('button', {name: 'Resend'}).click();
   await confirmResend(page, '3 events');
   await expect(page.locator('[data-outage]')).toHaveCount(0);
   await expect.poll(() => delivered).toBe(3);

@@ -98,7 +98,7 @@ export function localTime(time) {
  */
 export function TimeRange({params, onChange, forCharts = false, required = forCharts}) {
   const [isOpen, setIsOpen] = useState(false); // a time that is being typed is empty for a moment
-  const isCustom = Boolean(isOpen || params.since || params.until);
+  const isCustom = Boolean(isOpen || params.range === 'custom' || params.since || params.until);
   const select = range => {
     setIsOpen(range === 'custom');
     if (range !== 'custom') return onChange({range, since: '', until: ''});

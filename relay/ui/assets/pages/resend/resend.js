@@ -135,7 +135,12 @@ function useDryRun(request) {
 function Choose({id, selection, onStart}) {
   const [form, setForm] = useState({only: '', event: '', per_second: '', ...selection});
   const change = values => setForm(now => ({...now, ...values}));
-  const changeScope = only => change({only, range: form.range || (only ? '' : defaultRange)});
+  const changeScope = only => {
+    // An event can be days older than its failure, so the same start would leave out the failed events.
+    const startsAtFailure = selection.only && form.since && form.since === selection.since;
+    if (!only && startsAtFailure) change({only, range: 'custom', since: ''});
+    else change({only, range: form.range || (only ? '' : defaultRange)});
+  };
   const request = requestOf(id, form);
   const {data: found, warnings, error} = useDryRun(request);
 
