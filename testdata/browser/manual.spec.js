@@ -21,3 +21,14 @@ test('a search leads from any page to a section', {tag: '@screenshots'}, async (
   await expect(page).toHaveURL('/docs/receiving#changing-the-secret');
   await expect(page.getByRole('heading', {name: 'Changing the secret'})).toBeInViewport();
 });
+
+test('no column of a wide table is out of sight', async ({page}) => {
+  for (const size of [phone, desktop]) {
+    await page.setViewportSize(size);
+    await page.goto('/docs/configuration');
+    const hidden = await page
+      .locator('table')
+      .evaluateAll(all => all.map(t => t.scrollWidth - t.clientWidth));
+    expect(Math.max(...hidden)).toBe(0);
+  }
+});

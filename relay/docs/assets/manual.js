@@ -17,3 +17,12 @@ if (navigator.clipboard) {
 // Shows the page's entry in a navigation that is longer than the window.
 const list = document.querySelector('header'), current = list.querySelector('[aria-current]');
 if (current) list.scrollTop = current.offsetTop - list.clientHeight / 2;
+// Lets a phone show each row of a wide table as a block, so that no column is out of sight.
+for (const table of document.querySelectorAll('table')) {
+  if (table.scrollWidth <= table.clientWidth) continue;
+  for (const cell of table.querySelectorAll('td')) {
+    const label = table.rows[0].cells[cell.cellIndex].textContent;
+    if (label) cell.dataset.label = label;
+  }
+  table.classList.add('stacked');
+}
