@@ -31,7 +31,7 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,dead" default:"" placeholder:"STATUS" help:"Only events with a delivery that is delivered, waiting, failed or skipped."`
+	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,dead" default:"" placeholder:"STATUS" help:"Only events with a delivery that is delivered, waiting, failed or skipped. A filter or a webhook that is off creates no delivery: see events get."`
 	Webhook  string       `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
 	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`

@@ -26,7 +26,8 @@ type webhookResendCmd struct {
 // Help says what a resend selects.
 func (webhookResendCmd) Help() string {
 	return "The time range is when the events were published. The command first shows how many it will send. " +
-		"The webhook's current filter and plugins apply. Waiting and dismissed deliveries are left out."
+		"The webhook's current filter and plugins apply. Waiting and dismissed deliveries are left out. " +
+		"Events from before the webhook was created count as skipped."
 }
 
 // Run resends events.
