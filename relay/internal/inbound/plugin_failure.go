@@ -32,7 +32,7 @@ func failureOf(out *relay.ChainResult) *PluginError {
 
 	switch step, class := out.Steps[0], errorClass.FindString(out.StopReason); {
 	case step.Crashed:
-		e.Summary = "crashed, or exceeded its fuel or memory"
+		e.Summary = "crashed, or exceeded its limit of work or memory"
 	case step.NodeFailed:
 		e.Summary = "could not be run on the node"
 		e.Temporary = true
