@@ -156,6 +156,18 @@ func TestEachAgreesWithADecoder(t *testing.T) {
 	}
 }
 
+func TestPreferredFollowsTheOrderOfTheFields(t *testing.T) {
+	for data, want := range map[string]string{
+		`{"id":1,"order":[{"id":2},{"id":3}],"order_id":4}`: "2",
+		`{"order_id":null,"id":"a"}`:                        "a",
+		`{"name":"a"}`:                                      "",
+	} {
+		if got := Preferred([]string{"order_id", "id"}, []byte(data)); string(got) != want {
+			t.Errorf("Preferred in %s = %q, want %q", data, got, want)
+		}
+	}
+}
+
 func FuzzEach(f *testing.F) {
 	f.Add([]byte(`{"c":{"a":"\\\"}"},"a":[1,{"b":"x@Y"}],"a_b":null}`))
 	f.Fuzz(compareWithDecoder)

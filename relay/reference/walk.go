@@ -13,6 +13,24 @@ func Each(fields []string, data []byte, fn func(field int, value []byte)) {
 	w.value(0, progress{}, fn)
 }
 
+// Preferred returns a value of the first of the fields that has one, like Each, or nil. It reads no further than to a
+// value of fields[0].
+func Preferred(fields []string, data []byte) (found []byte) {
+	if len(fields) == 0 {
+		return nil
+	}
+
+	best := len(fields)
+	w := walker{fields: fields[:min(len(fields), maxWalked)], data: data, untilFirstField: true}
+	w.value(0, progress{}, func(field int, value []byte) {
+		if field < best {
+			best = field
+			found = value
+		}
+	})
+	return found
+}
+
 // progress says for each field how many of its bytes the path to a value has matched, with the separator after them.
 type progress [maxWalked]int16
 
@@ -21,8 +39,9 @@ const offPath = -1
 
 // walker reads canonical JSON, which has no spaces. Its methods take the offset of a value and return its end.
 type walker struct {
-	fields []string
-	data   []byte
+	fields          []string
+	data            []byte
+	untilFirstField bool
 }
 
 // visitor is not a field of walker, because it would then escape to the heap with all that it captures.
@@ -42,6 +61,9 @@ func (w *walker) value(at int, p progress, fn visitor) int {
 	for i, field := range w.fields {
 		if len(value) > 0 && int(p[i]) > len(field) {
 			fn(i, value)
+			if i == 0 && w.untilFirstField {
+				return len(w.data)
+			}
 		}
 	}
 	return end

@@ -24,6 +24,7 @@ var shopifyKeys = keyTable{fields: map[string][]string{
 	"draft_orders":        {"id"}, // order_id is set only at the end
 	"fulfillment_orders":  {"fulfillment_order.id", "original_fulfillment_order.id"},
 	"inventory_levels":    {"inventory_item_id"},
+	"orders":              {"id", "order_id", "admin_graphql_api_id"}, // id is at the start of a long text
 	"orders.edited":       {"order_edit.order_id"},
 	"product_listings":    {"product_listing.product_id"},
 	"":                    {"order_id", "id", "admin_graphql_api_id", "customer_id", "customerId"},
@@ -67,17 +68,8 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 func (v *Verified) providerKey(topic string, data []byte) string {
 	table := v.endpoint.provider.keys
 	topic = strings.ReplaceAll(topic, "/", ".")
-	fields := fieldsOfTopic(table.fields, topic)
 
-	var id []byte
-	best := len(fields)
-	reference.Each(fields, data, func(field int, value []byte) {
-		if field < best {
-			best = field
-			id = value
-		}
-	})
-
+	id := reference.Preferred(fieldsOfTopic(table.fields, topic), data)
 	if bytes.HasPrefix(id, []byte("gid://shopify/")) { // other topics have only the number at its end
 		id = id[bytes.LastIndexByte(id, '/')+1:]
 	}
