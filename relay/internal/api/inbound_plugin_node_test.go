@@ -70,6 +70,10 @@ func TestInboundPluginRunsOnlyForVerifiedRequests(t *testing.T) {
 		n := servertest.Start(t)
 		shop := addShopWithScript(t, n, `export default ({query}) => ({response: {body: query.challenge}})`)
 		path := "/in/" + shop.ID + "?challenge=%3Chtml%3E&token="
+		plugin := func() string {
+			<-time.After(2 * time.Second) // the numbers of other nodes may be a second old
+			return n.Must(t, 200, "GET", "/api/plugins/way-in", "").Raw
+		}
 
 		shop.Send(t, 401, shopOrder, signedOrder("wrong", "1")...)
 		for method, token := range map[string]string{
@@ -79,11 +83,11 @@ func TestInboundPluginRunsOnlyForVerifiedRequests(t *testing.T) {
 				t.Errorf("%s got %d", method, response.StatusCode)
 			}
 		}
-		wantParts(t, n.Must(t, 200, "GET", "/api/plugins/way-in", "").Raw, `"stats":{"calls":0,`)
+		wantParts(t, plugin(), `"stats":{"calls":0,`)
 
 		response, body := n.Fetch(t, "GET", path+servertest.ShopSecret, "")
 		wantParts(t, fmt.Sprint(response.Status, response.Header, body), "200 OK", "text/plain", "nosniff", "sandbox", "]<html>")
-		wantParts(t, n.Must(t, 200, "GET", "/api/plugins/way-in", "").Raw, `"stats":{"calls":1,`)
+		wantParts(t, plugin(), `"stats":{"calls":1,`)
 		wantParts(t, n.Must(t, 200, "GET", "/api/events", "").Raw, `"data":[]`)
 	})
 }
@@ -108,7 +112,8 @@ func TestInboundPluginThatFailsLeavesATraceWithoutTheBody(t *testing.T) {
 		}
 		sendToShop(t, shop, "orders/create", "good", shopOrder)
 
-		wantParts(t, fmt.Sprint(shopRequests(t, n)), "plugin_failed", "way-in@1 threw TypeError in line 3", "fuel", "!ada@")
+		wantParts(t, fmt.Sprint(shopRequests(t, n)),
+			"plugin_failed", "way-in@1 threw TypeError in line 3", "limit of work", "!ada@")
 		<-time.After(time.Minute)
 		wantParts(t, string(alerts.Wait(t, 1)[0].Body), "4 events were refused", "Correct the plugin")
 		wantParts(t, n.Log(), "inbound endpoint shop", "way-in@1 threw TypeError", "!ada@")
