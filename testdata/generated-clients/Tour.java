@@ -29,7 +29,7 @@ public class Tour {
         var types = new EventTypesApi(client);
         var webhooks = new WebhooksApi(client);
 
-        Webhook webhook = webhooks.listWebhooks(null, null, null, null, null, null, null, null, null, null, null)
+        Webhook webhook = webhooks.listWebhooks(null, null, null, null, null, null, null, null, null, null, null, null)
                 .getData().get(0);
         String id = webhook.getId().toString();
         check(webhook.getStatus().equals("new_value"), "an unknown status");

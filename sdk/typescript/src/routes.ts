@@ -1278,12 +1278,12 @@ export interface ListWebhooksQuery {
    * `disabled`, and `on_hold` means `breaker_open`.
    */
   status?: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open' | 'problem' | 'switched_off' | 'on_hold';
-  /** Only webhooks whose `state` has this summary. */
-  summary?: StateSummary;
   /** Only webhooks whose `state` has this name. */
   state?: StateName;
   /** Only webhooks of this customer. */
   customer?: string;
+  /** Only webhooks whose `state` has this summary. */
+  summary?: StateSummary;
 }
 
 export interface LostPartition {

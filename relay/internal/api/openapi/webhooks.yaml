@@ -10,9 +10,9 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
         - {name: text, in: query, description: "Search in name, URL, description, customer and event types (ignoring case), or an exact id. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: orders}
         - {name: status, in: query, description: "Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. `switched_off` means `disabled`, and `on_hold` means `breaker_open`.", schema: {enum: [active, paused, disabled, failing, breaker_open, problem, switched_off, on_hold]}}
-        - {name: summary, in: query, description: "Only webhooks whose `state` has this summary.", schema: {$ref: '#/components/schemas/StateSummary'}}
         - {name: state, in: query, description: "Only webhooks whose `state` has this name.", schema: {$ref: '#/components/schemas/StateName'}}
         - {name: customer, in: query, description: Only webhooks of this customer., schema: {$ref: '#/components/schemas/Customer'}}
+        - {name: summary, in: query, description: "Only webhooks whose `state` has this summary.", schema: {$ref: '#/components/schemas/StateSummary'}}
       responses:
         "200":
           description: One page of the list.

@@ -1300,12 +1300,12 @@ class ListWebhooksQuery(TypedDict):
     """Only webhooks with this status; `problem` selects those that `GET /api/problems` lists. `switched_off` means
     `disabled`, and `on_hold` means `breaker_open`.
     """
-    summary: NotRequired[StateSummary]
-    """Only webhooks whose `state` has this summary."""
     state: NotRequired[StateName]
     """Only webhooks whose `state` has this name."""
     customer: NotRequired[str]
     """Only webhooks of this customer."""
+    summary: NotRequired[StateSummary]
+    """Only webhooks whose `state` has this summary."""
 
 
 class LostPartition(TypedDict):
