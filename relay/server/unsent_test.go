@@ -226,3 +226,34 @@ func TestResendOfMissingEventsSendsDroppedOnesOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestListHasUnsentEventsUntilTheyAreResent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, "")
+		n.PublishOrder(t) // is not skipped by webhooks that don't exist yet
+		<-time.After(time.Second)
+		r, id := withUnsentOrder(t, n)
+
+		wantSummaries := func(want ...string) {
+			t.Helper()
+			for i, webhook := range r.webhooks {
+				var got []string
+				for _, summary := range []string{"delivered", "waiting", "failed", "skipped"} {
+					var events []struct{ ID string }
+					r.Must(t, 200, "GET", "/api/events?summary="+summary+"&webhook_id="+webhook, "").Into(t, &events)
+					for _, e := range events {
+						got = append(got, e.ID, summary)
+					}
+				}
+				if !slices.Equal(got, []string{id, want[i]}) {
+					t.Errorf("webhook %d has %v, want %s %s", i, got, id, want[i])
+				}
+			}
+		}
+
+		wantSummaries("failed", "failed", "skipped")
+		r.wantSendable(1)
+		wantSummaries("delivered", "delivered", "delivered")
+	})
+}

@@ -110,6 +110,8 @@ type Event struct {
 	Channels    []string  `json:"channels"`
 	Customer    string    `json:"customer"`
 	Matched     int       `json:"matched"` // number of webhooks that get the event
+	// FailedFilters is the number of webhooks that lack the event because their filter failed.
+	FailedFilters int `json:"failed_filters"`
 	// TraceParent has the event's trace (W3C Trace Context), or is empty.
 	TraceParent string `json:"traceparent"`
 	// Deliveries has all deliveries in GetEvent, the first ones in a list, and none in a stream.
@@ -144,6 +146,7 @@ type Delivery struct {
 	WebhookID     string    `json:"webhook_id"`
 	Status        string    `json:"status"` // pending retrying succeeded dead filtered cancelled
 	Dismissed     bool      `json:"dismissed"`
+	PluginFailed  bool      `json:"plugin_failed"` // it is filtered because a plugin had an error
 	Attempts      int       `json:"attempts"`
 	NextAttemptAt time.Time `json:"next_attempt_at"`
 	ResponseCode  int       `json:"response_code"` // of the last attempt; 0 without a response
@@ -174,6 +177,9 @@ type EventFilter struct {
 	Text         string
 	Since, Until time.Time
 	Limit        int // maximum number of results; 0: no limit
+	// Summary is delivered, waiting, failed or skipped. It replaces Status, and also finds events without a delivery.
+	// Servers up to 0.4.0 refuse it with an Error whose Field is summary.
+	Summary string
 }
 
 // ListEvents lists accepted events, newest first. FindEvents searches them by a reference.
@@ -183,7 +189,7 @@ func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event
 
 func (f EventFilter) query() url.Values {
 	return filters("event", f.Event, "status", wireStatus(f.Status), "webhook_id", f.WebhookID, "customer", f.Customer,
-		"text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
+		"summary", f.Summary, "text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
 }
 
 // GetEvent returns an event and all its deliveries. orderingKey selects one of several events with the same id; ""

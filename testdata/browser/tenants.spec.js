@@ -92,6 +92,17 @@ test('a bookmark with store and dead opens the same view as tenant and failed', 
   }
 });
 
+test('failed events are listed by a node that knows no summary', async ({page}) => {
+  const refusal = {success: false, error: {code: 'invalid', field: 'summary', message: 'unknown parameter'}};
+  await page.route(/summary=/, route => route.fulfill({status: 400, json: refusal}));
+
+  await Promise.all([
+    page.waitForResponse(/\/api\/events\?status=dead/),
+    page.goto('/webhooks/events?status=failed'),
+  ]);
+  await expect(page.getByText('No events match')).toBeVisible();
+});
+
 test('a customer is found, with its webhooks, events and portal links', async ({page, node}) => {
   await node.addWebhook({name: 'Own'});
   await page.goto('/webhooks/customers/cus_3');

@@ -240,7 +240,7 @@ func routes(opt *Options, s *resources) []route {
 		{method: "GET", path: "/api/events", handler: on(s.events, events.Handler.List),
 			role: read, customer: true,
 			query: append(paged, "event", "event_id", "since", "until", "status", "webhook_id", "customer", "text",
-				"ref")},
+				"ref", "summary")},
 		{method: "POST", path: "/api/events/batch", handler: on(s.publishing, publishing.Handler.PublishBatch),
 			role: send, body: web.BatchBody, types: asBatch, keyIsEventID: true},
 		{method: "GET", path: "/api/events/stream", handler: on(s.live, live.Handler.Subscribe),

@@ -392,6 +392,8 @@ export interface Delivery {
   status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
   /** Present if the delivery has failed and was dismissed. */
   dismissed?: true;
+  /** Present if the status is `filtered` because a plugin had an error. */
+  plugin_failed?: true;
   attempts: number;
   next_attempt_at: string | null;
   /** The HTTP status of the last attempt; null if there was no response. */
@@ -579,6 +581,8 @@ export interface Event {
    * event returns all.
    */
   matched: number;
+  /** The number of webhooks that lack the event because their filter failed. Only if there are any. */
+  failed_filters?: number;
   /** The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one. */
   traceparent?: string;
   ordering_key: string | null;
@@ -1174,6 +1178,12 @@ export interface ListEventsQuery {
    * Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.
    */
   text?: string;
+  /**
+   * What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors of
+   * filters and plugins until they are dismissed. `skipped` includes events that went to no webhook, or with
+   * `webhook_id` those of its types that it left out.
+   */
+  summary?: 'delivered' | 'waiting' | 'failed' | 'skipped';
 }
 
 export interface ListExpiriesQuery {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -23,6 +24,19 @@ func DeliveryStatus(status string, runs ...client.PluginRun) string {
 		return "failed"
 	}
 	return cmp.Or(deliveryWords[status], status)
+}
+
+// FailureReason returns the error of an attempt in words, with all its details. It returns "" for no error.
+func FailureReason(responseCode int, err string) string {
+	if err == "" {
+		return ""
+	}
+
+	reason := relay.DescribeFailure(responseCode, err)
+	if details := relay.ParseAttemptError(err).Explanation(); !strings.Contains(reason, details) {
+		reason += " (" + details + ")"
+	}
+	return StripControl(reason)
 }
 
 // olderStates has the summaries for nodes that send only the name of a state, or only a status.

@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,8 +33,8 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,dead" default:"" placeholder:"STATUS" help:"Only events with a delivery that is delivered, waiting, failed or skipped. A filter or a webhook that is off creates no delivery: see events get."`
-	Webhook  string       `placeholder:"NAME|ID" help:"Only events sent to this webhook."`
+	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,dead" default:"" placeholder:"STATUS" help:"Only events that are delivered, waiting, failed or skipped. With --webhook: at that webhook."`
+	Webhook  string       `placeholder:"NAME|ID" help:"Only events for this webhook."`
 	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
 	Text     string       `placeholder:"TEXT" help:"Only events whose data contains this text, or whose id or ordering key it is, ignoring case."`
@@ -48,21 +50,42 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	events := findByStatus(c.Status, func(status string) eventList { return c.find(ctx, s, webhook, status) })
+	f := client.EventFilter{
+		Event: c.Event, Status: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,
+		Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
+	}
+	if status, isSummary := nearestStatus[c.Status]; isSummary {
+		f.Summary = c.Status
+		f.Status = status
+	}
+
+	err = c.print(s, c.find(ctx, s, f))
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Field == "summary" {
+		if f.Summary == "waiting" || f.Summary == "skipped" {
+			s.Warn("this node is older than 0.5.0, so the list has only deliveries that are " + f.Status)
+		}
+		f.Summary = ""
+		return c.print(s, c.find(ctx, s, f))
+	}
+	return err
+}
+
+func (c *eventListCmd) print(s *cli.Session, events iter.Seq2[*client.Event, error]) error {
 	return cli.PrintList(s, events, c.Limit, func(e *client.Event) client.Answer { return e.Answer },
 		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES", "REFERENCES"}, func(e *client.Event) []string {
 			return []string{
-				cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e.Deliveries),
+				cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e),
 				cli.OrDash(cli.References(e.References)),
 			}
 		})
 }
 
-func (c *eventListCmd) find(ctx context.Context, s *cli.Session, webhookID, status string) eventList {
-	f := client.EventFilter{
-		Event: c.Event, Status: status, WebhookID: webhookID, Customer: c.Customer, Text: c.Text,
-		Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
-	}
+// nearestStatus has a status for each summary, for nodes of 0.4.0.
+var nearestStatus = map[string]string{
+	"delivered": "succeeded", "waiting": "pending", "failed": "failed", "skipped": "filtered",
+}
+
+func (c *eventListCmd) find(ctx context.Context, s *cli.Session, f client.EventFilter) iter.Seq2[*client.Event, error] {
 	if c.Ref == "" {
 		return s.ListEvents(ctx, f)
 	}
@@ -75,13 +98,23 @@ func (c *eventListCmd) find(ctx context.Context, s *cli.Session, webhookID, stat
 	})
 }
 
-// countByStatus counts deliveries by status.
-func countByStatus(deliveries []client.Delivery) string {
+// countByStatus counts what became of an event at its webhooks.
+func countByStatus(e *client.Event) string {
 	by := map[string]int{}
-	for _, d := range deliveries {
-		by[cli.DeliveryStatus(d.Status)]++
+	if e.FailedFilters > 0 {
+		by["failed"] = e.FailedFilters
 	}
-	return cli.OrDash(joinCounts(by))
+	for _, d := range e.Deliveries {
+		by[statusOf(&d)]++
+	}
+	return cmp.Or(joinCounts(by), "skipped")
+}
+
+func statusOf(d *client.Delivery) string {
+	if d.PluginFailed {
+		return "failed"
+	}
+	return cli.DeliveryStatus(d.Status, d.Plugins...)
 }
 
 // joinCounts returns a text such as "1 failed, 2 waiting".
@@ -137,7 +170,7 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
 	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
 	for _, d := range deliveries {
-		status := cli.DeliveryStatus(d.Status, d.Plugins...) + cli.Unless(!d.Dismissed, ", dismissed")
+		status := statusOf(&d) + cli.Unless(!d.Dismissed, ", dismissed")
 		t.Row(d.ID, d.WebhookID, status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
 	}
 	_ = t.Flush() // w is a buffer
@@ -178,12 +211,14 @@ func reasonOf(d *client.Delivery) string {
 	case d.Status == "filtered" && len(d.Plugins) > 0:
 		last := d.Plugins[len(d.Plugins)-1]
 		return "plugin " + last.Name + ": " + cli.StripControl(cmp.Or(last.Reason, "left the event out"))
+	case d.PluginFailed:
+		return "a plugin had an error"
 	case d.Status == "filtered" && d.Error == "":
 		return "a plugin left the event out"
 	case d.ResponseExcerpt != "" && d.Error != "":
-		return cli.StripControl(d.Error + ": " + d.ResponseExcerpt)
+		return cli.FailureReason(d.ResponseCode, d.Error) + ": " + cli.StripControl(d.ResponseExcerpt)
 	}
-	return cli.StripControl(d.Error)
+	return cli.FailureReason(d.ResponseCode, d.Error)
 }
 
 // webhookNames returns the names of the deliveries' webhooks by id. It leaves out deleted

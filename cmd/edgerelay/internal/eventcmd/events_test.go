@@ -136,7 +136,7 @@ func TestEventSaysWhyItsDeliveriesWait(t *testing.T) {
 		if w := rows[paused.ID].Waiting; w == nil || w.Reason != "paused" {
 			t.Errorf("paused: %+v", w)
 		}
-		clitest.Run(t, n.URL, "events", "get", id).Want(t, 0, "The last attempt failed with HTTP 401. Next attempt at", "status_500: duplicate key", "The webhook is paused")
+		clitest.Run(t, n.URL, "events", "get", id).Want(t, 0, "The last attempt failed with HTTP 401. Next attempt at", "HTTP 500: duplicate key", "The webhook is paused")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+refuses.ID, `{"is_active":false}`)
 		if w := deliveriesOf(t, n, id)[refuses.ID].Waiting; w == nil || w.Reason != "inactive" {
 			t.Errorf("switched off: %+v", w)

@@ -1,11 +1,11 @@
 package eventcmd_test
 
 import (
-	"fmt"
+	"io"
 	"net/http"
-	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
@@ -13,27 +13,57 @@ import (
 )
 
 func TestListFindsEventsByTheStatusThatItPrints(t *testing.T) {
-	seconds := map[string][]int{
-		"pending": {8, 5, 3}, "retrying": {9, 5, 4, 1}, "filtered": {2}, "cancelled": {6}, "succeeded": {7},
-	}
-	node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		status := r.URL.Query().Get("status")
-		var events []string
-		for _, n := range seconds[status] {
-			events = append(events, fmt.Sprintf(
-				`{"id":"e%d","accepted_at":"2025-01-16T10:30:0%[1]dZ","deliveries":[{"status":%q}]}`, n, status))
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "probe", "probe")
+		good := servertest.Receive(t, servertest.OK).URL
+		bad := servertest.Receive(t, func(*http.Request) int { return 500 }).URL
+
+		const returns = `,"plugins":[{"name":"probe","on_error":"drop","config":{"do":"return","code":`
+		for _, c := range []struct{ id, url, settings, want string }{
+			{"arrives", good, "", "delivered"},
+			{"paused", good, `,"paused":true`, "waiting"},
+			{"retried", bad, `,"max_retries":10`, "waiting"},
+			{"given-up", bad, `,"max_retries":1`, "failed"},
+			{"filter-error", good, `,"filter":"data.absent > 1"`, "failed"},
+			{"plugin-error", good, returns + `3}}]`, "failed"},
+			{"by-filter", good, `,"filter":"has(data.absent)"`, "skipped"},
+			{"by-plugin", good, returns + `2}}]`, "skipped"},
+			{"while-off", good, `,"is_active":false`, "skipped"},
+		} {
+			w := n.Subscribe(t, c.url, `,"channels":["`+c.id+`"]`+c.settings)
+			<-time.After(time.Second)
+			n.Must(t, 202, "POST", "/api/events", `{"id":"`+c.id+`","channels":["`+c.id+`"],"event":"order.created","data":{}}`)
+			<-time.After(3 * time.Second)
+
+			for _, status := range []string{"delivered", "waiting", "failed", "skipped"} {
+				for _, flag := range []string{"--limit=0", "--webhook=" + w.ID, "--text=" + c.id} {
+					var out strings.Builder
+					terminal := &cli.Terminal{Out: &out, Err: &out}
+					clitest.Execute(t.Context(), n.URL, terminal, "events", "list", "--status", status, flag)
+
+					_, rest, isListed := strings.Cut(out.String(), c.id)
+					row, _, _ := strings.Cut(rest, "\n")
+					if isListed != (status == c.want) || isListed && !strings.Contains(row, status) {
+						t.Errorf("%s, --status %s %s:\n%s", c.id, status, flag, &out)
+					}
+				}
+			}
 		}
+	})
+}
+
+func TestListAsksAnOlderNodeForAStatus(t *testing.T) {
+	node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprintf(w, `{"success":true,"data":[%s]}`, strings.Join(events, ","))
+		if r.URL.Query().Has("summary") {
+			w.WriteHeader(400)
+			io.WriteString(w, `{"success":false,"error":{"code":"invalid","field":"summary","message":"unknown"}}`)
+			return
+		}
+		io.WriteString(w, `{"success":true,"data":[{"id":"is-`+r.URL.Query().Get("status")+`"}]}`)
 	}))
 
-	for status, want := range map[string]string{"waiting": "e9 e8 e5 e4 e3 e1", "skipped": "e6 e2", "delivered": "e7"} {
-		var out strings.Builder
-		clitest.Execute(t.Context(), node.URL, &cli.Terminal{Out: &out, Err: &out}, "events", "list", "--status", status)
-
-		ids := regexp.MustCompile(`e\d`).FindAllString(out.String(), -1)
-		if strings.Join(ids, " ") != want || strings.Count(out.String(), "1 "+status) != len(ids) {
-			t.Errorf("--status %s:\n%s", status, &out)
-		}
-	}
+	clitest.Run(t, node.URL, "events", "list", "--status", "failed").Want(t, 0, "is-dead")
+	clitest.Run(t, node.URL, "events", "list", "--status", "waiting").Want(t, 0, "is-pending", "older than 0.5.0")
 }

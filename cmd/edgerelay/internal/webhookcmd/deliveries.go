@@ -45,7 +45,7 @@ func (c *webhookTestCmd) Run(ctx context.Context, s *cli.Session) error {
 		}
 	})
 	if err == nil && a.Status == "failed" {
-		err = errors.New("the test delivery failed: " + cli.StripControl(a.Error))
+		err = errors.New("the test delivery failed: " + cli.FailureReason(a.ResponseCode, a.Error))
 	}
 	return err
 }

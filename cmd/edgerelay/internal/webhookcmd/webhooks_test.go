@@ -36,7 +36,7 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		}
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--active").Want(t, 0, "status", "active")
 		clitest.Run(t, n.URL, "webhooks", "test", w.ID).Want(t, 0, "order.created", "delivered 200")
-		clitest.Run(t, n.URL, "webhooks", "test", w.ID, "--event", "order.cancelled").Want(t, 1, "the test delivery failed: status_500")
+		clitest.Run(t, n.URL, "webhooks", "test", w.ID, "--event", "order.cancelled").Want(t, 1, "the test delivery failed: HTTP 500")
 		clitest.Run(t, n.URL, "publish", "order.cancelled", "--data", `{"order_id":"A-1","customer_id":7}`).Want(t, 0, "matched 1")
 		servertest.Eventually(t, "the dead letter", func() bool {
 			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "failures", w.ID).Want(t, 0).Out, "fail_")

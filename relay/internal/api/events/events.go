@@ -79,15 +79,17 @@ type HeadJSON struct {
 	ErasedAt    any               `json:"erased_at,omitempty"`
 	Matched     int               `json:"matched"`
 	TraceParent string            `json:"traceparent,omitempty"`
+
+	FailedFilters int `json:"failed_filters,omitempty"`
 }
 
 // NewHeadJSON returns the JSON of an event that has matched some webhooks.
-func NewHeadJSON(types *catalogue.Types, e *relay.Event, matched int) HeadJSON {
+func NewHeadJSON(types *catalogue.Types, webhooks *registry.Registry, e *relay.Event, matched int) HeadJSON {
 	s := HeadJSON{
 		ID: e.ID, Event: e.Type, CreatedAt: relay.FormatTime(e.CreatedAt), AcceptedAt: web.TimeOfMS(e.AcceptedAt),
 		Data: e.Data, OrderingKey: web.OrNull(e.OrderingKey), Channels: web.OrEmpty(e.Channels),
 		Customer: web.OrNull(e.Customer), ErasedAt: web.TimeOfMS(e.ErasedAt), Matched: matched,
-		References: types.Summary(e),
+		References: types.Summary(e), FailedFilters: len(failedFilters(webhooks, e)),
 	}
 	if e.Trace != nil {
 		s.TraceParent = string(e.Trace.AppendParent(nil))
@@ -113,6 +115,7 @@ type deliveryJSON struct {
 	WebhookID     string `json:"webhook_id"`
 	Status        string `json:"status"`
 	Dismissed     bool   `json:"dismissed,omitempty"`
+	PluginFailed  bool   `json:"plugin_failed,omitempty"`
 	Attempts      int    `json:"attempts"`
 	NextAttemptAt any    `json:"next_attempt_at"`
 	ResponseCode  *int   `json:"response_code"` // of the last attempt
@@ -130,7 +133,7 @@ func (h Handler) Get() error {
 		return err
 	}
 
-	s, err := h.newJSON(NewHeadJSON(h.Node.Types, f.Event, len(f.Deliveries)), f.Event, f.Deliveries)
+	s, err := h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, f.Event, len(f.Deliveries)), f.Event, f.Deliveries)
 	if err != nil {
 		return err
 	}
@@ -178,6 +181,7 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
 		Status:        displayState(h.Node.Registry, d).String(),
 		Dismissed:     d.Dismissed,
+		PluginFailed:  d.Drop.Cause == partitionstate.DropAfterError,
 		Attempts:      d.Attempts,
 		NextAttemptAt: web.TimeOfMS(d.NextAt),
 		ResponseCode:  web.OrNull(d.StatusCode),

@@ -28,6 +28,7 @@ const shownDeliveries = 100
 func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
 	f.Search = partitionstate.Search{Store: r.Tenant, Budget: eventBudget}
+	f.Summary = p.Choice("summary", summaryDelivered, summaryWaiting, summaryFailed, summarySkipped)
 	f.Status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.Status) // an index finds these deliveries
 	f.WithRow = f.Open && f.Status != "pending"
@@ -98,6 +99,9 @@ func (h Handler) List() error {
 	if err != nil {
 		return err
 	}
+	if f.Summary != "" {
+		h.planSummary(&f)
+	}
 
 	lookups := maxCodeLookups
 	list := web.PagedList[listed, listedKey, listedEvent]{
@@ -145,5 +149,5 @@ func (h Handler) newListedJSON(l *listed, loaded listedEvent) (any, error) {
 	for i, d := range l.Deliveries {
 		l.Deliveries[i].StatusCode = cmp.Or(d.StatusCode, loaded.Codes[d.Webhook])
 	}
-	return h.newJSON(NewHeadJSON(h.Node.Types, shown, l.Matched), e, l.Deliveries)
+	return h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, shown, l.Matched), e, l.Deliveries)
 }

@@ -17,13 +17,19 @@ type eventFilter struct {
 	Window web.Window
 	Status string
 	Viewer string // the customer who has sent the request; "": the tenant
+
+	Summary   string // replaces Status
+	SummaryAt uint32 // the webhook whose summary counts; 0: any
 }
 
 func (f *eventFilter) isSearch() bool { return f.Text != "" || f.Reference != nil || f.Viewer != "" }
 
 // passes reports whether one of an event's deliveries has the requested status. If a webhook is requested, only its
 // delivery counts.
-func (f *eventFilter) passes(webhooks *registry.Registry, deliveries []partitionstate.Delivery) bool {
+func (f *eventFilter) passes(webhooks *registry.Registry, e *relay.Event, deliveries []partitionstate.Delivery) bool {
+	if f.Summary != "" {
+		return f.hasSummary(webhooks, e, deliveries)
+	}
 	if f.Status == "" {
 		return f.Viewer == "" || len(deliveries) > 0
 	}
@@ -54,7 +60,7 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 		if f.Viewer != "" {
 			all = customerDeliveries(s.Registry(), f.Viewer, e, all)
 		}
-		if f.passes(s.Registry(), all) {
+		if f.passes(s.Registry(), e, all) {
 			page.Rows = append(page.Rows, listed{e.Sequence, e.AcceptedAt, len(all), all[:min(len(all), shownDeliveries)]})
 		}
 		return true

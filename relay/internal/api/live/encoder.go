@@ -24,7 +24,7 @@ type Encoder struct {
 
 // Event appends the JSON of an accepted event.
 func (se Encoder) Event(dst []byte, e *relay.Event) ([]byte, error) {
-	s := events.NewHeadJSON(se.Types, e, len(e.Targets))
+	s := events.NewHeadJSON(se.Types, se.Registry, e, len(e.Targets))
 	s.ErasedAt = nil // a stream tells what happened when the event was accepted
 	return web.AppendJSON(dst, &s)
 }

@@ -17,6 +17,7 @@ paths:
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}
         - {name: text, in: query, description: "Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
+        - {name: summary, in: query, description: "What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors of filters and plugins until they are dismissed. `skipped` includes events that went to no webhook, or with `webhook_id` those of its types that it left out.", schema: {enum: [delivered, waiting, failed, skipped]}}
       responses:
         "200":
           description: One page of the list.
@@ -270,6 +271,7 @@ components:
         erased_at: {$ref: '#/components/schemas/Milliseconds', description: Only if the data was erased.}
         data_deleted: {enum: [erased, disk_space], description: "Why `data` is null; not in lists. `disk_space`: the data was larger than `--retention-bytes`. Failed deliveries of the event were deleted with it."}
         matched: {type: integer, minimum: 0, description: "The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for the event returns all."}
+        failed_filters: {type: integer, minimum: 1, description: "The number of webhooks that lack the event because their filter failed. Only if there are any."}
         traceparent: {type: string, description: "The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."}
         ordering_key: {type: [string, 'null']}
         references: {$ref: '#/components/schemas/References'}
@@ -314,6 +316,7 @@ components:
         webhook_id: {type: string, format: uuid}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
+        plugin_failed: {const: true, description: "Present if the status is `filtered` because a plugin had an error."}
         attempts: {type: integer, minimum: 0}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         response_code: {type: [integer, 'null'], description: "The HTTP status of the last attempt; null if there was no response."}

@@ -39,6 +39,13 @@ export const outcomes = {
   dropped: skipped,
 };
 
+/**
+ * hasPluginFailed reports whether the error of a plugin has ended a delivery or an attempt, whose status is then filtered.
+ * @param {Record<string, any>} d
+ */
+export const hasPluginFailed = d =>
+  d.plugin_failed || (d.status === 'filtered' && d.plugins?.at(-1)?.decision === 'error');
+
 /** @type {Record<string, string>} */
 export const skipReasons = {
   filtered: 'A plugin left the event out.',

@@ -443,6 +443,8 @@ class Delivery(TypedDict):
     status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled"]
     dismissed: NotRequired[Literal[True]]
     """Present if the delivery has failed and was dismissed."""
+    plugin_failed: NotRequired[Literal[True]]
+    """Present if the status is `filtered` because a plugin had an error."""
     attempts: int
     next_attempt_at: str | None
     response_code: int | None
@@ -621,6 +623,8 @@ class Event(TypedDict):
     """The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for
     the event returns all.
     """
+    failed_filters: NotRequired[int]
+    """The number of webhooks that lack the event because their filter failed. Only if there are any."""
     traceparent: NotRequired[str]
     """The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."""
     ordering_key: str | None
@@ -1198,6 +1202,11 @@ class ListEventsQuery(TypedDict):
     text: NotRequired[str]
     """Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200
     bytes.
+    """
+    summary: NotRequired[Literal["delivered", "waiting", "failed", "skipped"]]
+    """What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors
+    of filters and plugins until they are dismissed. `skipped` includes events that went to no webhook, or with
+    `webhook_id` those of its types that it left out.
     """
 
 

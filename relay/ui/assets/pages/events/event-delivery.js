@@ -20,7 +20,7 @@ import {Badge, ActionButton, Loaded} from '../../components/parts.js';
 import {confirmedRequest} from '../../components/ask-first.js';
 import {Attempt} from '../attempts/attempt.js';
 import {errorTitle, failureText} from '../../text/delivery-error.js';
-import {outcomes, skipReasons} from '../../text/words.js';
+import {hasPluginFailed, outcomes, skipReasons} from '../../text/words.js';
 
 const shownExcerpt = 120; // characters
 const isWaiting = d => outcomes[d.status] === outcomes.waiting;
@@ -40,8 +40,9 @@ export function Delivery({d, e, webhook, onChange}) {
     : webhook === null
       ? 'Deleted webhook'
       : d.webhook_id;
-  const pluginFailed = d.status === 'filtered' && d.plugins?.at(-1)?.decision === 'error';
+  const pluginFailed = hasPluginFailed(d);
   const result = (!pluginFailed && skipReasons[d.status]) || resultText(d);
+  const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
     <button type="button" class="summary" aria-expanded=${isOpen}
         onClick=${() => setParams({webhook: isOpen ? '' : d.webhook_id})}>
@@ -50,10 +51,12 @@ export function Delivery({d, e, webhook, onChange}) {
         <b>${name}</b>
         ${result && html`<span><${Text}>${result}</></span>`}
         ${d.waiting && html`<span class="soft"><${ApiText}>${d.waiting.message}</></span>`}
-        ${d.plugins?.map(
-          p => html`<span class="soft">${pluginTexts[p.decision]} ${p.name}@${p.version}
+        ${d.plugins
+          ?.filter(p => !isInResult(p))
+          .map(
+            p => html`<span class="soft">${pluginTexts[p.decision]} ${p.name}@${p.version}
           ${p.reason && html`: <${Text}>${p.reason}</>`}</span>`,
-        )}
+          )}
         <span class="soft small">${d.dismissed && 'Dismissed · '}${plural(d.attempts, 'attempt')}
           ${d.last_attempt_at && html` · <${Time} at=${d.last_attempt_at}/>`}</span>
       </span>

@@ -25,16 +25,17 @@ import {idOf, withAttempt} from '../../lists/live-rows.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt, containsText} from '../../lists/excerpt.js';
 import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
+import {outcomes} from '../../text/words.js';
 
 const statuses = [
   ['', 'All events'],
   ['failed', 'Failed'],
-  ['retrying', 'Waiting for a retry'],
-  ['pending', 'Waiting for a first attempt'],
-  ['succeeded', 'Delivered'],
-  ['filtered', 'Skipped by a plugin'],
-  ['cancelled', 'Skipped after a deletion'],
+  ['waiting', 'Waiting'],
+  ['delivered', 'Delivered'],
+  ['skipped', 'Skipped'],
 ];
+// Nodes of 0.4.0 know only these.
+const nearestStatus = {failed: 'dead', waiting: 'pending', delivered: 'succeeded', skipped: 'filtered'};
 const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 250],
@@ -50,11 +51,10 @@ export function Events() {
   const [isErasing, setIsErasing] = useState(false);
   const closeDialog = () => setIsErasing(false);
 
-  // Requests and old bookmarks say dead.
-  const status = params.status === 'dead' ? 'failed' : params.status;
-  const apiStatus = status === 'failed' ? 'dead' : status;
+  const summary = outcomes[params.status]?.label?.toLowerCase(); // old bookmarks have the API's statuses
+  const status = nearestStatus[summary];
 
-  const filter = {event: params.event, status: apiStatus, customer, ref, text, ...timeFilter(params)};
+  const filter = {event: params.event, summary, status, customer, ref, text, ...timeFilter(params)};
   const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
@@ -88,7 +88,7 @@ export function Events() {
         onChange=${event => setParams({event})}/>
       <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
         onChange=${customer => setParams({customer})}/>
-      <${Select} aria-label="Delivery status" value=${status || ''} options=${statuses}
+      <${Select} aria-label="Delivery status" value=${summary || ''} options=${statuses}
         onChange=${status => setParams({status})}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>
