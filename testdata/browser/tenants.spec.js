@@ -92,7 +92,8 @@ test('a bookmark with store and dead opens the same view as tenant and failed', 
   }
 });
 
-test('failed events are listed by a node that knows no summary', async ({page}) => {
+test('failed events are listed by a node that knows no summary', async ({page, guard}) => {
+  guard.allowErrors('status of 400');
   const refusal = {success: false, error: {code: 'invalid', field: 'summary', message: 'unknown parameter'}};
   await page.route(/summary=/, route => route.fulfill({status: 400, json: refusal}));
 

@@ -73,8 +73,12 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 func (c *eventListCmd) print(s *cli.Session, events iter.Seq2[*client.Event, error]) error {
 	return cli.PrintList(s, events, c.Limit, func(e *client.Event) client.Answer { return e.Answer },
 		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES", "REFERENCES"}, func(e *client.Event) []string {
+			status := countByStatus(e)
+			if c.Webhook != "" && nearestStatus[c.Status] != "" && !strings.Contains(status, c.Status) {
+				status += ", 1 " + c.Status // the row has no delivery to that webhook
+			}
 			return []string{
-				cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), countByStatus(e),
+				cli.LocalTime(e.AcceptedAt), e.Event, e.ID, cli.OrDash(e.OrderingKey), status,
 				cli.OrDash(cli.References(e.References)),
 			}
 		})

@@ -50,6 +50,12 @@ func TestListFindsEventsByTheStatusThatItPrints(t *testing.T) {
 				}
 			}
 		}
+
+		off := n.Subscribe(t, good, `,"is_active":false`)
+		n.Subscribe(t, good, `,"paused":true`)
+		<-time.After(time.Second)
+		id := n.PublishOrder(t)
+		clitest.Run(t, n.URL, "events", "list", "--status=skipped", "--webhook", off.ID).Want(t, 0, id, "1 waiting, 1 skipped")
 	})
 }
 

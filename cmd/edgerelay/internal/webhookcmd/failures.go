@@ -50,8 +50,7 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	return cli.PrintList(s, failures, c.Limit, func(f *client.Failure) client.Answer { return f.Answer }, columns, func(f *client.Failure) []string {
 		status := cli.DeliveryStatus(f.Status)
-		reason := cli.FailureReason(f.LastResponseCode, f.LastError)
-		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(reason), dataLine(f)}
+		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError), dataLine(f)}
 		if id == "" {
 			return slices.Insert(cells, 1, f.WebhookName)
 		}

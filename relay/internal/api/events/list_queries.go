@@ -1,6 +1,7 @@
 package events
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -53,6 +54,7 @@ type listPart struct {
 
 var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (part listPart, err error) {
 	page := &part.Page
+	var dropErr error
 	page.Rest, err = f.Run(s, f.Window.Before(s.Index()), func(e *relay.Event, all []partitionstate.Delivery) bool {
 		if len(page.Rows) == f.Window.Limit {
 			return false
@@ -60,11 +62,14 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 		if f.Viewer != "" {
 			all = customerDeliveries(s.Registry(), f.Viewer, e, all)
 		}
+
+		dropErr = completeDrops(s, e, all)
 		if f.passes(s.Registry(), e, all) {
 			page.Rows = append(page.Rows, listed{e.Sequence, e.AcceptedAt, len(all), all[:min(len(all), shownDeliveries)]})
 		}
-		return true
+		return dropErr == nil
 	})
+	err = errors.Join(err, dropErr)
 
 	if err == nil && page.Rest != 0 && f.isSearch() {
 		page.RestAt, err = partitionstate.AcceptedBelow(s, page.Rest)
@@ -77,6 +82,22 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 	}
 	return part, err
 })
+
+// completeDrops looks up the causes of drops from before format 10, if they may be errors.
+func completeDrops(s query.Source, e *relay.Event, all []partitionstate.Delivery) error {
+	for i, d := range all {
+		if d.State != relay.Filtered || d.Drop.Cause != partitionstate.NoDrop || !s.Registry().DropsOnError(d.Webhook) {
+			continue
+		}
+
+		drop, err := partitionstate.LoadDrop(s, e, d.Webhook)
+		if err != nil {
+			return err
+		}
+		all[i].Drop = drop
+	}
+	return nil
+}
 
 type listedKey struct {
 	Sequence uint64

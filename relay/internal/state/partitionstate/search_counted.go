@@ -56,7 +56,8 @@ func (c *searchCursor) seekCounted(block uint64) error {
 			return err
 		}
 		if first < end {
-			b.first, b.end = BlockOf(first), BlockOf(end-1)+1
+			b.first = BlockOf(first)
+			b.end = BlockOf(end-1) + 1
 		}
 	}
 	return nil

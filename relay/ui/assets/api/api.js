@@ -130,7 +130,8 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
 }
 
-const summaryBeforeStatus = /summary=\w+&(?=status=)/;
+// Only these summaries have a status that selects the same deliveries.
+const summaryBeforeStatus = /summary=(failed|delivered)&(?=status=)/;
 
 // renewToken continues with a new session if somebody signed in again in another tab, with the same rights. It returns
 // whether the token has changed.

@@ -40,7 +40,7 @@ export const outcomes = {
 };
 
 /**
- * hasPluginFailed reports whether the error of a plugin has ended a delivery or an attempt, whose status is then filtered.
+ * hasPluginFailed reports whether the error of a plugin is why a delivery or an attempt is filtered.
  * @param {Record<string, any>} d
  */
 export const hasPluginFailed = d =>

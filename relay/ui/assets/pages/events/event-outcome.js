@@ -27,7 +27,7 @@ export function outcomeOf({matched, failed_filters: failedFilters = 0, deliverie
   // A new event has no deliveries yet, and lists leave out those after the first 100.
   while (found.length < Math.min(matched, 100)) found.push({word: outcomes.waiting, webhook: null});
   for (let i = 0; i < Math.min(failedFilters, 100); i++) found.push({word: outcomes.failed, webhook: null});
-  if (found.length === 0) return {dots: [], tone: '', text: 'Skipped: no webhook'};
+  if (found.length === 0) return {dots: [], tone: '', text: 'Skipped'};
 
   found.sort((a, b) => worstFirst.indexOf(a.word) - worstFirst.indexOf(b.word));
   const dots = found.map(({word, webhook}) => ({

@@ -35,7 +35,7 @@ const statuses = [
   ['skipped', 'Skipped'],
 ];
 // Nodes of 0.4.0 know only these.
-const nearestStatus = {failed: 'dead', waiting: 'pending', delivered: 'succeeded', skipped: 'filtered'};
+const nearestStatus = {failed: 'dead', delivered: 'succeeded'};
 const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 250],
@@ -55,7 +55,7 @@ export function Events() {
   const status = nearestStatus[summary];
 
   const filter = {event: params.event, summary, status, customer, ref, text, ...timeFilter(params)};
-  const isLive = !filter.status && !ref && !filter.until; // the stream can't tell which new events match these
+  const isLive = !summary && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
     path: '/api/events' + query(filter),

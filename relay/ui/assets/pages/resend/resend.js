@@ -40,7 +40,7 @@ import {announceResend, isOpen, Job, LeftOut} from './resend-progress.js';
 
 const scopes = [
   ['', 'Failed and skipped'],
-  ['failed', 'Only failed'],
+  ['failed', 'Only failed deliveries'],
   ['dismissed', 'Only failed ones that were dismissed'],
 ];
 const defaultRange = '24h';
@@ -167,8 +167,12 @@ function Choose({id, selection, onStart}) {
   if (form.counted) return confirmation;
 
   const older = hasRole('resend') ? ' Events from before the webhook was created count as skipped.' : '';
+  const dropped =
+    id && hasRole('resend')
+      ? ' For events that the error of a filter or plugin has dropped, choose “Failed and skipped”.'
+      : '';
   const hint = form.only
-    ? 'Each gets a fresh set of retries. The API calls this a replay.'
+    ? `Each gets a fresh set of retries. The API calls this a replay.${dropped}`
     : `The current filter applies, and plugins may skip events again.${older}`;
   const cause = form.error ? errorTitle(form.error) : form.response_code && 'HTTP ' + form.response_code;
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
