@@ -33,6 +33,11 @@ func (w *Webhook) Subscriptions() []Subscription {
 	return append(slices.Clip(w.Earlier), w.Subscription())
 }
 
+// EverFiltered reports whether one of the webhook's known subscriptions has a filter.
+func (w *Webhook) EverFiltered() bool {
+	return w.Filter != "" || slices.ContainsFunc(w.Earlier, func(s Subscription) bool { return s.Filter != "" })
+}
+
 // RecordSubscription sets SubscribedAt and Earlier for a change at the time now (unix ms). was is the webhook before
 // the change, or nil if it is new.
 func (w *Webhook) RecordSubscription(was *Webhook, now int64) {

@@ -257,3 +257,28 @@ func TestListHasUnsentEventsUntilTheyAreResent(t *testing.T) {
 		wantSummaries("delivered", "delivered", "delivered")
 	})
 }
+
+func TestListHasErrorsThatAreNotCountedAsUnsent(t *testing.T) {
+	for name, settings := range map[string]string{"filter": withFailingFilter, "plugin": withFailingPlugin} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				r := newUnsentRig(t, servertest.Start(t), settings)
+				id := r.PublishOrder(t)
+				r.wantUnsent(1)
+				wantListed := func(path string) {
+					t.Helper()
+					if got := r.Must(t, 200, "GET", path, "").IDs(t); !slices.Equal(got, []string{id}) {
+						t.Errorf("%s lists %v, want %s", path, got, id)
+					}
+				}
+
+				r.each("PATCH", "", `{"filter":"has(data.absent)","plugins":[]}`)
+				r.wantUnsent(0)
+				wantListed("/api/events?summary=failed&webhook_id=" + r.webhooks[0])
+
+				r.each("DELETE", "/unsent", "")
+				wantListed("/api/events?summary=failed")
+			})
+		})
+	}
+}

@@ -18,6 +18,7 @@ func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 		blues := n.Subscribe(t, url, `,"customer":"blue"`).ID
 		plain := n.Subscribe(t, url, `,"customer":"green","filter":"has(data.plain)"`).ID
 		n.Subscribe(t, url, `,"customer":"green","filter":"has(data.card)","plugins":[{"name":"redact"}]`)
+		n.Subscribe(t, url, `,"customer":"green","filter":"data.absent > 1"`)
 		admin, customer := signIn(t, n)
 
 		for id, rest := range map[string]string{
@@ -35,6 +36,7 @@ func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 			return strings.Join(ids, " ")
 		}
 		servertest.Eventually(t, "the deliveries", func() bool { return list("status=pending", admin) == "" })
+		servertest.Eventually(t, "the errors of the filter", func() bool { return list("summary=failed", admin) != "" })
 
 		for query, want := range map[string]string{
 			"":                    "plain redacted",
@@ -46,6 +48,9 @@ func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 			"customer=blue":       "",
 			"status=filtered":     "",
 			"webhook_id=" + plain: "plain",
+			"summary=delivered":   "plain redacted",
+			"summary=skipped":     "",
+			"summary=failed":      "",
 		} {
 			if got := list(query, customer); got != want {
 				t.Errorf("?%s lists %q, want %q", query, got, want)

@@ -1180,8 +1180,8 @@ export interface ListEventsQuery {
   text?: string;
   /**
    * What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors of
-   * filters and plugins, but may lack dismissed ones and those of the last seconds. `skipped` includes events that went
-   * to no webhook, or with `webhook_id` those of its types that it left out.
+   * filters and plugins after a few seconds; without `webhook_id`, it may lack events that a corrected filter rejects.
+   * `skipped` includes events that went to no webhook, or with `webhook_id` those of its types that it left out.
    */
   summary?: 'delivered' | 'waiting' | 'failed' | 'skipped';
 }

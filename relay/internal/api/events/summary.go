@@ -34,8 +34,8 @@ func (h Handler) planSummary(f *eventFilter) {
 	}
 }
 
-// errorCounters returns the counters that tell when filters and plugins have failed, for the webhooks that have
-// unsent events because of that. only is a webhook, or 0 for all of the tenant.
+// errorCounters returns the counters that tell when filters and plugins have failed. only is a webhook, or 0 for all
+// of the tenant. Reading the statistics of all would take too long, so these must have unsent events or a dismissal.
 func (h Handler) errorCounters(only uint32) map[uint32][]partitionstate.Counter {
 	webhooks := problems.SetOf(only)
 	if only == 0 {
@@ -43,11 +43,20 @@ func (h Handler) errorCounters(only uint32) map[uint32][]partitionstate.Counter 
 	}
 
 	counters := map[uint32][]partitionstate.Counter{}
-	for webhook, n := range h.Problems.Partitions.DeliveryCounts(webhooks) {
-		if n.Unsent.FilterFailed > 0 {
+	counts := h.Problems.Partitions.DeliveryCounts(webhooks)
+	for _, webhook := range webhooks.Ordinals {
+		w := h.Node.Registry.Webhook(webhook)
+		if w == nil {
+			continue
+		}
+
+		// An error no longer counts as unsent once it is dismissed, or if a later filter rejects its event.
+		mayHaveUncounted := w.UnsentDismissedAt != 0 || (only != 0 && len(w.Earlier) > 0)
+		unsent := counts[webhook].Unsent
+		if unsent.FilterFailed > 0 || (mayHaveUncounted && w.EverFiltered()) {
 			counters[webhook] = append(counters[webhook], partitionstate.Counter{Kind: partitionstate.CountFilterErrors})
 		}
-		if n.Unsent.PluginFailed > 0 {
+		if unsent.PluginFailed > 0 || (mayHaveUncounted && h.Node.Registry.DropsOnError(webhook)) {
 			dropped := partitionstate.Counter{Kind: partitionstate.CountState, Arg: uint32(relay.Filtered)}
 			counters[webhook] = append(counters[webhook], dropped)
 		}

@@ -17,7 +17,7 @@ paths:
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}
         - {name: text, in: query, description: "Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
-        - {name: summary, in: query, description: "What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors of filters and plugins, but may lack dismissed ones and those of the last seconds. `skipped` includes events that went to no webhook, or with `webhook_id` those of its types that it left out.", schema: {enum: [delivered, waiting, failed, skipped]}}
+        - {name: summary, in: query, description: "What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors of filters and plugins after a few seconds; without `webhook_id`, it may lack events that a corrected filter rejects. `skipped` includes events that went to no webhook, or with `webhook_id` those of its types that it left out.", schema: {enum: [delivered, waiting, failed, skipped]}}
       responses:
         "200":
           description: One page of the list.

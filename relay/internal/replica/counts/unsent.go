@@ -47,7 +47,7 @@ func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (re
 		return one, nil
 	}
 
-	if everFiltered(w) {
+	if w.EverFiltered() {
 		var err error
 		e, err = partitionstate.LoadEvent(r, e.Sequence)
 		if e == nil || err != nil || e.Data == nil || c.filtersOut(w, e) {
@@ -108,10 +108,6 @@ func (c *Counts) unsentAfter(w *relay.Webhook) int64 {
 func (c *Counts) filtersOut(w *relay.Webhook, e *relay.Event) bool {
 	passed, failed, _ := c.opt.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 	return len(passed)+len(failed) == 0
-}
-
-func everFiltered(w *relay.Webhook) bool {
-	return w.Filter != "" || slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
 }
 
 // period is a time from since to before until, in unix ms.

@@ -211,7 +211,7 @@ func (c *Counts) markEverything() {
 // timesWithErrors returns when a webhook's filter has failed, and when its plugins may have.
 func (c *Counts) timesWithErrors(r state.Reader, w *relay.Webhook) (all []period, _ error) {
 	var counters []partitionstate.Counter
-	if everFiltered(w) {
+	if w.EverFiltered() {
 		counters = append(counters, partitionstate.Counter{Kind: partitionstate.CountFilterErrors})
 	}
 	if c.opt.Registry.DropsOnError(w.Ordinal) {

@@ -1205,8 +1205,9 @@ class ListEventsQuery(TypedDict):
     """
     summary: NotRequired[Literal["delivered", "waiting", "failed", "skipped"]]
     """What became of the event at any webhook, or at `webhook_id`; `status` is then ignored. `failed` includes errors
-    of filters and plugins, but may lack dismissed ones and those of the last seconds. `skipped` includes events that
-    went to no webhook, or with `webhook_id` those of its types that it left out.
+    of filters and plugins after a few seconds; without `webhook_id`, it may lack events that a corrected filter
+    rejects. `skipped` includes events that went to no webhook, or with `webhook_id` those of its types that it left
+    out.
     """
 
 
