@@ -49,8 +49,7 @@ func TestE2E_Schemathesis(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// On a busy machine, compiling the engine of scripts takes longer than the 10 s that Schemathesis waits by default.
-	limits := []string{"--max-examples=5", fmt.Sprint("--request-timeout=", servertest.Timeout.Seconds())}
+	limits := []string{"--max-examples=5"}
 	if !*schemathesisFull {
 		limits = append(limits, "--phases=examples,fuzzing,stateful") // coverage sends more than 10,000 requests
 	}
@@ -63,6 +62,8 @@ func TestE2E_Schemathesis(t *testing.T) {
 		"--exclude-path", "/api/events/stream", "--continue-on-failure", "--workers", "1",
 		"--seed", fmt.Sprint(*schemathesisSeed), "--no-color")
 	cmd.Args = append(cmd.Args, limits...)
+	// On a busy machine, compiling the engine of scripts takes longer than the 10 s that Schemathesis waits by default.
+	cmd.Args = append(cmd.Args, fmt.Sprint("--request-timeout=", servertest.Timeout.Seconds()))
 	cmd.Dir = dir // for its files
 	cmd.Env = append(os.Environ(), "SCHEMATHESIS_HOOKS="+filepath.Join(home, "hooks.py"))
 	out, err := cmd.CombinedOutput()
