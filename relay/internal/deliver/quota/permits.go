@@ -111,7 +111,11 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	}
 
 	n := max(min(c.permits, free-older), min(wants, unclaimed, MaxPermits))
-	if n <= 0 {
+	slots := &l.lent.ownSlots
+	if to != nil {
+		slots = &to.slotDemand
+	}
+	if n <= 0 || l.lent.turnIsOver(slots, c.since, now) {
 		return permitRun{}, permitLead / 6
 	}
 
@@ -121,13 +125,17 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	if c.delay > l.rate.Tolerance+l.rate.Interval/2 {
 		gap = int(c.delay/l.rate.Interval) + 1
 	}
-	return permitRun{
+	r = permitRun{
 		first:   l.rate.Take(n+gap, now),
 		left:    n,
 		spacing: l.rate.Interval,
 		early:   l.rate.Tolerance,
 		late:    maxLateness(l.rate.Interval) + time.Duration(gap)*l.rate.Interval,
-	}, permitLead / 2
+	}
+
+	lastIsDue := health.Later(now, r.first.Add(time.Duration(n-1)*r.spacing-r.early))
+	slots.permitsUntil = lastIsDue.Add(min(r.spacing/2, slotTurn) + c.delay)
+	return r, permitLead / 2
 }
 
 // maxLateness returns how long after its time a permit may be used, so that it still comes before the next one.

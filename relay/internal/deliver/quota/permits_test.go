@@ -2,6 +2,7 @@ package quota
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -130,6 +131,47 @@ func TestBorrowerWithoutClaimsSharesTheRate(t *testing.T) {
 			if h.by[n.name] < rate*seconds/10 {
 				t.Errorf("at %d a second, %s has less than a tenth: %v", rate, n.name, h.by)
 			}
+		}
+	}
+}
+
+// A node needs a slot and a permit at the same time. Events of one request have the same age on all nodes, so no node
+// is clearly first.
+func TestNodesThatTakeTurnsWithSlotsUseTheRate(t *testing.T) {
+	const seconds = 30
+
+	for seed := range uint64(100) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		pick := func(values ...int) int { return values[rng.IntN(len(values))] }
+		nodes, slots, rate := pick(2, 3, 5), pick(1, 1, 2, 4), pick(1, 2, 3, 5, 10, 20, 50)
+		limit := &relay.RateLimit{PerSecond: float64(rate), Burst: pick(1, 1, rate)}
+		took := time.Duration(pick(5, 50, 300)) * time.Millisecond
+		firstBusy := pick(0, 1) // the owner is node 0
+
+		s := newSimulation(t, seed, nodes, 1, &relay.Webhook{MaxInFlight: slots, RateLimit: limit})
+		s.noFaults = true
+		s.instant = pick(0, 1) == 1
+		h := s.webhooks[1]
+		h.respond = func() (int, int, time.Duration) { return 200, 0, took }
+		s.run(time.Second)
+
+		for range seconds {
+			for _, n := range s.nodes[firstBusy:] {
+				n.publish(1, rate)
+			}
+			s.run(time.Second)
+		}
+
+		h.checkRate(t)
+		possible := seconds * min(float64(rate), float64(slots)/took.Seconds())
+		used, overtakers := float64(len(h.starts))/possible, mostOvertakers(h.published)
+		least := 0.9
+		if 2*took.Seconds()*float64(rate) > float64(slots) {
+			least = 0.5 // a node can't know for which times it will have a free slot
+		}
+		if used < least || overtakers > 4*nodes*rate {
+			t.Errorf("%.2f of the limits used, %d overtakers: seed %d, %d nodes, %d slots, %+v, %v", used, overtakers,
+				seed, nodes, slots, *limit, took)
 		}
 	}
 }

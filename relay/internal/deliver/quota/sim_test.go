@@ -31,6 +31,7 @@ type simulation struct {
 	loss       float64 // share of messages that are lost
 	slow       float64 // share of messages that arrive after their timeout
 	noFaults   bool    // no faults any more
+	instant    bool    // messages take no time
 }
 
 // simPeer is a node. After a restart another simPeer takes its place.
@@ -403,6 +404,9 @@ func (s *simulation) node(name string) *simPeer {
 // carry delivers a message if nothing prevents it.
 func (s *simulation) carry(from, to string, arrive func()) {
 	took := s.millis(0.1, 5)
+	if s.instant {
+		took = 0
+	}
 	if !s.noFaults {
 		switch draw := s.rng.Float64(); {
 		case draw < s.loss:

@@ -24,6 +24,7 @@ type slotDemand struct {
 	wants, has   int
 	since        time.Time // when it last got its first slot
 	waitingSince time.Time // see Demand.Since
+	permitsUntil time.Time // when it has had the time to use its last permit
 }
 
 func (d *slotDemand) set(has int, now time.Time) {
@@ -70,11 +71,11 @@ func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 	return gets
 }
 
-// compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn. Then the node
-// with the oldest delivery gets it.
+// compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn, and until its
+// permits are due, which are useless without it. Then the node with the oldest delivery gets it.
 func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 	rank := func(d *slotDemand) int {
-		if d.has > 0 && now.Sub(d.since) < slotTurn {
+		if d.has > 0 && (now.Sub(d.since) < slotTurn || now.Before(d.permitsUntil)) {
 			return 0
 		}
 		return 1
@@ -84,6 +85,20 @@ func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 		d.waitingSince.Compare(other.waitingSince),
 		d.since.Compare(other.since),
 	)
+}
+
+// turnIsOver reports whether a node must leave its slot to one that has waited since before a time and has none.
+func (lent *lentQuota) turnIsOver(d *slotDemand, waitingSince, now time.Time) bool {
+	if now.Sub(d.since) < slotTurn {
+		return false
+	}
+
+	if own := &lent.ownSlots; own.wants > 0 && own.has == 0 && own.waitingSince.Before(waitingSince) {
+		return true
+	}
+	return slices.ContainsFunc(lent.loans, func(l *loan) bool {
+		return l.wantedSlots(now) > 0 && l.target == 0 && l.claim.since.Before(waitingSince)
+	})
 }
 
 // lentSlots returns how many slots other nodes may be using. Those in silent can't be returned, because their nodes are
