@@ -68,7 +68,7 @@ func (v *verdict) report() {
 		v.t.Errorf("-arrival.only %d: %s; %d faults in all\n%+v\n%+v\nholds: %v",
 			v.number, v.faults[0], len(v.faults), v.settings, v.troubles, v.holds)
 	}
-	if *only < 0 {
+	if *only < 0 && len(v.faults) == 0 { // alone, a scenario may take another course
 		return
 	}
 
@@ -364,10 +364,19 @@ func (v *verdict) checkResend() {
 
 	unhindered := v.Rate == 0 && v.Batch == 0 && v.MaxInFlight > 1 && v.Bad != hangs && v.Down == 0 && len(v.holds) == 0
 	for i := 2; v.JobRate == 1 && unhindered && i < len(resent); i++ {
-		if resent[i]-resent[i-2] < time.Second/2 {
+		if resent[i]-resent[i-2] < time.Second/2 && !v.replayHasTheSlots(resent[i-2]) {
 			v.fail("a resend of one event a second sent three at %v", resent[i])
 		}
 	}
+}
+
+// replayHasTheSlots reports whether resent events may have waited behind an automatic replay just before a time.
+func (v *verdict) replayHasTheSlots(at time.Duration) bool {
+	var busy time.Duration
+	for _, r := range v.requests {
+		busy += max(0, min(r.to, at)-max(r.from, at-time.Second))
+	}
+	return v.AutoReplay && v.Bad != 0 && busy >= time.Duration(v.MaxInFlight)*time.Second*3/4
 }
 
 // countSentAgain counts the events in a period that may be the job's, which also resends those that had failed.
