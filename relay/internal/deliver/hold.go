@@ -25,6 +25,8 @@ const (
 	holdStepsPerRound = 16
 	// maxCandidates limits the time to sort them when a hold ends.
 	maxCandidates = 1 << 20
+	// fewKeys is how many failing ordering keys take turns across partitions. More would delay the turn of a good type.
+	fewKeys = 5
 )
 
 // setBreakerOpen lets the endpoint's lanes begin or end their holds.
@@ -143,17 +145,25 @@ func (l *lane) addCandidate(dl *delivery) {
 	}
 }
 
-// probeRank is waitingSince while the breaker is open. A lane with a type that has not failed is first. For the others,
-// the last failure of the type counts as much as the lane's last request, so that both take turns.
+// probeRank is waitingSince while the breaker is open. A lane with a type that has not failed is first. If few keys
+// fail, they take turns. Otherwise the last failure of the type counts as much as the lane's last request, so that both
+// take turns.
 func (l *lane) probeRank() int64 {
 	servedAt := max(l.queue.servedAt.UnixMilli(), 1)
 	if l.hold == nil || l.hold.candidates.n == 0 {
 		return servedAt
 	}
 
-	_, failedAt := l.hold.candidates.bestType(&l.endpoint.failures)
+	failures := &l.endpoint.failures
+	eventType, failedAt := l.hold.candidates.bestType(failures)
 	if failedAt == 0 {
 		return 0
+	}
+
+	if len(failures.keys) <= fewKeys {
+		if _, keyFailedAt := l.hold.candidates.byType[eventType].bestKey(failures); keyFailedAt != 0 {
+			return keyFailedAt
+		}
 	}
 	return (failedAt + servedAt) / 2
 }

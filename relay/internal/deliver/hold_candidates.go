@@ -3,13 +3,19 @@ package deliver
 import (
 	"slices"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
 // recentFailures tells which events of a webhook its receiver may not want.
 type recentFailures struct {
 	ofType map[string]int64 // the last failure of each event type that has not succeeded since, in unix ms
-	keys   []uint64         // the ordering groups of the last failures, the latest last
+	keys   []keyFailure     // the last failure of each ordering key, the latest last
+}
+
+type keyFailure struct {
+	group uint64 // see relay.OriginalGroup
+	at    int64  // unix ms
 }
 
 // keysKept limits recentFailures.keys and typeCandidates.newest.
@@ -21,10 +27,20 @@ func (f *recentFailures) add(dl *delivery, at int64) {
 	}
 	f.ofType[dl.eventType] = at
 
-	if dl.orderingGroup != 0 {
-		f.keys = slices.DeleteFunc(f.keys, func(group uint64) bool { return group == dl.orderingGroup })
-		f.keys = appendKept(f.keys, dl.orderingGroup)
+	if group := relay.OriginalGroup(dl.orderingGroup); group != 0 {
+		f.keys = slices.DeleteFunc(f.keys, func(k keyFailure) bool { return k.group == group })
+		f.keys = appendKept(f.keys, keyFailure{group, at})
 	}
+}
+
+// ofKey returns when a new or resent delivery with the key of an ordering group has last failed, or 0.
+func (f *recentFailures) ofKey(group uint64) int64 {
+	for _, k := range f.keys {
+		if k.group == relay.OriginalGroup(group) {
+			return k.at
+		}
+	}
+	return 0
 }
 
 func (f *recentFailures) succeeded(dl *delivery) {
@@ -120,14 +136,20 @@ func (c *candidates) best(failures *recentFailures) (eventType string, sequence 
 		return eventType, of.oldest(), true
 	}
 
-	// A key that has not failed is best. The others take turns, because a good key fails too in an outage.
-	chosen := of.newest[0]
-	for _, next := range of.newest[1:] {
-		if slices.Index(failures.keys, next.group) <= slices.Index(failures.keys, chosen.group) {
-			chosen = next
+	sequence, _ = of.bestKey(failures)
+	return eventType, sequence, true
+}
+
+// bestKey returns the newest candidate of the key whose last failure is the oldest, and the time of that failure, or 0.
+// So keys that have failed take turns, because a good key fails too in an outage.
+func (c *typeCandidates) bestKey(failures *recentFailures) (sequence uint64, failedAt int64) {
+	for i, next := range c.newest {
+		if at := failures.ofKey(next.group); i == 0 || at <= failedAt {
+			sequence = next.sequence
+			failedAt = at
 		}
 	}
-	return eventType, chosen.sequence, true
+	return sequence, failedAt
 }
 
 // probed removes a candidate that has started. If it fails, its retry becomes a new one.

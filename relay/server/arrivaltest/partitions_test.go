@@ -125,3 +125,29 @@ func TestE2E_PartitionsLeaveTheProbeToATypeThatHasNotFailed(t *testing.T) {
 		}
 	})
 }
+
+// In an outage the good key fails too, so each key must be tried again. Five keys don't spread evenly.
+func TestE2E_PartitionsProbeFewKeysInTurn(t *testing.T) {
+	const keys = 5
+
+	withSpreadWebhook(t, twoPerSecond+`,"max_retries":10`, func(t *testing.T, w *spreadWebhook) {
+		for i := range 100 {
+			w.publish("order.updated", spreadEvent{Key: i % keys, Number: i, Failures: 100})
+		}
+		time.Sleep(holdAfterTime + 10*time.Second)
+		before := len(w.received())
+		time.Sleep(40 * probeEvery)
+
+		// In between, a partition with several keys may send its oldest event.
+		const round = keys + keys/2
+		for probes := w.received()[before:]; len(probes) >= round; probes = probes[1:] {
+			tried := map[int]bool{}
+			for _, e := range probes[:round] {
+				tried[e.Key] = true
+			}
+			if len(tried) < keys {
+				t.Fatalf("a key is missing in %v", probes[:round])
+			}
+		}
+	})
+}
