@@ -52,6 +52,9 @@ func (b *borrowedQuota) idle() bool { return !b.reportPending && b.unreported ==
 // wake lets the connection's goroutine send a request soon.
 func (conn *ownerConn) wake() { queue.Wake(conn.kick) }
 
+// responseDelay returns how long an exchange with the other node may take.
+func (conn *ownerConn) responseDelay() time.Duration { return min(conn.roundTrip*3/2, permitLead) }
+
 func (l *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
 	borrowed := l.borrowed
 	if !l.shard.quotaValid(now) || borrowed.generation != l.shard.generation || l.inFlight >= borrowed.slots {
@@ -276,7 +279,7 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 	if conn.readsClaims {
 		slots := max(borrowed.slots, 1) // the first slot comes with its permit
 		c = limits.claim(slots, &borrowed.permits, conn.m.opt.Now())
-		c.delay = min(conn.roundTrip*3/2, permitLead)
+		c.delay = conn.responseDelay()
 	}
 	return usageReport{
 		claim:    c,

@@ -22,7 +22,7 @@ type claim struct {
 }
 
 // claim returns the claim of this node, which has some slots and permits. If its slots can't keep up with the rate, it
-// claims only for the free ones, because the permits that an older claim leaves unused are lost for all nodes.
+// claims only for those that are free or soon will be, because unused permits are lost for all nodes.
 func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
 	d := &l.demand
 	if d.Ready == 0 {
@@ -36,8 +36,8 @@ func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
 	switch {
 	case keepsUp && !hangs:
 		usable = MaxPermits
-	case d.Took > 0:
-		usable *= int(min(max(permitLead/d.Took, 1), MaxPermits))
+	case d.Took > 0 && d.Took <= permitLead/2 && !hangs:
+		usable = atOnce * int(min(permitLead/d.Took, MaxPermits))
 	}
 
 	held.next(now) // drops those that have expired
@@ -55,9 +55,15 @@ func (l *Limits) ownClaim(now time.Time) claim {
 func (l *Limits) assumedClaim(loan *loan, now time.Time) claim {
 	const delayBetweenZones = 5 * time.Millisecond
 
-	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight)), delay: delayBetweenZones}
-	round := time.Duration(len(l.lent.loans)+1) * max(l.rate.Interval, permitLead)
-	if now.Sub(health.Later(loan.servedAt, loan.since)) >= round {
+	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight))}
+	c.delay = max(l.m.connTo(loan.borrower.node).responseDelay(), delayBetweenZones)
+
+	// A slot changes hands after the last attempt, and with several messages.
+	turn := max(l.rate.Interval, permitLead)
+	if l.clusterSlots() <= len(l.lent.loans) {
+		turn += l.demand.Took + permitLead + 3*c.delay
+	}
+	if now.Sub(loan.servedAt) >= time.Duration(len(l.lent.loans)+1)*turn {
 		c.since = time.Unix(1, 0)
 	}
 	return c
@@ -68,7 +74,7 @@ func (l *loan) countServed(run permitRun, now time.Time) {
 	l.served += time.Duration(run.left) * run.spacing
 	if l.served >= permitLead {
 		l.served = 0
-		l.servedAt = now
+		l.servedAt = health.Later(now, l.permitsUntil)
 	}
 }
 
@@ -103,8 +109,18 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 		return permitRun{}, early - permitLead/2
 	}
 
+	// A permit is valid for less time by the delay of its response. If little would be left, some starts after the run
+	// stay unused, so that the whole run may be late.
+	gap := 0
+	if c.delay > l.rate.Tolerance+l.rate.Interval/2 {
+		gap = int(c.delay/l.rate.Interval) + 1
+	}
+
 	free := int((permitLead-early)/l.rate.Interval) + 1
 	older, all := l.claimedByOthers(to, c.since, now)
+	if older > 0 {
+		free -= gap // it must not take the starts that are left for them
+	}
 	unclaimed := free
 	if all > 0 {
 		unclaimed = (free - all) / (len(l.lent.loans) + 1)
@@ -119,12 +135,6 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 		return permitRun{}, permitLead / 6
 	}
 
-	// A permit is valid for less time by the delay of its response. If little would be left, some starts after the run
-	// stay unused, so that the whole run may be late.
-	gap := 0
-	if c.delay > l.rate.Tolerance+l.rate.Interval/2 {
-		gap = int(c.delay/l.rate.Interval) + 1
-	}
 	r = permitRun{
 		first:   l.rate.Take(n+gap, now),
 		left:    n,

@@ -135,43 +135,95 @@ func TestBorrowerWithoutClaimsSharesTheRate(t *testing.T) {
 	}
 }
 
-// A node needs a slot and a permit at the same time. Events of one request have the same age on all nodes, so no node
-// is clearly first.
+// crowd is a webhook with a rate limit and few slots, for which several nodes get more events than it may send. Events
+// of one request have the same age on all nodes, so no node is clearly first.
+type crowd struct {
+	nodes, slots, rate, burst int
+	firstBusy                 int // the owner is node 0
+	older                     int // nodes that send no claims
+	took                      time.Duration
+	latency                   [2]float64
+}
+
+func pick[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(values))] }
+
+func drawCrowd(rng *rand.Rand) crowd {
+	c := crowd{
+		nodes:     pick(rng, 2, 3, 5),
+		slots:     pick(rng, 1, 1, 2, 4),
+		rate:      pick(rng, 1, 2, 3, 5, 10, 20, 50),
+		firstBusy: pick(rng, 0, 1),
+		took:      pick[time.Duration](rng, 5, 50, 300) * time.Millisecond,
+		latency:   pick(rng, [2]float64{0, 0}, [2]float64{0.1, 5}),
+	}
+	c.burst = pick(rng, 1, 1, c.rate)
+	return c
+}
+
+func (c crowd) run(t *testing.T, seed uint64, seconds int) *simulation {
+	limit := &relay.RateLimit{PerSecond: float64(c.rate), Burst: c.burst}
+	s := newSimulation(t, seed, c.nodes, 1, &relay.Webhook{MaxInFlight: c.slots, RateLimit: limit})
+	s.noFaults = true
+	s.latency = c.latency
+	s.webhooks[1].respond = func() (int, int, time.Duration) { return 200, 0, c.took }
+	for _, n := range s.nodes[c.nodes-c.older:] {
+		n.older = true
+	}
+	s.run(time.Second)
+
+	for range seconds {
+		for _, n := range s.nodes[c.firstBusy:] {
+			n.publish(1, c.rate)
+		}
+		s.run(time.Second)
+	}
+	s.webhooks[1].checkRate(t)
+	return s
+}
+
 func TestNodesThatTakeTurnsWithSlotsUseTheRate(t *testing.T) {
 	const seconds = 30
 
 	for seed := range uint64(100) {
-		rng := rand.New(rand.NewPCG(seed, 0))
-		pick := func(values ...int) int { return values[rng.IntN(len(values))] }
-		nodes, slots, rate := pick(2, 3, 5), pick(1, 1, 2, 4), pick(1, 2, 3, 5, 10, 20, 50)
-		limit := &relay.RateLimit{PerSecond: float64(rate), Burst: pick(1, 1, rate)}
-		took := time.Duration(pick(5, 50, 300)) * time.Millisecond
-		firstBusy := pick(0, 1) // the owner is node 0
+		c := drawCrowd(rand.New(rand.NewPCG(seed, 0)))
+		h := c.run(t, seed, seconds).webhooks[1]
 
-		s := newSimulation(t, seed, nodes, 1, &relay.Webhook{MaxInFlight: slots, RateLimit: limit})
-		s.noFaults = true
-		s.instant = pick(0, 1) == 1
-		h := s.webhooks[1]
-		h.respond = func() (int, int, time.Duration) { return 200, 0, took }
-		s.run(time.Second)
-
-		for range seconds {
-			for _, n := range s.nodes[firstBusy:] {
-				n.publish(1, rate)
-			}
-			s.run(time.Second)
-		}
-
-		h.checkRate(t)
-		possible := seconds * min(float64(rate), float64(slots)/took.Seconds())
-		used, overtakers := float64(len(h.starts))/possible, mostOvertakers(h.published)
+		bySlots := float64(c.slots) / c.took.Seconds()
 		least := 0.9
-		if 2*took.Seconds()*float64(rate) > float64(slots) {
+		if bySlots < 2*float64(c.rate) {
 			least = 0.5 // a node can't know for which times it will have a free slot
 		}
-		if used < least || overtakers > 4*nodes*rate {
-			t.Errorf("%.2f of the limits used, %d overtakers: seed %d, %d nodes, %d slots, %+v, %v", used, overtakers,
-				seed, nodes, slots, *limit, took)
+		if used := float64(len(h.starts)) / seconds / min(float64(c.rate), bySlots); used < least {
+			t.Errorf("%+v: only %.2f of the limits was used", c, used)
+		}
+		if most := mostOvertakers(h.published); most > 4*c.nodes*c.rate {
+			t.Errorf("%+v: %d newer deliveries have overtaken one", c, most)
+		}
+	}
+}
+
+func TestEveryNodeHasTurnsInSlowNetworksAndBesideOlderReleases(t *testing.T) {
+	// In the first one, the unused starts after a run could take those that are left for an older claim.
+	crowds := []crowd{{
+		nodes: 5, slots: 4, rate: 50, burst: 1, firstBusy: 1, older: 1,
+		took: 5 * time.Millisecond, latency: [2]float64{20, 20},
+	}}
+	for seed := range uint64(60) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		c := drawCrowd(rng)
+		c.older = pick(rng, 0, 1, c.nodes-1)
+		c.latency = pick(rng, c.latency, c.latency, [2]float64{20, 20}, [2]float64{20, 150})
+		crowds = append(crowds, c)
+	}
+
+	for seed, c := range crowds {
+		s := c.run(t, uint64(seed), 60)
+		h := s.webhooks[1]
+		for _, n := range s.nodes[c.firstBusy:] {
+			if h.by[n.name] < 4 {
+				t.Errorf("%+v: attempts in a minute: %v", c, h.by)
+				break
+			}
 		}
 	}
 }

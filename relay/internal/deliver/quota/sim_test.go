@@ -28,10 +28,10 @@ type simulation struct {
 	partitions int          // number of partitions in a partition set
 	leaders    []*simLeader // of all partitions; those of the newest set are the last
 	webhooks   map[uint32]*simWebhook
-	loss       float64 // share of messages that are lost
-	slow       float64 // share of messages that arrive after their timeout
-	noFaults   bool    // no faults any more
-	instant    bool    // messages take no time
+	loss       float64    // share of messages that are lost
+	slow       float64    // share of messages that arrive after their timeout
+	noFaults   bool       // no faults any more
+	latency    [2]float64 // the least and the most that a message takes, in ms
 }
 
 // simPeer is a node. After a restart another simPeer takes its place.
@@ -103,6 +103,7 @@ func newSimulation(t testing.TB, seed uint64, nodes, partitions int, webhooks ..
 	s := &simulation{
 		t:          t,
 		partitions: partitions,
+		latency:    [2]float64{0.1, 5},
 		rng:        rand.New(rand.NewPCG(seed, 1)),
 		now:        time.Unix(1_700_000_000, 0),
 		webhooks:   map[uint32]*simWebhook{},
@@ -403,10 +404,7 @@ func (s *simulation) node(name string) *simPeer {
 
 // carry delivers a message if nothing prevents it.
 func (s *simulation) carry(from, to string, arrive func()) {
-	took := s.millis(0.1, 5)
-	if s.instant {
-		took = 0
-	}
+	took := s.millis(s.latency[0], s.latency[1])
 	if !s.noFaults {
 		switch draw := s.rng.Float64(); {
 		case draw < s.loss:
