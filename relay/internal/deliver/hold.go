@@ -160,12 +160,15 @@ func (l *lane) probeRank() int64 {
 		return 0
 	}
 
-	if len(failures.keys) <= fewKeys {
-		if _, keyFailedAt := l.hold.candidates.byType[eventType].bestKey(failures); keyFailedAt != 0 {
-			return keyFailedAt
-		}
+	if len(failures.keys) == 0 || len(failures.keys) > fewKeys {
+		return (failedAt + servedAt) / 2
 	}
-	return (failedAt + servedAt) / 2
+
+	best, keyFailedAt := l.hold.candidates.byType[eventType].bestKey(failures)
+	if best.group == 0 {
+		return servedAt
+	}
+	return max(keyFailedAt, 1)
 }
 
 // chooseProbe replaces the probe if there is a better candidate. It releases Engine.mu while it reads.

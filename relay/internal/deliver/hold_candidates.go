@@ -136,20 +136,20 @@ func (c *candidates) best(failures *recentFailures) (eventType string, sequence 
 		return eventType, of.oldest(), true
 	}
 
-	sequence, _ = of.bestKey(failures)
-	return eventType, sequence, true
+	chosen, _ := of.bestKey(failures)
+	return eventType, chosen.sequence, true
 }
 
 // bestKey returns the newest candidate of the key whose last failure is the oldest, and the time of that failure, or 0.
 // So keys that have failed take turns, because a good key fails too in an outage.
-func (c *typeCandidates) bestKey(failures *recentFailures) (sequence uint64, failedAt int64) {
+func (c *typeCandidates) bestKey(failures *recentFailures) (best candidate, failedAt int64) {
 	for i, next := range c.newest {
 		if at := failures.ofKey(next.group); i == 0 || at <= failedAt {
-			sequence = next.sequence
+			best = next
 			failedAt = at
 		}
 	}
-	return sequence, failedAt
+	return best, failedAt
 }
 
 // probed removes a candidate that has started. If it fails, its retry becomes a new one.

@@ -149,5 +149,12 @@ func TestE2E_PartitionsProbeFewKeysInTurn(t *testing.T) {
 				t.Fatalf("a key is missing in %v", probes[:round])
 			}
 		}
+
+		good := spreadEvent{Key: 10}
+		w.publish("order.updated", good)
+		time.Sleep(2*probeEvery + slack)
+		if w.count(good) == 0 {
+			t.Error("a key that has never failed waits behind those that have")
+		}
 	})
 }

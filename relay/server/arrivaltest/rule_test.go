@@ -373,10 +373,16 @@ func (v *verdict) checkResend() {
 // replayHasTheSlots reports whether resent events may have waited behind an automatic replay just before a time.
 func (v *verdict) replayHasTheSlots(at time.Duration) bool {
 	var busy time.Duration
+	replayed := 0
 	for _, r := range v.requests {
 		busy += max(0, min(r.to, at)-max(r.from, at-time.Second))
+		if (period{at - slack, at}).has(r.from) && slices.Index(r.events[0].requests, r) >= v.Attempts && r.events[0].bad {
+			replayed++
+		}
 	}
-	return v.AutoReplay && v.Bad != 0 && busy >= time.Duration(v.MaxInFlight)*time.Second*3/4
+
+	moreThanTheResend := replayed > v.JobRate*int(slack.Seconds())
+	return v.AutoReplay && moreThanTheResend && busy >= time.Duration(v.MaxInFlight)*time.Second*3/4
 }
 
 // countSentAgain counts the events in a period that may be the job's, which also resends those that had failed.
