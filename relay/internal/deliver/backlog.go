@@ -14,6 +14,8 @@ type backlog struct {
 	// late has the rows that were written below readUpTo. They are looked up one by one, because a scan from there
 	// might pass a million tombstones.
 	late queue.Numbers
+	// held has the rows that a hold has set aside. They follow the late ones, which may have been first among them.
+	held queue.Numbers
 	// duringScan has the rows that are written while a scan runs, which may miss them. It is nil at other times.
 	duringScan []uint64
 }
@@ -27,6 +29,14 @@ func (b *backlog) add(sequence uint64) {
 	case sequence <= b.readUpTo:
 		b.late.Push(sequence)
 	}
+}
+
+// listed returns the next rows to look up. If there are none, the scan continues.
+func (b *backlog) listed() *queue.Numbers {
+	if b.late.Len() > 0 {
+		return &b.late
+	}
+	return &b.held
 }
 
 // beginScan returns after which row to read.
@@ -44,7 +54,7 @@ func (b *backlog) endScan(through uint64, more bool) {
 	written := b.duringScan
 	b.duringScan = nil
 	b.readUpTo = through
-	b.exists = more || b.restart || b.late.Len() > 0
+	b.exists = more || b.restart || b.listed().Len() > 0
 
 	for _, sequence := range written {
 		b.add(sequence)

@@ -226,7 +226,7 @@ func (l *lane) endHold() error {
 		l.dueResends.Push(sequence)
 	}
 	for _, sequence := range first {
-		l.backlog.late.Push(sequence)
+		l.backlog.held.Push(sequence)
 		l.backlog.exists = true
 	}
 

@@ -153,7 +153,8 @@ func (l *lane) refillFrom(s source) error {
 	l.d.engine.mu.Lock()
 	wanted := l.wantsRows(s)
 	n := l.readAhead()
-	hasLateRows := l.backlog.late.Len() > 0
+	listed := l.backlog.listed()
+	hasListedRows := listed.Len() > 0
 	l.d.engine.mu.Unlock()
 
 	switch {
@@ -163,8 +164,8 @@ func (l *lane) refillFrom(s source) error {
 		return l.queueListed(&l.dueRetries, n, s)
 	case s == fromResend:
 		return l.queueListed(&l.dueResends, n, s)
-	case s == fromBacklog && hasLateRows:
-		return l.queueListed(&l.backlog.late, n, s)
+	case s == fromBacklog && hasListedRows:
+		return l.queueListed(listed, n, s)
 	case s == fromBacklog:
 		return l.scanBacklog(n)
 	}
