@@ -34,6 +34,8 @@ type orderQueues struct {
 	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
 	// next event the lane may not have taken from the log yet.
 	wantRows, wantResentRows, wantLog queue.Ring[uint64]
+	// rowsSince is when the first event of the last group from wantRows was accepted, in unix ms.
+	rowsSince int64
 	// hasPredecessors is set while partitions of older partition sets may have pending deliveries in order. Until they
 	// have confirmed that they have none of a group, the group is in unconfirmed. They may have resent events at any
 	// time.
@@ -135,6 +137,12 @@ func (o *orderQueues) takeWaiting(q *orderQueue) *delivery {
 
 // makeHead makes a delivery the active one of its ordering key and queues it in the lane.
 func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
+	// The next event of a key may be much newer than the unread keys that it passes. It counts as old as they are, or
+	// they would all wait for the other partitions.
+	if dl.source == fromKey && o.wantRows.Len() > 0 {
+		dl.dueAt = o.rowsSince
+	}
+
 	o.setHead(q, dl.sequence)
 	o.lane.add(dl)
 }

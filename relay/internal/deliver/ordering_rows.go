@@ -81,6 +81,9 @@ func (l *lane) findOrderedRows() error {
 // groupRowsAtOnce is how many rows of a queue one read returns, in addition to the number of attempts in flight.
 const groupRowsAtOnce = 8
 
+// slowPace is the number of attempts per second below which a lane can afford a read for each.
+const slowPace = 20
+
 // groupRows are the first rows of an ordering group.
 type groupRows struct {
 	deliveries    []*delivery // they may start now
@@ -98,8 +101,9 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	l.settledDuringRead = map[uint64]bool{}
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
-	if l.hold != nil {
-		limit = 1 // only the first can be a probe
+	othersWaitLong := l.pace.recent() < slowPace && l.ordering.wanting(sourceOf(group)).Len() > groupRowsAtOnce
+	if l.hold != nil || othersWaitLong {
+		limit = 1 // only the first can be a probe, and the further ones would pass the unread groups
 	}
 	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
 
@@ -180,6 +184,9 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 		o.lane.park(dl)
 		o.lane.d.erasures.cancel(o.lane, dl)
 	default:
+		if dl.source == fromKey {
+			o.rowsSince = dl.acceptedAt
+		}
 		o.makeHead(q, dl)
 	}
 }

@@ -18,6 +18,7 @@ import (
 type spreadWebhook struct {
 	t    *testing.T
 	node servertest.API
+	path string
 
 	mu       sync.Mutex
 	requests []spreadEvent
@@ -33,7 +34,7 @@ func withSpreadWebhook(t *testing.T, settings string, test func(*testing.T, *spr
 		w := &spreadWebhook{t: t, node: servertest.Start(t).API}
 		w.node.Must(t, 200, "POST", "/api/cluster/partitions", `{"partitions":4}`)
 		w.node.Settled(t, 1)
-		w.node.Subscribe(t, servertest.NewServer(t, w).URL, settings)
+		w.path = "/api/webhooks/" + w.node.Subscribe(t, servertest.NewServer(t, w).URL, settings).ID
 		test(t, w)
 	})
 }
@@ -157,4 +158,57 @@ func TestE2E_PartitionsProbeFewKeysInTurn(t *testing.T) {
 			t.Error("a key that has never failed waits behind those that have")
 		}
 	})
+}
+
+func TestE2E_PauseAfterAHoldKeepsTheOldestEventsFirst(t *testing.T) {
+	withSpreadWebhook(t, twoPerSecond+`,"max_retries":1`, func(t *testing.T, w *spreadWebhook) {
+		const bad, good = 70, 200
+		for i := range bad {
+			w.publish("order.created", spreadEvent{Number: i, Failures: 1})
+		}
+		for i := range good {
+			w.publish("order.created", spreadEvent{Number: bad + i})
+		}
+
+		time.Sleep(holdAfterTime + 20*time.Second)
+		for _, paused := range []bool{true, false} {
+			w.node.Must(t, 200, "PATCH", w.path, encode(object{"paused": paused}))
+			time.Sleep(30 * time.Second)
+		}
+
+		for i := range 50 {
+			if w.count(spreadEvent{Number: bad + i}) == 0 {
+				t.Fatalf("newer events have overtaken good event %d: %v", i, w.received())
+			}
+		}
+	})
+}
+
+// In a fast lane, the next event of a key passes the other keys of its partition, which must not count as young because
+// of it. In a slow lane it waits for them.
+func TestE2E_PartitionsShareARateLimitByTheAgeOfTheirOldestKey(t *testing.T) {
+	for _, c := range []struct{ rate, keys, repeated int }{{2, 200, 50}, {200, 1000, 5}} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			settings := fmt.Sprintf(`,"ordered":true,"rate_limit":{"per_second":%d,"burst":1}`, c.rate)
+			withSpreadWebhook(t, settings, func(t *testing.T, w *spreadWebhook) {
+				w.node.Must(t, 200, "PATCH", w.path, `{"paused":true}`)
+				for key := range c.keys {
+					w.publish("order.created", spreadEvent{Key: key})
+					time.Sleep(10 * time.Millisecond)
+				}
+				for i := range c.repeated {
+					w.publish("order.created", spreadEvent{Key: c.keys/3 + i, Number: 1})
+				}
+				w.node.Must(t, 200, "PATCH", w.path, `{"paused":false}`)
+
+				time.Sleep(time.Duration(2*c.keys/c.rate) * time.Second)
+				received := w.received()
+				for key := range c.keys {
+					if place := slices.Index(received, spreadEvent{Key: key}); place < 0 || place > key+c.keys/10 {
+						t.Fatalf("event %d has arrived in place %d", key, place)
+					}
+				}
+			})
+		})
+	}
 }
