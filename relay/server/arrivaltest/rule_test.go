@@ -354,6 +354,7 @@ func (v *verdict) checkResend() {
 		bound := v.bound(gap, func(_ *request, e *event) bool { return e.at <= gap.from })
 		if v.JobRate > 0 {
 			bound += 2 * time.Duration(v.partitions+v.countSentAgain(gap)) * time.Second
+			bound += time.Duration(v.countSkipped(gap)) * time.Second
 		}
 		// In an ordered webhook, a resent event may wait for the retries of the one before.
 		retries := v.Ordered && (v.Down != 0 || v.Bad != 0)
@@ -390,6 +391,25 @@ func (v *verdict) countSentAgain(p period) (n int) {
 	for _, e := range v.events {
 		if e.at <= v.JobAt && slices.ContainsFunc(e.requests, func(r *request) bool { return p.has(r.from) }) {
 			n++
+		}
+	}
+	return n
+}
+
+// countSkipped counts the events before the next resent one that were still on their way when the job began. The job
+// may skip them, and each takes its place in the pace.
+func (v *verdict) countSkipped(gap period) (n int) {
+	for _, e := range v.events {
+		first := slices.IndexFunc(e.requests, (*request).accepted)
+		switch {
+		case e.at > v.JobAt:
+			return n
+		case e.bad || first < 0 || e.requests[first].to > v.JobAt-time.Second:
+			if len(e.requests) == 0 || e.requests[0].from > v.JobAt {
+				n++
+			}
+		case first+1 == len(e.requests) || e.requests[first+1].from >= gap.to:
+			return n
 		}
 	}
 	return n
