@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -164,11 +165,9 @@ func (l *lane) probeRank() int64 {
 		return (failedAt + servedAt) / 2
 	}
 
-	best, keyFailedAt := l.hold.candidates.byType[eventType].bestKey(failures)
-	if best.group == 0 {
-		return servedAt
-	}
-	return max(keyFailedAt, 1)
+	// A key that has not failed waits for its lane's turn. If it came first, each node would try several bad ones.
+	_, keyFailedAt := l.hold.candidates.byType[eventType].bestKey(failures)
+	return cmp.Or(keyFailedAt, servedAt)
 }
 
 // chooseProbe replaces the probe if there is a better candidate. It releases Engine.mu while it reads.

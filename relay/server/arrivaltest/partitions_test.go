@@ -153,9 +153,9 @@ func TestE2E_PartitionsProbeFewKeysInTurn(t *testing.T) {
 
 		good := spreadEvent{Key: 10}
 		w.publish("order.updated", good)
-		time.Sleep(2*probeEvery + slack)
+		time.Sleep(round * probeEvery)
 		if w.count(good) == 0 {
-			t.Error("a key that has never failed waits behind those that have")
+			t.Error("a key that has never failed has no turn in a whole round")
 		}
 	})
 }
