@@ -17,12 +17,12 @@ type Streak struct {
 	// The failures up to the last one with relay.ClassUp don't count for the circuit breaker. Only the owner of the
 	// webhook's quota knows them.
 	upFailures int
-	upAt       time.Time
+	downSince  time.Time // the first failure after them
 }
 
 // down reports whether the circuit breaker must open.
 func (s *Streak) down() bool {
-	since := Streak{Failures: s.Failures - s.upFailures, First: Later(s.First, s.upAt), Last: s.Last}
+	since := Streak{Failures: s.Failures - s.upFailures, First: Later(s.First, s.downSince), Last: s.Last}
 	return since.Failing()
 }
 
@@ -50,12 +50,13 @@ func (s *Streak) Apply(o *Outcomes) {
 	if o.Failed > 0 {
 		if s.Failures == 0 {
 			s.First = o.First
+		} else if s.Failures == s.upFailures {
+			s.downSince = o.First
 		}
 		s.Failures, s.Last = s.Failures+o.Failed, o.Last
 	}
 	if o.Up {
 		s.upFailures = s.Failures
-		s.upAt = Later(s.Last, o.Last)
 	}
 	s.Raised = s.Raised || o.FailingRaised
 }
