@@ -308,8 +308,9 @@ func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 	if n := g.permits.left; n > 0 {
 		loan.wantsPermits -= n
 		loan.claim.permits = max(0, loan.claim.permits-n)
-		loan.countServed(g.permits, now)
 	}
+	loan.countServed(&g, now)
+
 	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
 		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)
 	g.receiver = l.receiver

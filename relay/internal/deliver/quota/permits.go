@@ -50,29 +50,34 @@ func (l *Limits) ownClaim(now time.Time) claim {
 	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
 }
 
-// assumedClaim returns a claim for a borrower of an older release, which sends none. It is the oldest one when every
-// other node could have had a turn since its last one.
+// assumedClaim returns a claim for a borrower of an older release, which sends none. The claim is the oldest one when
+// every other node could have had a turn since the borrower's last turn.
 func (l *Limits) assumedClaim(loan *loan, now time.Time) claim {
 	const delayBetweenZones = 5 * time.Millisecond
+	const exchangesToMoveASlot = 3
 
 	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight))}
 	c.delay = max(l.m.connTo(loan.borrower.node).responseDelay(), delayBetweenZones)
 
-	// A slot changes hands after the last attempt, and with several messages.
 	turn := max(l.rate.Interval, permitLead)
-	if l.clusterSlots() <= len(l.lent.loans) {
-		turn += l.demand.Took + permitLead + 3*c.delay
+	switch {
+	case l.receiver.Breaker.Open:
+		turn = max(turn, l.receiver.Breaker.Wait)
+	case l.clusterSlots() <= len(l.lent.loans): // a slot changes hands only after the last attempt
+		turn += l.demand.Took + permitLead + exchangesToMoveASlot*c.delay
 	}
+
 	if now.Sub(loan.servedAt) >= time.Duration(len(l.lent.loans)+1)*turn {
 		c.since = time.Unix(1, 0)
 	}
 	return c
 }
 
-// countServed ends a borrower's turn when it has got a whole run of permits. At a high rate, they come a few at a time.
-func (l *loan) countServed(run permitRun, now time.Time) {
-	l.served += time.Duration(run.left) * run.spacing
-	if l.served >= permitLead {
+// countServed ends a borrower's turn when it has got a whole run of permits, or a slot if it needs no permits. At a
+// high rate, permits come a few at a time.
+func (l *loan) countServed(g *grant, now time.Time) {
+	l.served += time.Duration(g.permits.left) * g.permits.spacing
+	if l.served >= permitLead || g.slots > 0 && !g.needsPermits {
 		l.served = 0
 		l.servedAt = health.Later(now, l.permitsUntil)
 	}

@@ -135,6 +135,53 @@ func TestBorrowerWithoutClaimsSharesTheRate(t *testing.T) {
 	}
 }
 
+func TestBorrowerWithoutClaimsSharesTheOnlySlot(t *testing.T) {
+	s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 1})
+	s.noFaults = true
+	s.nodes[2].older = true
+	h := s.webhooks[1]
+
+	// It has had the slot for a long time when the others want it.
+	s.nodes[2].publish(1, 10_000)
+	s.run(5 * time.Second)
+	clear(h.by)
+
+	for range 60 {
+		s.nodes[0].publish(1, 50)
+		s.nodes[1].publish(1, 50)
+		s.run(time.Second)
+	}
+
+	for _, n := range s.nodes {
+		if h.by[n.name] < len(h.starts)/50 {
+			t.Errorf("%s has hardly any attempts: %v", n.name, h.by)
+		}
+	}
+}
+
+func TestBorrowerWithoutClaimsSharesTheProbes(t *testing.T) {
+	for _, limit := range []*relay.RateLimit{nil, {PerSecond: 5, Burst: 1}} {
+		s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 64, RateLimit: limit})
+		s.noFaults = true
+		s.nodes[2].older = true
+		h := s.webhooks[1]
+		h.respond = func() (int, int, time.Duration) { return 500, 0, 300 * time.Millisecond }
+
+		for _, n := range s.nodes {
+			n.publish(1, 3)
+		}
+		s.run(3 * time.Minute)
+		clear(h.by)
+		s.run(10 * time.Minute)
+
+		for _, n := range s.nodes {
+			if h.by[n.name] < 3 {
+				t.Errorf("with the limit %v, %s has hardly any probes: %v", limit, n.name, h.by)
+			}
+		}
+	}
+}
+
 // crowd is a webhook with a rate limit and few slots, for which several nodes get more events than it may send. Events
 // of one request have the same age on all nodes, so no node is clearly first.
 type crowd struct {

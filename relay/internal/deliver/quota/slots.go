@@ -87,7 +87,7 @@ func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 	)
 }
 
-// turnIsOver reports whether a node must leave its slot to one that has waited since before a time and has none.
+// turnIsOver reports whether a node must give up its slot, because a node without a slot has an older delivery.
 func (lent *lentQuota) turnIsOver(d *slotDemand, waitingSince, now time.Time) bool {
 	if now.Sub(d.since) < slotTurn {
 		return false
