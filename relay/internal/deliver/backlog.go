@@ -14,7 +14,8 @@ type backlog struct {
 	// late has the rows that were written below readUpTo. They are looked up one by one, because a scan from there
 	// might pass a million tombstones.
 	late queue.Numbers
-	// held has the rows that a hold has set aside. They follow the late ones, which may have been first among them.
+	// held has the rows that a hold has set aside. Late rows are read before them, because a pause makes late rows of
+	// the oldest held rows.
 	held queue.Numbers
 	// duringScan has the rows that are written while a scan runs, which may miss them. It is nil at other times.
 	duringScan []uint64

@@ -20,7 +20,8 @@ type delivery struct {
 	replayed      bool   // somebody has replayed or resent it
 	retried       bool   // its last attempt has failed
 	source        source
-	dueAt         int64     // when its timer or its turn among ordering keys was due, unix ms; 0: it had none
+	dueAt         int64     // when its timer was due, unix ms; 0: it had none
+	passedSince   int64     // rowsSince of the unread ordering keys that it has passed; 0: there were none
 	parkedBytes   int32     // what lane.park has counted for it
 	since         time.Time // when it was queued, then when it started
 

@@ -106,8 +106,8 @@ func (q *laneQueue) waitingSince(now time.Time) int64 {
 
 		first := q.bySource[s].At(0)
 		switch {
-		case s == fromKey && first.dueAt != 0:
-			since = min(since, first.acceptedAt, first.dueAt)
+		case first.passedSince != 0:
+			since = min(since, first.acceptedAt, first.passedSince)
 		case s == fromLog || s == fromBacklog || s == fromKey:
 			since = min(since, first.acceptedAt, first.since.UnixMilli())
 		case retriesComeFirst(now):

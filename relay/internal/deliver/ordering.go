@@ -140,7 +140,7 @@ func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
 	// The next event of a key may be much newer than the unread keys that it passes. It counts as old as they are, or
 	// they would all wait for the other partitions.
 	if dl.source == fromKey && o.wantRows.Len() > 0 {
-		dl.dueAt = o.rowsSince
+		dl.passedSince = o.rowsSince
 	}
 
 	o.setHead(q, dl.sequence)

@@ -102,8 +102,11 @@ func (l *lane) readNextOfGroup(group uint64) error {
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
 	othersWaitLong := l.pace.recent() < slowPace && l.ordering.wanting(sourceOf(group)).Len() > groupRowsAtOnce
-	if l.hold != nil || othersWaitLong {
-		limit = 1 // only the first can be a probe, and the further ones would pass the unread groups
+	switch {
+	case l.hold != nil:
+		limit = 1 // only the first row can be a probe
+	case othersWaitLong:
+		limit = 1 // further rows would pass the unread groups
 	}
 	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
 
