@@ -349,12 +349,17 @@ func (v *verdict) checkResend() {
 	if len(resent) < expected {
 		times = append(times, runTime)
 	}
+	var usedBySkipped time.Duration // each skipped event explains one wait only
 	for i := 1; i < len(times); i++ {
 		gap := period{times[i-1], times[i]}
 		bound := v.bound(gap, func(_ *request, e *event) bool { return e.at <= gap.from })
 		if v.JobRate > 0 {
 			bound += 2 * time.Duration(v.partitions+v.countSentAgain(gap)) * time.Second
-			bound += time.Duration(v.countSkipped(gap)) * time.Second
+
+			unused := time.Duration(v.countSkipped(gap))*time.Second - usedBySkipped
+			used := max(0, min(unused, gap.to-gap.from-bound))
+			usedBySkipped += used
+			bound += used
 		}
 		// In an ordered webhook, a resent event may wait for the retries of the one before.
 		retries := v.Ordered && (v.Down != 0 || v.Bad != 0)
@@ -377,7 +382,10 @@ func (v *verdict) replayHasTheSlots(at time.Duration) bool {
 	replayed := 0
 	for _, r := range v.requests {
 		busy += max(0, min(r.to, at)-max(r.from, at-time.Second))
-		if (period{at - slack, at}).has(r.from) && slices.Index(r.events[0].requests, r) >= v.Attempts && r.events[0].bad {
+
+		first := r.events[0]
+		isReplay := first.bad && slices.Index(first.requests, r) >= v.Attempts
+		if isReplay && (period{at - slack, at}).has(r.from) {
 			replayed++
 		}
 	}
