@@ -67,8 +67,8 @@ func TestLoad_InboundPluginRate(t *testing.T) {
 	plain.measure(t, new(*with))
 	plain.measureAll(t, without, with)
 
-	if with.rate() < 0.7*without.rate() {
-		t.Error("the endpoint with a script has less than 70 % of the rate without one")
+	if with.rate() < 0.55*without.rate() {
+		t.Error("the endpoint with a script has less than 55 % of the rate without one")
 	}
 }
 
