@@ -98,11 +98,8 @@ func (s *Service) backupHeader(exports []*cluster.Export, noEvents bool) (*backu
 		return nil, err
 	}
 
-	// While the cluster can still go back to the previous release, that release must be able to restore a full backup.
+	// While the cluster can still go back to the previous release, that release must be able to restore the backup.
 	format := max(used, state.NeighbourFormat)
-	if noEvents { // older releases would restore a cluster whose partitions never start
-		format = max(format, state.Format10)
-	}
 
 	h := &backup.Header{
 		Cluster:     s.opt.Node.ClusterID(),
@@ -113,7 +110,7 @@ func (s *Service) backupHeader(exports []*cluster.Export, noEvents bool) (*backu
 		OtherKeyIDs: keys[1:],
 		KeysChecked: true,
 		Unreadable:  summarize(unreadable),
-		Compressed:  format >= state.Format10,
+		Compressed:  true,
 		NoEvents:    noEvents,
 	}
 	for _, e := range exports {

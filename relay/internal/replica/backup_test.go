@@ -268,21 +268,13 @@ type refusing struct{}
 
 func (refusing) Write([]byte) (int, error) { return 0, errGone }
 
-// The previous release must be able to restore a full backup of a mixed cluster, and must refuse one without events.
-func TestBackupDuringARollingUpgrade(t *testing.T) {
+// Releases before format 10 can't read a compressed backup, so its header must make them refuse it.
+func TestBackupHasAtLeastTheFormatOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	replicatest.WithThreeNodesOf(t, state.Format9, func(r *replicatest.Cluster) {
-		full, err := backup.Verify(bytes.NewReader(backupOf(r, "n1")))
-		if err != nil || full.Format != state.Format9 || full.Compressed {
-			r.Errorf("a full backup: %+v, %v", full, err)
-		}
-
-		small, write, err := r.Nodes["n1"].Service.BackupWithoutEvents(r.Context())
-		if err == nil {
-			err = write(io.Discard)
-		}
-		if err != nil || small.Format != state.Format10 {
-			r.Errorf("a backup without events: %+v, %v", small, err)
+	replicatest.WithThreeNodesOf(t, state.NeighbourFormat-1, func(r *replicatest.Cluster) {
+		header, err := backup.Verify(bytes.NewReader(backupOf(r, "n1")))
+		if err != nil || header.Format != state.NeighbourFormat || !header.Compressed {
+			r.Errorf("got %+v, %v", header, err)
 		}
 	})
 }

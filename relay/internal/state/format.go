@@ -27,7 +27,7 @@ const Format = Format10
 
 // NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
 // to this program. Their data directories and backups still open.
-const NeighbourFormat = Format9
+const NeighbourFormat = Format10
 
 const (
 	// FirstFormat is the format of releases that did not report one.

@@ -15,7 +15,7 @@ paths:
       tags: [Node]
       summary: Back up the cluster
       description: |
-        Returns one file with all data of all stores: events, deliveries, failed deliveries, webhooks, keys, plugins and the audit log. It contains everything that was confirmed before the request, and ends with a checksum. `edgerelay cluster restore` creates a new cluster from it. Its content is compressed, unless a node still runs 0.4.0.
+        Returns one file with all data of all stores: events, deliveries, failed deliveries, webhooks, keys, plugins and the audit log. It contains everything that was confirmed before the request, and ends with a checksum. `edgerelay cluster restore` creates a new cluster from it. Its content is compressed.
         Secrets in the backup are encrypted with `secret.key` from a node's data directory, which the backup doesn't contain. Save that file as well, in a separate place. The cluster keeps working during a backup; each node makes one full backup and one without events at a time.
         Until the backup is complete, data that is erased in the meantime may still be on a disk: `DELETE /api/events/{id}/data` waits for the backup, or returns 503.
       parameters:
