@@ -9,7 +9,7 @@ import (
 )
 
 // CrashesElsewhere returns what the other nodes know about the crashes of a webhook's plugins. It leaves out nodes that
-// don't answer quickly, and those before format 10, which decide about a quarantine alone.
+// don't answer quickly.
 func (s *Service) CrashesElsewhere(webhook uint32) (all []relay.PluginCrashes) {
 	request := strconv.AppendUint(nil, uint64(webhook), 10)
 	for _, node := range peer.AskOthers[[]relay.PluginCrashes](s.Metadata.Peers, peer.MethodPluginCrashes, request) {

@@ -87,8 +87,7 @@ func (c *Counts) Deliveries(webhooks relay.WebhookSet) map[uint32]relay.Delivery
 // Pending returns the number of all pending deliveries.
 func (c *Counts) Pending() int { return c.deliveries.total() }
 
-// Streaks returns the streaks of those webhooks that have errors. For relay.AllWebhooks, it also returns the known
-// times of their last successes.
-func (c *Counts) Streaks(webhooks relay.WebhookSet) (map[uint32]relay.Streaks, map[uint32]int64) {
+// Streaks returns the streaks of those webhooks that have errors.
+func (c *Counts) Streaks(webhooks relay.WebhookSet) map[uint32]relay.Streaks {
 	return c.streaks.among(webhooks)
 }

@@ -59,7 +59,7 @@ func TestSuccessDuringARecountEndsAStoredStreak(t *testing.T) {
 
 	earlier := relay.Streaks{Attempts: relay.Streak{N: 3, First: 1, Last: 3}}
 	c.addStored(map[uint32]relay.Streaks{1: earlier, 2: earlier}, webhooks)
-	if got, _ := c.among(relay.AllWebhooks); len(got) != 1 || got[2].Attempts.N != 4 {
+	if got := c.among(relay.AllWebhooks); len(got) != 1 || got[2].Attempts.N != 4 {
 		t.Errorf("got %+v", got)
 	}
 }

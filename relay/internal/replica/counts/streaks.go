@@ -140,13 +140,10 @@ func (c *streakCounter) put(webhook uint32, s relay.Streaks) {
 	}
 }
 
-func (c *streakCounter) among(webhooks relay.WebhookSet) (map[uint32]relay.Streaks, map[uint32]int64) {
+func (c *streakCounter) among(webhooks relay.WebhookSet) map[uint32]relay.Streaks {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if webhooks.All {
-		return maps.Clone(c.streaks), maps.Clone(c.succeeded)
-	}
-	return maps.Collect(relay.Among(webhooks, c.streaks)), nil
+	return maps.Collect(relay.Among(webhooks, c.streaks))
 }
 
 // SucceededAt returns when a webhook last succeeded in the partition. After a restart it reads that once from the log.

@@ -8,7 +8,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -52,9 +51,6 @@ func (p *Partitions) keepIDFilters() {
 		case <-cluster.AlignedTick(time.Second):
 		case <-p.ctx.Done():
 			return
-		}
-		if !p.meta.FormatActive(state.Format10) {
-			continue
 		}
 
 		used := 0

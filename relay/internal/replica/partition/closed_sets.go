@@ -9,7 +9,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -91,11 +90,9 @@ func (p *Partition) findIDs(ctx context.Context, events []partitionstate.NewEven
 		}
 	}
 
-	if p.meta.FormatActive(state.Format10) {
-		accepted, err := p.askReplicas(ctx, onlyIDs(events))
-		if err == nil && !slices.ContainsFunc(accepted, isConflict) {
-			return accepted, nil
-		}
+	accepted, err := p.askReplicas(ctx, onlyIDs(events))
+	if err == nil && !slices.ContainsFunc(accepted, isConflict) {
+		return accepted, nil
 	}
 
 	// Forwarding changes the events, which other partitions use at the same time.

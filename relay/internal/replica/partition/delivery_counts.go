@@ -10,18 +10,14 @@ import (
 )
 
 // These queries read what each replica counts in memory. Their callers show a figure beside other data, so they leave
-// out partitions that can't be read. A query runs without a local replica only before format 10.
+// out partitions that can't be read.
 
 // countsWait is shorter than query.FullWait, so that webhooks can be managed quickly while a partition has no leader.
 const countsWait = peer.LeaderWait / 2
 
 var countsQuery = query.Define("counts",
 	func(s query.Source, set relay.WebhookSet) (map[uint32]relay.DeliveryCounts, error) {
-		p := Of(s)
-		if !p.IsLocal() {
-			return maps.Collect(relay.Among(set, p.countsOfLeader().Webhooks)), nil
-		}
-		return p.Counts.Of(set), nil
+		return Of(s).Counts.Of(set), nil
 	})
 
 // DeliveryCounts counts the unfinished and the failed deliveries of some webhooks. It has no webhook without any.
@@ -38,11 +34,7 @@ func (e *Events) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay.Deli
 }
 
 var failedAtQuery = query.Define("counts.failed_at", func(s query.Source, _ struct{}) (map[uint32]int64, error) {
-	p := Of(s)
-	if !p.IsLocal() {
-		return p.countsOfLeader().FailedAt, nil
-	}
-	return p.Counts.LastFailures(relay.AllWebhooks), nil
+	return Of(s).Counts.LastFailures(relay.AllWebhooks), nil
 })
 
 // LastFailures returns when a delivery of each webhook last failed, in unix ms, for webhooks of all tenants. Failed
@@ -67,13 +59,9 @@ type streaksPart struct {
 
 var streaksQuery = query.Define("counts.streaks", func(s query.Source, set relay.WebhookSet) (streaksPart, error) {
 	p := Of(s)
-	streaks, _ := p.Counts.Streaks(set)
-	if !p.IsLocal() {
-		streaks = p.countsOfLeader().Streaks
-	}
 
 	part := streaksPart{Attempts: map[uint32]relay.Streak{}, Filter: map[uint32]relay.Streak{}}
-	for webhook, own := range relay.Among(set, streaks) {
+	for webhook, own := range p.Counts.Streaks(set) {
 		part.Attempts[webhook] = own.Attempts
 		part.Filter[webhook] = own.Filter
 	}
@@ -91,9 +79,6 @@ var streaksQuery = query.Define("counts.streaks", func(s query.Source, set relay
 var succeededAtQuery = query.Define("counts.succeeded_at",
 	func(s query.Source, webhooks []uint32) (map[uint32]int64, error) {
 		p := Of(s)
-		if !p.IsLocal() {
-			return p.countsOfLeader().SucceededAt, nil
-		}
 
 		all := map[uint32]int64{}
 		for _, webhook := range webhooks {

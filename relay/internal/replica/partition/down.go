@@ -65,7 +65,7 @@ func (p *Partitions) lastAttempts(webhooks []uint32) (parts []map[uint32]lastAtt
 			elsewhere = append(elsewhere, partition.Index)
 		}
 	}
-	if len(elsewhere) == 0 || !p.meta.FormatActive(state.Format10) { // reading key by key would take too long
+	if len(elsewhere) == 0 {
 		return parts
 	}
 

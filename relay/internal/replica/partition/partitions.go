@@ -63,8 +63,6 @@ type Partitions struct {
 	buildingIDs peer.Mutex    // held while the ids of a replica are read for its filter
 	wg          sync.WaitGroup
 
-	olderCounts *peer.Cache[[]partitionCounts] // only used before format 10
-
 	deletedUnsent chan counts.DeletedUnsent // from each partition's survey
 
 	erased atomic.Int64 // events, by all replicas on this node
@@ -75,7 +73,6 @@ type Partitions struct {
 func New(ctx context.Context, opt Options) *Partitions {
 	return &Partitions{
 		host:        host{opt: opt, meta: opt.Metadata, peers: opt.Metadata.Peers, ctx: ctx},
-		olderCounts: peer.NewCache[[]partitionCounts](opt.Metadata.Peers, peer.MethodDeliveryCounts),
 		buildingIDs: peer.NewMutex(),
 		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
 

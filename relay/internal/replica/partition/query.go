@@ -117,17 +117,17 @@ func (p *Partition) answerHere(ctx context.Context, q question) *answer {
 		cancel()
 	}
 
-	reader := p.localReader()
-	reader.ctx = ctx
-	return p.answerFrom(ctx, q, reader, answer{stale: stale, closed: p.IsClosed()})
-}
-
-// answerFrom completes an answer with the result of the query. It returns nil if the reader has lost its replica.
-func (p *Partition) answerFrom(ctx context.Context, q question, reader partitionstate.Finder, a answer) *answer {
 	if p.ctx.Err() != nil {
 		return nil // the node is stopping and must read nothing more
 	}
+	if !p.IsLocal() {
+		return nil // the replica has moved during the wait, so its counts in memory may be outdated
+	}
 
+	reader := p.localReader()
+	reader.ctx = ctx
+
+	a := answer{stale: stale, closed: p.IsClosed()}
 	a.value, a.err = q.query.Run(source{reader, p, ctx}, q.args)
 	if errors.Is(a.err, peer.ErrNoLeader) {
 		return nil

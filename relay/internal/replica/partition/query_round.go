@@ -8,7 +8,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 const (
@@ -89,15 +88,10 @@ func (r *queryRound) nextCalls(ctx context.Context) (calls []func(), err error) 
 		case t.IsLocal() && !slices.Contains(t.asked, self):
 			t.asked = append(t.asked, self)
 			calls = append(calls, func() { t.answer = t.answerHere(ctx, r.question) })
-		case len(others) == 0:
-		case r.partitions.meta.FormatActive(state.Format10):
+		case len(others) > 0:
 			r.remote = true
 			t.asked = append(t.asked, others[0])
 			byNode[others[0]] = append(byNode[others[0]], t)
-		default:
-			r.remote = true
-			t.asked = append(t.asked, others...)
-			calls = append(calls, func() { t.answer = t.answerByKeys(ctx, r.question) })
 		}
 	}
 

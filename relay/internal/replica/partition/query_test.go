@@ -10,7 +10,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -61,13 +60,11 @@ func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
 	})
 }
 
-func TestQueryReadsKeysOfNodesOfThePreviousRelease(t *testing.T) {
+// After a cluster has skipped a release, its old format stays active as long as it lists a lost member.
+func TestQueryRunsOnOtherNodesWhileAnOldFormatIsActive(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format9, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica()
-		for _, n := range r.Nodes {
-			n.Node.Handle(peer.MethodQuery, nil)
-		}
 
 		for i := range 20 {
 			id := fmt.Sprint("evt_", i)

@@ -13,7 +13,7 @@ func (p *Partition) Reader() state.Reader {
 	if p.IsLocal() {
 		return p.localReader()
 	}
-	return remote{p, ""}
+	return remote{p}
 }
 
 func (p *Partition) localReader() localReader { return localReader{p, p.group.View(), p.ctx} }

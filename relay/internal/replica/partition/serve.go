@@ -30,15 +30,6 @@ func (p *Partitions) Serve() {
 	p.Handle(peer.MethodScan, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
 		return partition.localReader().serveScan(ctx, request)
 	})
-	p.Handle(peer.MethodReadLocal, func(_ context.Context, partition *Partition, request []byte) ([]byte, error) {
-		return partition.localReader().serveLocalRead(request)
-	})
-	p.Handle(peer.MethodFindText, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
-		return partition.localReader().serveFind(ctx, request)
-	})
-	p.Handle(peer.MethodFindReference, func(ctx context.Context, partition *Partition, request []byte) ([]byte, error) {
-		return partition.localReader().serveFind(ctx, request)
-	})
 	p.Handle(peer.MethodPurgePending, func(ctx context.Context, partition *Partition, _ []byte) ([]byte, error) {
 		return peer.JSON(partition.waitPurged(ctx))
 	})
@@ -58,7 +49,6 @@ func (p *Partitions) Serve() {
 	})
 	p.Handle(peer.MethodFindIDs, serveFindIDs)
 	p.peers.HandleLong(peer.MethodQuery, p.serveQuery)
-	p.peers.Handle(peer.MethodDeliveryCounts, p.serveDeliveryCounts)
 }
 
 // Handle registers the handler of a method whose requests begin with the index of a partition.

@@ -12,59 +12,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
-
-// A node searches partitions of other nodes there, unless these run the previous release.
-func TestTextSearchRunsWhereTheDataIs(t *testing.T) {
-	t.Parallel()
-	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
-		away := r.NodeWithoutReplica()
-		for i := range 20 {
-			e := replicatest.Event(fmt.Sprint("evt_", i))
-			e.Event.Data = fmt.Appendf(nil, `{"order":"Ord_%d"}`, i)
-			if _, err := away.Service.Publisher.Accept(r.Context(), []partitionstate.NewEvent{e}); err != nil {
-				r.Fatal(err)
-			}
-		}
-		find := func() (found []string) {
-			readers, err := replicatest.CurrentReaders(r.Context(), away.Service.Partitions)
-			if err != nil {
-				r.Fatal(err)
-			}
-			q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}
-			for _, reader := range readers {
-				if _, err := q.Run(reader, 0, func(e *relay.Event, _ []partitionstate.Delivery) bool {
-					found = append(found, e.ID)
-					return true
-				}); err != nil {
-					r.Fatal(err)
-				}
-			}
-			slices.Sort(found)
-			return found
-		}
-		want := []string{"evt_1", "evt_10", "evt_11", "evt_12", "evt_13", "evt_14", "evt_15", "evt_16", "evt_17", "evt_18", "evt_19"}
-		remote := away.Service.Partitions.Active()[0].Reader().(partitionstate.Finder)
-		for _, old := range []bool{false, true} {
-			if old {
-				for _, n := range r.Nodes {
-					n.Node.Handle(peer.MethodFindText, nil)
-				}
-			}
-			m, err := remote.Find(&partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: "ord_1", Budget: 1000}, 0)
-			if err != nil || (m == nil) != old {
-				r.Errorf("old nodes %v: another node found %v, %v", old, m, err)
-			}
-			if got := find(); !slices.Equal(got, want) {
-				r.Errorf("old nodes %v: found %v", old, got)
-			}
-		}
-	})
-}
 
 // BenchmarkTextSearch compares the search that reads all data with the best index that we know for parts of words: a
 // Bloom filter of the data's n-grams for each block of 256 events. It reports how the time to search all events relates

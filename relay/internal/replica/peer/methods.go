@@ -4,6 +4,8 @@ import "encoding/json"
 
 // Methods of the calls between nodes: request -> response. "partition" is the partition's index in one byte. A request
 // for a group's leader is served by the node that gets it or rejected, and never forwarded again.
+//
+// Earlier releases use the numbers 33, 36, 37 and 50. Don't reuse them.
 const (
 	MethodAccept         uint8 = iota + 1 // partition, Accept without targets -> see partitionstate.AppendAccepted
 	MethodProposeMeta                     // command -> metastate.Result
@@ -24,20 +26,16 @@ const (
 	MethodRemoved                         // tells a node that it was removed from the cluster
 	MethodIsMember                        // server -> whether it is a member
 
-	MethodMetaReadIndex  uint8 = 32 // applied index -> read index
-	MethodReadLocal      uint8 = 33 // partition, MethodGet or MethodScan, its request -> its response, without a barrier
-	MethodPluginStats    uint8 = 34 // -> []relay.PluginStats
-	MethodConfirmClock   uint8 = 35 // trust the present time
-	MethodDeliveryCounts uint8 = 36 // -> numbers of deliveries by partition and webhook
-	MethodFindText       uint8 = 37 // partition, text request -> partitionstate.Matches
-	MethodKeyRotation    uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
-	MethodObstacles      uint8 = 41 // -> []relay.Obstacle by webhook
-	MethodEgress         uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
-	MethodVerify         uint8 = 47 // whether to start a new comparison of replicas -> metastate.Comparison
-	MethodChecksum       uint8 = 48 // rows or files to read -> their checksum, and where to continue
-	MethodCanReplace     uint8 = 49 // fails unless the cluster works without the data of the caller
-	MethodFindReference  uint8 = 50 // MethodFindText with a reference, which older nodes would ignore
-	MethodPurgePending   uint8 = 51 // partition -> whether the purge is still running
+	MethodMetaReadIndex uint8 = 32 // applied index -> read index
+	MethodPluginStats   uint8 = 34 // -> []relay.PluginStats
+	MethodConfirmClock  uint8 = 35 // trust the present time
+	MethodKeyRotation   uint8 = 38 // new keys that encrypt secrets, if any -> the node's keys, encrypted
+	MethodObstacles     uint8 = 41 // -> []relay.Obstacle by webhook
+	MethodEgress        uint8 = 42 // connect or send to a receiver: see relay/internal/deliver/egress
+	MethodVerify        uint8 = 47 // whether to start a new comparison of replicas -> metastate.Comparison
+	MethodChecksum      uint8 = 48 // rows or files to read -> their checksum, and where to continue
+	MethodCanReplace    uint8 = 49 // fails unless the cluster works without the data of the caller
+	MethodPurgePending  uint8 = 51 // partition -> whether the purge is still running
 
 	MethodCheckAbsent uint8 = 66 // node -> fails if it is connected; empty: checks the caller on all members
 

@@ -67,7 +67,7 @@ func (t *Transport) Handle(method uint8, do func(ctx context.Context, from strin
 }
 
 // readOnlyMethods change nothing, so a call without a response can simply be repeated.
-var readOnlyMethods = []uint8{MethodReadIndex, MethodMetaReadIndex, MethodGet, MethodScan, MethodReadLocal}
+var readOnlyMethods = []uint8{MethodReadIndex, MethodMetaReadIndex, MethodGet, MethodScan}
 
 // Call sends a request to another node. The error is a *relay.Error, and ErrNoLeader if nothing was done.
 func (t *Transport) Call(ctx context.Context, to string, method uint8, request []byte) ([]byte, error) {

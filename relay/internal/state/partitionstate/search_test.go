@@ -91,20 +91,14 @@ func TestSearchFindsMatchingEventsInPages(t *testing.T) {
 	}
 }
 
-// elsewhere is a partition on another node, which may be too old to search.
-type elsewhere struct {
-	*statetest.Memory
-	old bool
+// finder is a reader that runs searches itself.
+type finder struct{ *statetest.Memory }
+
+func (f finder) Find(q *Search, before uint64) (*Matches, error) {
+	return q.Find(f.Memory, before)
 }
 
-func (e elsewhere) Find(q *Search, before uint64) (*Matches, error) {
-	if e.old {
-		return nil, nil
-	}
-	return q.Find(e.Memory, before)
-}
-
-// A text search gives the same events as a look at each event's data, wherever the data is.
+// A text search gives the same events as a look at each event's data.
 func TestTextSearchFindsWhatDataContains(t *testing.T) {
 	seed := testseed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -132,7 +126,7 @@ func TestTextSearchFindsWhatDataContains(t *testing.T) {
 		if (len(want) == 0) != (name == "no event") {
 			t.Fatalf("%s: %d events match", name, len(want))
 		}
-		for where, reader := range map[string]state.Reader{"here": r.rows, "on another node": elsewhere{r.rows, false}, "on an old node": elsewhere{r.rows, true}} {
+		for where, reader := range map[string]state.Reader{"plain reader": r.rows, "finder": finder{r.rows}} {
 			for _, q.Budget = range []int{1, 2000, 1 << 30} {
 				if got := r.foundIn(reader, q, 60); !slices.Equal(got, want) {
 					t.Fatalf("%s, %s, budget %d: found %v, want %v", name, where, q.Budget, got, want)

@@ -14,8 +14,6 @@ const (
 	bytesPerRow = 1024
 	// enoughMatches ends one part of a text search. A page has fewer rows.
 	enoughMatches = 200
-	// transferCost is how much more a row costs if another node has to send it.
-	transferCost = 16
 )
 
 // Matches is the result of one part of a search by text or reference.
@@ -29,11 +27,11 @@ type Matches struct {
 	OtherFields map[string]int `json:",omitempty"`
 }
 
-// Finder is a Reader that runs searches where its data is. The readers of relay/internal/replica/partition
-// implement it.
+// Finder is a Reader that decides when searches run, so that they don't slow down publishing. The local reader of
+// relay/internal/replica/partition implements it.
 type Finder interface {
 	state.Reader
-	// Find returns what Search.Find returns there, or nil if that node can't search.
+	// Find returns what Search.Find returns.
 	Find(q *Search, before uint64) (*Matches, error)
 }
 
@@ -93,8 +91,6 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 			return 0, err
 		}
 
-		// A node of an older release ignores the conditions that it doesn't know.
-		events = slices.DeleteFunc(events, func(e *relay.Event) bool { return !c.matches(e) })
 		if rest, err = c.visit(events, fn); err != nil || rest != 0 {
 			return rest, err
 		}
@@ -105,20 +101,13 @@ func (c *searchCursor) visitMatches(before uint64, fn func(*relay.Event, []Deliv
 	}
 }
 
-// FindPart is Find where the data is, if possible.
+// FindPart is Find, but lets a reader that is a Finder run the search.
 func (s *Search) FindPart(reader state.Reader, before uint64) (*Matches, error) {
 	part := *s
-	r, ok := reader.(Finder)
-	if !ok {
-		return part.Find(reader, before)
+	if finder, ok := reader.(Finder); ok {
+		return finder.Find(&part, before)
 	}
-	if m, err := r.Find(&part, before); m != nil || err != nil {
-		return m, err
-	}
-	part.Budget /= transferCost
-	m, err := part.Find(r, before)
-	m.Cost *= transferCost
-	return m, err
+	return part.Find(reader, before)
 }
 
 // eachData calls fn for the data of events that still have it. sequences must be ascending. If they are close together,
