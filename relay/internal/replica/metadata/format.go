@@ -58,7 +58,7 @@ func (g *Group) ActivateFormat(ctx context.Context) error {
 	if _, err := g.Propose(relay.WithAudit(ctx, nil), &metastate.RaiseFormat{Format: known}); err != nil {
 		return err
 	}
-	return g.CatchUp(ctx) // a leader of 0.4.0 answers before this node has applied the command
+	return g.CatchUp(ctx) // the leader doesn't wait for this node if its lease has expired meanwhile
 }
 
 // activeFormat returns the newest active format. The formats of the first release need no activation.

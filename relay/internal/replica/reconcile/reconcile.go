@@ -10,7 +10,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 const (
@@ -264,9 +263,6 @@ func (r *Reconciler) reconcileMetadata(ctx context.Context, candidates []placeme
 		}
 	}
 
-	if !r.Metadata.FormatActive(state.Format10) {
-		replicas = 5 // keeps all voters, because a leader of 0.4.0 would give the votes back
-	}
 	voting = placement.ChooseVoters(candidates, replicas, voting)
 	for _, n := range candidates {
 		if !n.Leaving && !slices.Contains(voting, n.ID) {
