@@ -86,22 +86,9 @@ test('a bookmark with store and dead opens the same view as tenant and failed', 
     await expect(page.getByLabel('Delivery status')).toHaveValue('failed');
     await expect(page).toHaveURL(/\?status=\w+&tenant=blue$/);
 
-    // A node of the previous release knows only these words.
-    expect(request.url()).toContain('status=dead');
+    expect(request.url()).toContain('summary=failed');
     expect(request.headers()['edgerelay-store']).toBe('blue');
   }
-});
-
-test('failed events are listed by a node that knows no summary', async ({page, guard}) => {
-  guard.allowErrors('status of 400');
-  const refusal = {success: false, error: {code: 'invalid', field: 'summary', message: 'unknown parameter'}};
-  await page.route(/summary=/, route => route.fulfill({status: 400, json: refusal}));
-
-  await Promise.all([
-    page.waitForResponse(/\/api\/events\?status=dead/),
-    page.goto('/webhooks/events?status=failed'),
-  ]);
-  await expect(page.getByText('No events match')).toBeVisible();
 });
 
 test('a customer is found, with its webhooks, events and portal links', async ({page, node}) => {

@@ -20,10 +20,6 @@ test('a notice is not a fault', () => {
   assert.equal(clusterFault({findings: [backup, drained]}).level, 'warn');
 });
 
-test('a response without findings is not taken for a healthy cluster', () => {
-  assert.match(clusterFault({}).title, /older version/);
-});
-
 test('the badge of a ready node says why it does not lead', () => {
   const node = {status: 'ready', problems: [{unfit: true}]};
   assert.equal(nodeState(node), 'unfit');

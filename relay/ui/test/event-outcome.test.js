@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import {outcomeOf} from '../assets/pages/events/event-outcome.js';
 
 const webhooks = {
-  erp: {name: 'ERP', state: {name: 'on_hold'}},
+  erp: {name: 'ERP', state: {summary: 'failing'}},
   shop: {name: 'Shop', state: {summary: 'active'}},
   crm: {name: 'CRM', state: {summary: 'failing'}},
-  old: {name: 'Old', state: {name: 'switched_off'}},
-  busy: {name: 'Busy', state: {name: 'retry_after'}},
+  old: {name: 'Old', state: {summary: 'off'}},
+  busy: {name: 'Busy', state: {summary: 'delayed'}},
 };
 const delivery = (webhook_id, status) => ({
   id: 'd-' + webhook_id,

@@ -118,8 +118,6 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   const retry = () => apiRequest(method, path, body, {ifMatch, askFirst, isRetry: true});
   if (session.key && resp.status === 401 && !isRetry) return retry();
   const {error} = result;
-  if (error.field === 'summary' && summaryBeforeStatus.test(path))
-    return apiRequest(method, path.replace(summaryBeforeStatus, '')); // for a node of 0.4.0
   const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
   const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
   if (mayBeOld && (await renewToken())) return retry();
@@ -129,9 +127,6 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   if (status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
   throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
 }
-
-// Only these summaries have a status that selects the same deliveries.
-const summaryBeforeStatus = /summary=(failed|delivered)&(?=status=)/;
 
 // renewToken continues with a new session if somebody signed in again in another tab, with the same rights. It returns
 // whether the token has changed.

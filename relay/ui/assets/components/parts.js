@@ -19,7 +19,7 @@ import {isAbout} from './use-form.js';
 export {toast, Toasts};
 export {TimeRange, timeFilter} from './time-range.js';
 export {useForm, requireFields} from './use-form.js';
-import {capitalized, outcomes, summaryOf, webhookStates} from '../text/words.js';
+import {capitalized, outcomes, webhookStates} from '../text/words.js';
 
 export const logo = html`<svg viewBox="0 0 32 32" aria-hidden="true">
   <rect width="32" height="32" rx="8" fill="#5b5bd6"/>
@@ -49,7 +49,7 @@ export function Badge({is}) {
 
 /** StateBadge shows the state of a webhook, which the server decides. */
 export const StateBadge = ({state}) =>
-  html`<span class=${'badge ' + stateColours[state.severity]}>${webhookStates[summaryOf(state)]}</span>`;
+  html`<span class=${'badge ' + stateColours[state.severity]}>${webhookStates[state.summary]}</span>`;
 export const stateColours = {ok: 'good', notice: 'warn', problem: 'bad'};
 
 export const LiveStatus = ({connected, otherwise = 'Connecting …'}) => html`

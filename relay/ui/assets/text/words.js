@@ -2,7 +2,7 @@
 // The words for what became of an event, and for the state of a webhook. The API's finer values give the reasons.
 
 /**
- * @typedef {{name: string, summary?: string, severity: 'ok' | 'notice' | 'problem', reason: string | null,
+ * @typedef {{name: string, summary: string, severity: 'ok' | 'notice' | 'problem', reason: string | null,
  *   advice: string | null, since: string | null, until: string | null, event_id?: string, ordering_key?: string}} State
  * @typedef {{webhook_id: string, webhook_name: string, url: string, problem: string, message: string, since: string,
  *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number,
@@ -62,7 +62,7 @@ export const webhookStates = {
 };
 
 /**
- * summaryOfName translates the finer names in old bookmarks, and in responses of release 0.4.0, which have no summary.
+ * summaryOfName translates the finer names in old bookmarks.
  * @type {Record<string, string>}
  */
 export const summaryOfName = {
@@ -76,11 +76,6 @@ export const summaryOfName = {
   switched_off: 'off',
   disabled: 'off',
 };
-const summaryOfSeverity = {ok: 'active', notice: 'delayed', problem: 'failing'};
-
-/** @param {State} state */
-export const summaryOf = ({summary, name, severity}) =>
-  summary || summaryOfName[name] || summaryOfSeverity[severity];
 
 /** @param {string} text */
 export const capitalized = text => text.charAt(0).toUpperCase() + text.slice(1);

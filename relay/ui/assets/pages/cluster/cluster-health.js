@@ -3,19 +3,12 @@
 
 /** @typedef {'ok' | 'notice' | 'problem' | 'critical'} Severity */
 /** @typedef {{check: string, severity: Severity, message: string, remedy: string, node?: string}} Finding */
-/** @typedef {{findings?: Finding[], availability?: string}} Cluster */
+/** @typedef {{findings: Finding[], availability: string}} Cluster */
 /** @typedef {{status: string, leaving?: boolean, drained?: boolean, problems?: {unfit: boolean}[]}} Node */
 /** @typedef {{level: string, title: string, text: string}} Note */
 
 // The class of a note for each severity, the worst first.
 const levels = {critical: 'bad', problem: 'warn', notice: ''};
-
-// During an upgrade, a load balancer can send the request to a node that has no findings.
-const olderNode = {
-  level: 'warn',
-  title: 'A node runs an older version.',
-  text: 'Until the upgrade is finished, check the cluster with edgerelay doctor.',
-};
 
 /**
  * clusterNotes returns the findings that are not ok, the worst first.
@@ -24,8 +17,6 @@ const olderNode = {
  * @returns {Note[]}
  */
 export function clusterNotes({findings}) {
-  if (!findings) return [olderNode];
-
   const shown = findings.filter(f => f.check !== 'deliveries'); // every page has a banner for the pause
   return Object.entries(levels).flatMap(([severity, level]) =>
     shown.filter(f => f.severity === severity).map(f => ({level, ...texts(f)})),

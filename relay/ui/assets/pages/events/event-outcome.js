@@ -1,6 +1,6 @@
 // What became of an event at each webhook: a dot per webhook, and the whole in a few words.
 import {html, Text, plural} from '../../kit.js';
-import {hasPluginFailed, outcomes, summaryOf} from '../../text/words.js';
+import {hasPluginFailed, outcomes} from '../../text/words.js';
 
 /**
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
@@ -48,7 +48,7 @@ function describeWorst(sorted) {
   const alike = sorted.filter(other => other.word === word).length;
   if (alike > 1) return `${alike} ${word.label.toLowerCase()}`;
 
-  const state = webhook?.state ? summaryOf(webhook.state) : 'active';
+  const state = webhook?.state?.summary ?? 'active';
   if (word === outcomes.waiting && state !== 'active') return `${word.label}: ${webhook.name} is ${state}`;
   return webhook && sorted.length > 1 ? `${word.label}: ${webhook.name}` : word.label;
 }

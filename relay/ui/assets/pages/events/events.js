@@ -34,8 +34,6 @@ const statuses = [
   ['delivered', 'Delivered'],
   ['skipped', 'Skipped'],
 ];
-// Nodes of 0.4.0 know only these.
-const nearestStatus = {failed: 'dead', delivered: 'succeeded'};
 const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 250],
@@ -52,9 +50,8 @@ export function Events() {
   const closeDialog = () => setIsErasing(false);
 
   const summary = outcomes[params.status]?.label?.toLowerCase(); // old bookmarks have the API's statuses
-  const status = nearestStatus[summary];
 
-  const filter = {event: params.event, summary, status, customer, ref, text, ...timeFilter(params)};
+  const filter = {event: params.event, summary, customer, ref, text, ...timeFilter(params)};
   const isLive = !summary && !ref && !filter.until; // the stream can't tell which new events match these
   const inputs = useFilterInputs();
   const list = useLiveList({
