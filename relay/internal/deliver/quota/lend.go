@@ -58,9 +58,7 @@ type loan struct {
 	inFlight     int // as last reported
 	wantsPermits int // as last reported
 	wantedAt     time.Time
-	claim        claim         // as last reported, without the permits issued since
-	servedAt     time.Time     // when its last turn ended; see assumedClaim
-	served       time.Duration // the time that its permits have covered since
+	claim        claim // as last reported, without the permits issued since
 	grantPending bool
 }
 
@@ -253,7 +251,7 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
 	loan.claim = r.claim
 	if r.claim.since.IsZero() {
-		loan.claim = limits.assumedClaim(loan, now)
+		loan.claim.since = now // a report without a claim must not count as the oldest
 	}
 	limits.notifyBorrowers(was)
 	limits.queueGrant(loan, false)
@@ -309,7 +307,6 @@ func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 		loan.wantsPermits -= n
 		loan.claim.permits = max(0, loan.claim.permits-n)
 	}
-	loan.countServed(&g, now)
 
 	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
 		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)

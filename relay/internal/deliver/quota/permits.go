@@ -50,39 +50,6 @@ func (l *Limits) ownClaim(now time.Time) claim {
 	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
 }
 
-// assumedClaim returns a claim for a borrower of an older release, which sends none. The claim is the oldest one when
-// every other node could have had a turn since the borrower's last turn.
-func (l *Limits) assumedClaim(loan *loan, now time.Time) claim {
-	const delayBetweenZones = 5 * time.Millisecond
-	const exchangesToMoveASlot = 3
-
-	c := claim{since: now, permits: min(loan.wantsPermits, max(0, loan.has-loan.inFlight))}
-	c.delay = max(l.m.connTo(loan.borrower.node).responseDelay(), delayBetweenZones)
-
-	turn := max(l.rate.Interval, permitLead)
-	switch {
-	case l.receiver.Breaker.Open:
-		turn = max(turn, l.receiver.Breaker.Wait)
-	case l.clusterSlots() <= len(l.lent.loans): // a slot changes hands only after the last attempt
-		turn += l.demand.Took + permitLead + exchangesToMoveASlot*c.delay
-	}
-
-	if now.Sub(loan.servedAt) >= time.Duration(len(l.lent.loans)+1)*turn {
-		c.since = time.Unix(1, 0)
-	}
-	return c
-}
-
-// countServed ends a borrower's turn when it has got a whole run of permits, or a slot if it needs no permits. At a
-// high rate, permits come a few at a time.
-func (l *loan) countServed(g *grant, now time.Time) {
-	l.served += time.Duration(g.permits.left) * g.permits.spacing
-	if l.served >= permitLead || g.slots > 0 && !g.needsPermits {
-		l.served = 0
-		l.servedAt = health.Later(now, l.permitsUntil)
-	}
-}
-
 // claimedByOthers returns how many permits the other nodes claim: those that have waited since before a time, and all.
 // self is nil for the owner.
 func (l *Limits) claimedByOthers(self *loan, since, now time.Time) (older, all int) {

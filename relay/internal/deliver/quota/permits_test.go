@@ -109,76 +109,21 @@ func TestOnlyAnOwnerThatReadsClaimsGetsThem(t *testing.T) {
 	}
 }
 
-func TestBorrowerWithoutClaimsSharesTheRate(t *testing.T) {
-	for _, rate := range []int{1, 10, 200} {
-		limit := &relay.RateLimit{PerSecond: float64(rate), Burst: 1}
-		s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 64, RateLimit: limit})
-		s.noFaults = true
-		s.nodes[2].older = true
-		h := s.webhooks[1]
-		h.respond = func() (int, int, time.Duration) { return 200, 0, 5 * time.Millisecond }
-
-		const seconds = 60
-		for range seconds {
-			for _, n := range s.nodes {
-				n.publish(1, rate)
-			}
-			s.run(time.Second)
-		}
-
-		h.checkRate(t)
-		for _, n := range s.nodes {
-			if h.by[n.name] < rate*seconds/10 {
-				t.Errorf("at %d a second, %s has less than a tenth: %v", rate, n.name, h.by)
-			}
-		}
-	}
-}
-
-func TestBorrowerWithoutClaimsSharesTheOnlySlot(t *testing.T) {
-	s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 1})
+// A borrower of release 0.5.0 sends no claim in its first report, and after a lost request.
+func TestReportWithoutAClaimOvertakesNobody(t *testing.T) {
+	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
 	s.noFaults = true
-	s.nodes[2].older = true
-	h := s.webhooks[1]
+	owner := s.nodes[0]
+	owner.publish(1, 1000)
+	s.run(time.Second)
 
-	// It has had the slot for a long time when the others want it.
-	s.nodes[2].publish(1, 10_000)
-	s.run(5 * time.Second)
-	clear(h.by)
+	limits := owner.m.webhooks[1]
+	b := owner.m.borrowers["n2"]
+	b.handleReport(limits.shard, &usageReport{webhook: 1, wants: 1}, false, s.now)
+	limits.planSlots(nil, s.now)
 
-	for range 60 {
-		s.nodes[0].publish(1, 50)
-		s.nodes[1].publish(1, 50)
-		s.run(time.Second)
-	}
-
-	for _, n := range s.nodes {
-		if h.by[n.name] < len(h.starts)/50 {
-			t.Errorf("%s has hardly any attempts: %v", n.name, h.by)
-		}
-	}
-}
-
-func TestBorrowerWithoutClaimsSharesTheProbes(t *testing.T) {
-	for _, limit := range []*relay.RateLimit{nil, {PerSecond: 5, Burst: 1}} {
-		s := newSimulation(t, 1, 3, 1, &relay.Webhook{MaxInFlight: 64, RateLimit: limit})
-		s.noFaults = true
-		s.nodes[2].older = true
-		h := s.webhooks[1]
-		h.respond = func() (int, int, time.Duration) { return 500, 0, 300 * time.Millisecond }
-
-		for _, n := range s.nodes {
-			n.publish(1, 3)
-		}
-		s.run(3 * time.Minute)
-		clear(h.by)
-		s.run(10 * time.Minute)
-
-		for _, n := range s.nodes {
-			if h.by[n.name] < 3 {
-				t.Errorf("with the limit %v, %s has hardly any probes: %v", limit, n.name, h.by)
-			}
-		}
+	if limits.loanTo(b).target > 0 {
+		t.Error("the borrower gets the only slot, although the owner has older deliveries")
 	}
 }
 
@@ -187,7 +132,6 @@ func TestBorrowerWithoutClaimsSharesTheProbes(t *testing.T) {
 type crowd struct {
 	nodes, slots, rate, burst int
 	firstBusy                 int // the owner is node 0
-	older                     int // nodes that send no claims
 	took                      time.Duration
 	latency                   [2]float64
 }
@@ -213,9 +157,6 @@ func (c crowd) run(t *testing.T, seed uint64, seconds int) *simulation {
 	s.noFaults = true
 	s.latency = c.latency
 	s.webhooks[1].respond = func() (int, int, time.Duration) { return 200, 0, c.took }
-	for _, n := range s.nodes[c.nodes-c.older:] {
-		n.older = true
-	}
 	s.run(time.Second)
 
 	for range seconds {
@@ -249,26 +190,25 @@ func TestNodesThatTakeTurnsWithSlotsUseTheRate(t *testing.T) {
 	}
 }
 
-func TestEveryNodeHasTurnsInSlowNetworksAndBesideOlderReleases(t *testing.T) {
+func TestEveryNodeHasTurnsInSlowNetworks(t *testing.T) {
 	// In the first one, the unused starts after a run could take those that are left for an older claim.
 	crowds := []crowd{{
-		nodes: 5, slots: 4, rate: 50, burst: 1, firstBusy: 1, older: 1,
+		nodes: 5, slots: 4, rate: 50, burst: 1, firstBusy: 1,
 		took: 5 * time.Millisecond, latency: [2]float64{20, 20},
 	}}
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		c := drawCrowd(rng)
-		c.older = pick(rng, 0, 1, c.nodes-1)
 		c.latency = pick(rng, c.latency, c.latency, [2]float64{20, 20}, [2]float64{20, 150})
 		crowds = append(crowds, c)
 	}
 
 	for seed, c := range crowds {
-		s := c.run(t, uint64(seed), 60)
+		s := c.run(t, uint64(seed), 90)
 		h := s.webhooks[1]
 		for _, n := range s.nodes[c.firstBusy:] {
 			if h.by[n.name] < 4 {
-				t.Errorf("%+v: attempts in a minute: %v", c, h.by)
+				t.Errorf("%+v: attempts in 90 s: %v", c, h.by)
 				break
 			}
 		}

@@ -44,8 +44,7 @@ type simPeer struct {
 	alive  bool
 	stops  bool // it starts nothing, because it is about to stop
 	cut    bool
-	older  bool // it sends no claims, like release 0.4.0
-	first  int  // first partition of the newest set that it knows
+	first  int // first partition of the newest set that it knows
 	busy   map[*ownerConn]bool
 }
 
@@ -377,7 +376,6 @@ func (p *simPeer) publish(webhook uint32, count int) {
 func (p *simPeer) exchange(conn *ownerConn) {
 	s := p.sim
 	p.busy[conn] = true
-	conn.readsClaims = conn.readsClaims && !p.older
 	request, sentAt := conn.nextRequest()
 	open := true
 	end := func(response []byte, err error) {
