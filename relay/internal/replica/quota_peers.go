@@ -2,8 +2,11 @@ package replica
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -74,6 +77,21 @@ func (q *QuotaPeers) MayFail() int {
 		return placed.WantedReplicas() / 2
 	}
 	return 1
+}
+
+// ZoneSizes returns the number of members in each zone. Members without a zone count as one zone.
+func (q *QuotaPeers) ZoneSizes() []int {
+	sizes := map[string]int{}
+	for _, n := range q.meta.Members.All() {
+		sizes[n.Zone]++
+	}
+	return slices.Collect(maps.Values(sizes))
+}
+
+// Upgrading reports whether the members run different releases.
+func (q *QuotaPeers) Upgrading() bool {
+	all := q.meta.Members.All()
+	return slices.ContainsFunc(all, func(n *relay.Node) bool { return n.Version != all[0].Version })
 }
 
 // Self returns the id of this node.

@@ -173,8 +173,9 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 			b.handleShardRequest(m.shardOfPartition(v.shards[i].partition), &v.shards[i], now),
 		)
 	}
+	b.validUntil = now.Add(grantTime) // before the grants, which must not count this borrower as silent
 	r.more = b.appendGrants(r.shards, now)
-	b.lastResponse, b.validUntil = r.number, now.Add(grantTime)
+	b.lastResponse = r.number
 	for i := range v.shards {
 		for j := range v.shards[i].reports {
 			if limits := m.webhooks[v.shards[i].reports[j].webhook]; limits != nil {

@@ -335,13 +335,13 @@ func (l *Limits) clusterSlots() int { return l.receiver.Slots(l.config.MaxInFlig
 func (l *Limits) localSlots(now time.Time) int {
 	most := l.clusterSlots()
 	if l.shard.otherNodes > 0 {
-		most = l.m.maxPerNode(most)
+		most = min(most, l.maxPerNode(l.m.mayFail))
 	}
 	if l.lent == nil && len(l.shard.unsyncedNodes) == 0 {
 		return most
 	}
-	lent, _ := l.lentSlots(now)
-	slots := min(most, l.clusterSlots()-lent)
+	size, lent := l.reachableSlots(now)
+	slots := min(most, size-lent)
 	if l.lent != nil {
 		slots = min(slots, l.lent.ownSlots.has)
 	}

@@ -53,6 +53,10 @@ type Peers interface {
 	OtherNodes() []string
 	// MayFail returns how many nodes may die at once without stopping a partition, at least 1.
 	MayFail() int
+	// ZoneSizes returns the number of members in each zone. Members without a zone count as one zone.
+	ZoneSizes() []int
+	// Upgrading reports whether the members run different releases.
+	Upgrading() bool
 	// Self returns this node's name.
 	Self() string
 	// SendQuotaRequest sends a request to another node's Manager.HandleRequest and returns the response.
@@ -74,6 +78,11 @@ type Manager struct {
 	borrowers map[string]*borrower
 	woken     []uint32 // webhooks that may start something
 	wake      chan struct{}
+
+	// refreshLayout sets these fields once the shards are known.
+	upgrading      bool
+	mayFail        int       // nodes that may fail at once
+	sharesShrankAt time.Time // when mayFail last rose
 }
 
 // New starts a Manager. Close stops it.

@@ -50,6 +50,10 @@ func (m *Manager) refreshOwners(now time.Time) {
 	if first, n := m.opt.Peers.OwnerPartitions(); n > 0 && (len(m.shards) == 0 || m.shards[0].partition != first) {
 		m.setOwnerPartitions(first, n)
 	}
+	if m.shards != nil {
+		m.refreshLayout(now)
+	}
+
 	for _, shard := range m.shards {
 		if m.owns(shard, now) {
 			m.dropRemovedNodes(shard)

@@ -131,3 +131,15 @@ func (s *simulation) fault() {
 		}
 	}
 }
+
+// hasSilentNode reports whether an owner reserves slots of a webhook for a node that it doesn't hear from.
+func (s *simulation) hasSilentNode(webhook uint32) bool {
+	for _, n := range s.nodes {
+		if l := n.m.webhooks[webhook]; n.alive && l != nil && l.shard != nil && l.borrowed == nil {
+			if _, silent := l.lentSlots(s.now); silent > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -32,6 +32,9 @@ type simulation struct {
 	slow       float64    // share of messages that arrive after their timeout
 	noFaults   bool       // no faults any more
 	latency    [2]float64 // the least and the most that a message takes, in ms
+	replicas   int
+	zones      []int // number of nodes in each zone
+	upgrading  bool
 }
 
 // simPeer is a node. After a restart another simPeer takes its place.
@@ -102,6 +105,7 @@ func newSimulation(t testing.TB, seed uint64, nodes, partitions int, webhooks ..
 	s := &simulation{
 		t:          t,
 		partitions: partitions,
+		replicas:   3,
 		latency:    [2]float64{0.1, 5},
 		rng:        rand.New(rand.NewPCG(seed, 1)),
 		now:        time.Unix(1_700_000_000, 0),
@@ -121,7 +125,7 @@ func newSimulation(t testing.TB, seed uint64, nodes, partitions int, webhooks ..
 	}
 	s.startPartitionSet()
 	for _, n := range s.nodes {
-		s.runPeer(n)
+		s.in(0, func() { s.runPeer(n) }) // after the test has set the layout
 	}
 	return s
 }
@@ -308,7 +312,10 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 	}
 	if probe {
 		q.probes++
-		if h.probes++; h.probes > 1 {
+		h.probes++
+
+		// Probes go on while the owner doesn't hear from a node, which may have one in flight.
+		if h.probes > 1 && !s.hasSilentNode(webhook) {
 			s.t.Errorf("%s: %d probes at once at %s", h.ID, h.probes, s.at())
 		}
 	}
@@ -427,7 +434,9 @@ func (p *simPeer) LeaderTerm(partition int) (uint64, bool) {
 }
 func (p *simPeer) Leader(partition int) string { return p.sim.leaders[partition].seen[p.name] }
 func (p *simPeer) Self() string                { return p.name }
-func (p *simPeer) MayFail() int                { return 1 }
+func (p *simPeer) MayFail() int                { return p.sim.replicas / 2 }
+func (p *simPeer) ZoneSizes() []int            { return p.sim.zones }
+func (p *simPeer) Upgrading() bool             { return p.sim.upgrading }
 
 func (p *simPeer) OtherNodes() (others []string) {
 	for _, o := range p.sim.nodes {

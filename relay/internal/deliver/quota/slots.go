@@ -11,12 +11,34 @@ const (
 	slotTurn = 100 * time.Millisecond
 	// planEvery is how often an owner without free slots divides them again.
 	planEvery = 20 * time.Millisecond
+	// syncTime is how long reachable nodes need to report to a new owner.
+	syncTime = 500 * time.Millisecond
 )
 
-// maxPerNode returns how many slots one of several nodes may use at most. Some slots stay free: when as many nodes die
-// as the cluster survives, the next owner can use them until the attempts of the dead nodes must be over.
-func (m *Manager) maxPerNode(size int) int {
-	return min(size, max(1, (size-size/8)/m.opt.Peers.MayFail()))
+// maxPerNode returns how many slots one of several nodes may use at most. Some slots stay free: when mayFail nodes die,
+// the others can use them until the attempts of the dead nodes must be over.
+func (l *Limits) maxPerNode(mayFail int) int {
+	size := l.config.MaxInFlight
+	return max(1, (size-size/8)/mayFail)
+}
+
+// refreshLayout updates how many nodes may fail at once, alone or as a zone.
+func (m *Manager) refreshLayout(now time.Time) {
+	m.upgrading = m.opt.Peers.Upgrading()
+	mayFail := m.opt.Peers.MayFail()
+
+	switch zones := m.opt.Peers.ZoneSizes(); {
+	case m.upgrading: // all owners must compute the same share, and release 0.5.0 ignores zones
+	case len(zones) > 2:
+		mayFail = max(mayFail, slices.Max(zones))
+	case len(zones) == 2 && zones[0] != zones[1]: // the cluster can't survive without the larger one
+		mayFail = max(mayFail, slices.Min(zones))
+	}
+
+	if m.mayFail > 0 && mayFail > m.mayFail {
+		m.sharesShrankAt = now
+	}
+	m.mayFail = mayFail
 }
 
 // slotDemand is what one node has and wants of a webhook's slots.
@@ -105,8 +127,13 @@ func (lent *lentQuota) turnIsOver(d *slotDemand, waitingSince, now time.Time) bo
 // unreachable or have not sent a full sync yet. They are free when the attempts of these nodes must be over.
 func (l *Limits) lentSlots(now time.Time) (all, silent int) {
 	timeout, unsynced := l.config.Timeout(), l.shard.unsyncedNodes
-	if len(unsynced) > 0 && now.Before(l.shard.ownedSince.Add(grantTime+timeout+attemptSlack)) {
-		silent = len(unsynced) * l.m.maxPerNode(l.config.MaxInFlight)
+	lasts := grantTime + timeout + attemptSlack
+	if len(unsynced) > 0 && now.Sub(l.shard.ownedSince) < lasts {
+		each := l.maxPerNode(l.m.mayFail)
+		if shrank := l.m.sharesShrankAt; now.Sub(shrank) < lasts && l.config.CreatedAt <= shrank.Unix() {
+			each = l.maxPerNode(1) // attempts of a larger share may still be in flight
+		}
+		silent = len(unsynced) * each
 	}
 	all = silent
 	if l.lent == nil {
@@ -125,12 +152,22 @@ func (l *Limits) lentSlots(now time.Time) (all, silent int) {
 	return all, silent
 }
 
+// reachableSlots returns how many slots the reachable nodes may use together, and how many of them are lent. Slots of
+// silent nodes count only against max_in_flight, because they could use up a lowered concurrency or block all probes.
+func (l *Limits) reachableSlots(now time.Time) (size, lent int) {
+	all, silent := l.lentSlots(now)
+	size = min(l.clusterSlots(), l.config.MaxInFlight-silent)
+	if now.Sub(l.shard.ownedSince) < syncTime {
+		size = l.clusterSlots() - silent // most likely, these nodes are about to report
+	}
+	return max(0, size), all - silent
+}
+
 // planSlots decides how many slots each node should have. It queues a grant for borrowers that should hear of it:
 // others need their slots, or there are more slots for them now. asks is the borrower that is answered now, if any.
 func (l *Limits) planSlots(asks *loan, now time.Time) {
 	lent := l.lent
-	lentSlots, silent := l.lentSlots(now)
-	size := max(0, l.clusterSlots()-silent) // the slots that can be divided
+	size, lentSlots := l.reachableSlots(now)
 	lent.ownSlots.wants = l.inFlight + l.demand.Ready
 	lent.ownSlots.waitingSince = l.ownClaim(now).since
 	claims, wanted := []slotDemand{lent.ownSlots}, lent.ownSlots.wants
@@ -141,7 +178,7 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 		claims = append(claims, c)
 		wanted += c.wants
 	}
-	gets := splitSlots(size, l.m.maxPerNode(size), claims, now)
+	gets := splitSlots(size, l.maxPerNode(l.m.mayFail), claims, now)
 	spare := size - l.inFlight - lentSlots
 	need := max(0, min(gets[0], claims[0].wants)-l.inFlight)
 	for i, c := range claims[1:] {
@@ -166,10 +203,10 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 func (l *Limits) lendSlots(loan *loan, now time.Time) int {
 	slots := loan.target
 	if !l.lent.short {
-		slots = max(slots, min(loan.has, l.m.maxPerNode(l.clusterSlots()))) // it keeps slots that no other node wants
+		slots = max(slots, min(loan.has, l.maxPerNode(l.m.mayFail))) // it keeps slots that no other node wants
 	}
-	all, _ := l.lentSlots(now)
-	slots = max(0, min(slots, l.clusterSlots()-l.inFlight-all+loan.slotsInUse(now, l.config.Timeout())))
+	size, lent := l.reachableSlots(now)
+	slots = max(0, min(slots, size-l.inFlight-lent+loan.slotsInUse(now, l.config.Timeout())))
 	if slots != loan.has || loan.responseNumber > loan.borrower.ackedResponse {
 		loan.maxBelieved, loan.responseNumber = loan.granted(), loan.borrower.lastResponse+1
 		loan.set(slots, now)
