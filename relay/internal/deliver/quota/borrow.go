@@ -53,7 +53,10 @@ func (b *borrowedQuota) idle() bool { return !b.reportPending && b.unreported ==
 func (conn *ownerConn) wake() { queue.Wake(conn.kick) }
 
 // responseDelay returns how long an exchange with the other node may take.
-func (conn *ownerConn) responseDelay() time.Duration { return min(conn.roundTrip*3/2, permitLead) }
+func (conn *ownerConn) responseDelay() time.Duration {
+	const maxJitter = 20 * time.Millisecond
+	return conn.roundTrip + min(conn.roundTrip/2, maxJitter)
+}
 
 func (l *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
 	borrowed := l.borrowed
@@ -381,10 +384,7 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 		borrowed.permits.runs = nil
 	}
 	if g.permits.left > 0 && g.permits.spacing > 0 {
-		// The response was made between the request and now. Subtracting this time keeps the permits from being used
-		// too late.
-		g.permits.late = min(g.permits.late-now.Sub(sentAt), maxLateness(g.permits.spacing))
-		borrowed.permits.runs = append(borrowed.permits.runs, g.permits)
+		borrowed.permits.add(g.permits, now.Sub(sentAt))
 	}
 	limits.receiver = g.receiver
 	limits.receiver.Pause(borrowed.unreported.Pause)

@@ -288,11 +288,7 @@ func (l *Limits) configure(config *relay.Webhook) {
 	if l.receiver.Breaker.Open && (resumed || moved) {
 		l.receiver.Breaker.Probe = now
 	}
-	ahead := time.Duration(0)
-	if l.shard != nil && l.shard.otherNodes > 0 {
-		ahead = permitLead
-	}
-	l.rate.Configure(config.RateLimit, now, ahead)
+	l.rate.Configure(config.RateLimit, now, l.reservedAhead(now))
 	l.notifyBorrowers(was)
 }
 

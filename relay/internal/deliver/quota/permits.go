@@ -8,8 +8,12 @@ import (
 )
 
 const (
-	// permitLead is how long before its time a permit can be issued.
+	// permitLead is how long before its time a permit can be issued to a near node.
 	permitLead = 300 * time.Millisecond
+	// A run for a distant node covers delaysPerRun response delays, because one delay stays unused after it. Other nodes
+	// wait for the run, so maxLead limits it.
+	delaysPerRun = 16
+	maxLead      = 3 * time.Second
 	// MaxPermits limits the permits that a node asks for at once.
 	MaxPermits = 4096
 )
@@ -76,26 +80,29 @@ func (l *Limits) claimedByOthers(self *loan, since, now time.Time) (older, all i
 // issuePermits returns permits for a node, and when it should ask for more. to is nil for the owner. A node that wants
 // more than it claims gets a part of what nobody claims.
 func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r permitRun, again time.Duration) {
-	early := l.rate.Used(now) - l.rate.Tolerance
-	if early > permitLead {
-		return permitRun{}, early - permitLead/2
-	}
-
-	// A permit is valid for less time by the delay of its response. If little would be left, some starts after the run
-	// stay unused, so that the whole run may be late.
-	gap := 0
-	if c.delay > l.rate.Tolerance+l.rate.Interval/2 {
-		gap = int(c.delay/l.rate.Interval) + 1
-	}
-
-	free := int((permitLead-early)/l.rate.Interval) + 1
+	used := l.rate.Used(now)
+	early := used - l.rate.Tolerance
 	older, all := l.claimedByOthers(to, c.since, now)
-	if older > 0 {
-		free -= gap // it must not take the starts that are left for them
+
+	// The delay of the response makes the whole run late. So a gap stays unused after the run, unless the burst absorbs
+	// the delay or it is a small part of the interval.
+	gap := max(0, c.delay-min(used, l.rate.Tolerance)-l.rate.Interval/8)
+
+	lead := permitLead
+	if older == 0 && !l.m.upgrading { // a new owner of release 0.5.0 waits only for permitLead
+		lead = min(max(permitLead, delaysPerRun*c.delay), maxLead)
 	}
-	unclaimed := free
+	if early > min(lead, permitLead+c.delay) {
+		return permitRun{}, max(early-c.delay, permitLead) - permitLead/2
+	}
+
+	free := int((lead-early)/l.rate.Interval) + 1
+	if older > 0 && gap > 0 {
+		free -= int(gap/l.rate.Interval) + 1 // the gap must not take the starts that are left for them
+	}
+	unclaimed := min(free, int((permitLead-early)/l.rate.Interval)+1)
 	if all > 0 {
-		unclaimed = (free - all) / (len(l.lent.loans) + 1)
+		unclaimed = (unclaimed - all) / (len(l.lent.loans) + 1)
 	}
 
 	n := max(min(c.permits, free-older), min(wants, unclaimed, MaxPermits))
@@ -108,16 +115,38 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	}
 
 	r = permitRun{
-		first:   l.rate.Take(n+gap, now),
+		first:   l.rate.Take(n, now),
 		left:    n,
 		spacing: l.rate.Interval,
 		early:   l.rate.Tolerance,
-		late:    maxLateness(l.rate.Interval) + time.Duration(gap)*l.rate.Interval,
+		late:    maxLateness(l.rate.Interval) + gap,
 	}
+	l.rate.TakeAll(l.rate.NextStart().Add(gap))
 
 	lastIsDue := health.Later(now, r.first.Add(time.Duration(n-1)*r.spacing-r.early))
 	slots.permitsUntil = lastIsDue.Add(min(r.spacing/2, slotTurn) + c.delay)
 	return r, permitLead / 2
+}
+
+// skipOldPermits reserves the starts that an earlier owner may have issued. However long a run is, it is void when the
+// borrower's quota expires.
+func (l *Limits) skipOldPermits() {
+	l.rate.TakeAll(l.shard.ownedSince.Add(grantTime + min(l.rate.Interval, permitLead)))
+}
+
+// reservedAhead returns how far ahead permits may have been issued. A change of the rate must not free these starts.
+func (l *Limits) reservedAhead(now time.Time) time.Duration {
+	if l.shard == nil || l.shard.otherNodes == 0 {
+		return 0
+	}
+
+	ahead := max(permitLead, l.shard.ownedSince.Add(grantTime).Sub(now))
+	if l.lent != nil {
+		for _, loan := range l.lent.loans {
+			ahead = max(ahead, loan.permitsUntil.Sub(now))
+		}
+	}
+	return ahead
 }
 
 // maxLateness returns how long after its time a permit may be used, so that it still comes before the next one.
@@ -160,6 +189,19 @@ type permitRun struct {
 	first                time.Time
 	left                 int
 	spacing, early, late time.Duration
+}
+
+// add adds a run from a response that was made at most roundTrip ago. If that leaves the permits too little time, the
+// last ones are given up to widen the gap after the run.
+func (p *permits) add(r permitRun, roundTrip time.Duration) {
+	r.late -= roundTrip
+	for r.left > 1 && r.early+r.late < r.spacing/2 {
+		r.left--
+		r.late += r.spacing
+	}
+
+	r.late = min(r.late, maxLateness(r.spacing))
+	p.runs = append(p.runs, r)
 }
 
 // next returns from when on the next permit is valid; ok is false if there is none.

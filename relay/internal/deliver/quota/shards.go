@@ -39,7 +39,7 @@ func (m *Manager) shardOf(limits *Limits) *ownerShard {
 		case limits.shard.localTerm == 0:
 			limits.borrowed = &borrowedQuota{}
 		case limits.shard.otherNodes > 0:
-			limits.rate.TakeAll(limits.shard.ownedSince.Add(permitLead))
+			limits.skipOldPermits()
 		}
 	}
 	return limits.shard
@@ -178,7 +178,7 @@ func (m *Manager) owns(shard *ownerShard, now time.Time) bool {
 		}
 		limits.borrowed, limits.lent = nil, nil
 		if shard.otherNodes > 0 {
-			limits.rate.TakeAll(now.Add(permitLead))
+			limits.skipOldPermits()
 		}
 		m.wakeWebhook(limits)
 	}
