@@ -1,0 +1,150 @@
+package turn
+
+import "github.com/omnisales/edgerelay/relay/internal/queue"
+
+// Source is where a delivery has waited before it came into a Queue.
+type Source uint8
+
+// The values of Source.
+const (
+	FromLog       Source = iota // it is new, and has no row
+	FromBacklog                 // it is new, and has waited as a row
+	FromKey                     // it has waited as a row behind its ordering key
+	FromHold                    // it was held, and may go like a new one
+	FromDoubt                   // it has failed, but its event may not be the cause
+	FromRetry                   // it is the retry of a new event
+	FromResend                  // it is a replay or a resend, or the retry of one
+	FromResentKey               // the same, and it has waited behind its ordering key
+	sources
+)
+
+// Class returns the class of a source's deliveries.
+func (s Source) Class() Class {
+	return [sources]Class{FromDoubt: Doubtful, FromRetry: Retry, FromResend: Resend, FromResentKey: Resend}[s]
+}
+
+// Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
+// its own, so that it can be refilled alone. Sources of the same class take turns. A batch starts with the source that
+// has the turn, and fills up from the following ones.
+type Queue[T any] struct {
+	bySource [sources]queue.Ring[T]
+	held     [sources]bool
+	servedAt [sources]uint64 // as in Order
+	requests uint64
+	turn     Source // has deliveries that are ready, unless none has
+	n, ready int
+}
+
+// Len returns the number of deliveries.
+func (q *Queue[T]) Len() int { return q.n }
+
+// Ready returns the number of deliveries whose source is not held.
+func (q *Queue[T]) Ready() int { return q.ready }
+
+// LenOf returns the number of deliveries from a source.
+func (q *Queue[T]) LenOf(s Source) int { return q.bySource[s].Len() }
+
+// FirstOf returns the next delivery from a source, which must have one.
+func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].At(0) }
+
+// Push adds a delivery behind the others of its source.
+func (q *Queue[T]) Push(s Source, item T) {
+	q.bySource[s].Push(item)
+	q.count(s, 1)
+}
+
+// PushFront adds a delivery before the others of its source.
+func (q *Queue[T]) PushFront(s Source, item T) {
+	q.bySource[s].PushFront(item)
+	q.count(s, 1)
+}
+
+// At returns the delivery that Pop returns after i others. i must be less than Ready.
+func (q *Queue[T]) At(i int) T {
+	s := q.turn
+	for i >= q.readyOf(s) {
+		i -= q.readyOf(s)
+		s = (s + 1) % sources
+	}
+	return q.bySource[s].At(i)
+}
+
+// Pop removes and returns the next delivery. At least one must be ready.
+func (q *Queue[T]) Pop() T {
+	item := q.bySource[q.turn].Pop()
+	q.count(q.turn, -1)
+	return item
+}
+
+// Remove takes out the deliveries that match, and returns them.
+func (q *Queue[T]) Remove(match func(T) bool) (removed []T) {
+	for s := range sources {
+		matching := q.bySource[s].Remove(match)
+		q.count(s, -len(matching))
+		removed = append(removed, matching...)
+	}
+	return removed
+}
+
+// Hold sets whether the deliveries of a source must wait.
+func (q *Queue[T]) Hold(s Source, held bool) {
+	q.ready -= q.readyOf(s)
+	q.held[s] = held
+	q.ready += q.readyOf(s)
+	q.skipUnready()
+}
+
+// Next returns the queue's rank among the other queues of its webhook, and the source that goes next if it wins.
+// rankOf returns the rank of the first delivery of a source.
+func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) {
+	for s := range sources {
+		if q.readyOf(s) == 0 {
+			continue
+		}
+
+		rank := rankOf(q.FirstOf(s))
+		before := o.Compare(rank, best) < 0
+		sameClass := !best.Since.IsZero() && rank.Class == best.Class
+		if sameClass && q.servedAt[s] < q.servedAt[next] || !sameClass && before {
+			next = s
+		}
+		if before {
+			best = rank
+		}
+	}
+	return best, next
+}
+
+// Arrange gives the turn to the source that Next returns.
+func (q *Queue[T]) Arrange(o *Order, rankOf func(T) Rank) {
+	if q.readyOf(q.turn) < q.ready { // usually only one source has deliveries
+		_, q.turn = q.Next(o, rankOf)
+	}
+}
+
+// Served records that a source has started a request.
+func (q *Queue[T]) Served(s Source) {
+	q.requests++
+	q.servedAt[s] = q.requests
+}
+
+func (q *Queue[T]) readyOf(s Source) int {
+	if q.held[s] {
+		return 0
+	}
+	return q.LenOf(s)
+}
+
+func (q *Queue[T]) count(s Source, n int) {
+	q.n += n
+	if !q.held[s] {
+		q.ready += n
+	}
+	q.skipUnready()
+}
+
+func (q *Queue[T]) skipUnready() {
+	for q.ready > 0 && q.readyOf(q.turn) == 0 {
+		q.turn = (q.turn + 1) % sources
+	}
+}

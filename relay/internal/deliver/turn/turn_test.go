@@ -1,0 +1,177 @@
+package turn
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+var start = time.Unix(1_700_000_000, 0)
+
+type item struct {
+	source Source
+	since  int // seconds after start
+}
+
+func (i item) rank() Rank {
+	return Rank{i.source.Class(), start.Add(time.Duration(i.since) * time.Second)}
+}
+
+// node is the model of a node with two partitions.
+type node struct {
+	order Order
+	lanes [2]Queue[item]
+}
+
+func (n *node) next(o *Order) (best Rank, lane *Queue[item]) {
+	for i := range n.lanes {
+		if rank, _ := n.lanes[i].Next(o, item.rank); o.Compare(rank, best) < 0 {
+			best = rank
+			lane = &n.lanes[i]
+		}
+	}
+	return best, lane
+}
+
+// cluster is the model of a webhook that may start one request at a time.
+type cluster [3]node
+
+const places = 2 * len(cluster{})
+
+func (c *cluster) push(place int, i item) { c[place/2].lanes[place%2].Push(i.source, i) }
+
+// send returns the delivery that starts at a time. One must be ready.
+func (c *cluster) send(now time.Time) item {
+	between := OrderAt(now)
+	var best Rank
+	var winner *node
+	for i := range c {
+		if rank, _ := c[i].next(&between); between.Compare(rank, best) < 0 {
+			best = rank
+			winner = &c[i]
+		}
+	}
+
+	rank, lane := winner.next(&winner.order)
+	lane.Arrange(&winner.order, item.rank)
+	sent := lane.Pop()
+	lane.Served(sent.source)
+	winner.order.Served(rank.Class)
+	return sent
+}
+
+// placements calls try with each way to put n things into the first few places.
+func placements(n, few int, try func(at []int)) {
+	if n == 0 {
+		try(nil)
+		return
+	}
+	placements(n-1, few, func(at []int) {
+		for place := range few {
+			try(append(at, place))
+		}
+	})
+}
+
+func TestOneClassIsSentByAgeWhereverItWaits(t *testing.T) {
+	for s := range sources {
+		placements(4, places, func(at []int) {
+			var c cluster
+			for i, place := range at {
+				c.push(place, item{s, i})
+			}
+
+			for i := range at {
+				if sent := c.send(start.Add(time.Duration(i) * time.Second)); sent.since != i {
+					t.Fatalf("source %d in the places %v: delivery %d is sent as number %d", s, at, sent.since, i)
+				}
+			}
+		})
+	}
+}
+
+// longestWaits keeps each source busy in its place, and returns for how many requests in a row each was passed over.
+// Each source is much older than the one before it.
+func longestWaits(busy []Source, at []int, interval time.Duration) (longest [sources]int) {
+	var c cluster
+	refill := func(i int) { c.push(at[i], item{busy[i], -1000 * i}) }
+	for i := range busy {
+		refill(i)
+	}
+
+	var waits [sources]int
+	for request := range 200 {
+		sent := c.send(start.Add(time.Duration(request) * interval))
+		refill(slices.Index(busy, sent.source))
+
+		waits[sent.source] = -1
+		for _, s := range busy {
+			waits[s]++
+			longest[s] = max(longest[s], waits[s])
+		}
+	}
+	return longest
+}
+
+var oneOfEachClass = []Source{FromLog, FromDoubt, FromRetry, FromResend}
+
+func TestClassesTakeTurnsRequestByRequestOnANode(t *testing.T) {
+	placements(len(oneOfEachClass), 2, func(at []int) {
+		if waits := longestWaits(oneOfEachClass, at, time.Millisecond); slices.Max(waits[:]) >= int(classes) {
+			t.Errorf("in the places %v, the sources wait for %v requests", at, waits)
+		}
+	})
+}
+
+func TestSourcesOfAClassTakeTurnsInAPartition(t *testing.T) {
+	waits := longestWaits([]Source{FromLog, FromBacklog, FromKey}, []int{0, 0, 0}, time.Millisecond)
+	if slices.Max(waits[:]) > 2 {
+		t.Errorf("the sources wait for %v requests", waits)
+	}
+}
+
+// The intervals are those of low rate limits and of probes.
+func TestNoClassStarvesBetweenNodes(t *testing.T) {
+	for _, seconds := range []time.Duration{1, 2, 3, 4, 10, 30} {
+		t.Run(fmt.Sprint(seconds*time.Second), func(t *testing.T) {
+			placements(len(oneOfEachClass), 3, func(nodes []int) {
+				var at []int
+				for _, n := range nodes {
+					at = append(at, 2*n)
+				}
+
+				waits := longestWaits(oneOfEachClass, at, seconds*time.Second)
+				if waits[FromLog] > 16 || slices.Max(waits[:]) > 40 {
+					t.Fatalf("on the nodes %v, the sources wait for %v requests", nodes, waits)
+				}
+			})
+		})
+	}
+}
+
+func TestNewEventsWaitAtMostTwoSecondsForTheOtherNodes(t *testing.T) {
+	if waits := longestWaits(oneOfEachClass, []int{0, 2, 3, 4}, time.Second); waits[FromLog] > 2 {
+		t.Errorf("they wait for %d seconds", waits[FromLog])
+	}
+}
+
+func TestHeldSourceHasNoTurnAndJoinsNoBatch(t *testing.T) {
+	var q Queue[item]
+	q.Push(FromRetry, item{FromRetry, 0})
+	q.Hold(FromRetry, true)
+	if rank, _ := q.Next(&Order{}, item.rank); rank != (Rank{}) {
+		t.Errorf("a held delivery has the rank %v", rank)
+	}
+
+	q.Push(FromLog, item{FromLog, 1})
+	q.Push(FromResend, item{FromResend, 2})
+	if q.Len() != 3 || q.Ready() != 2 || q.At(1).since != 2 || q.Pop().since != 1 || q.Pop().since != 2 {
+		t.Fatal("the other deliveries don't follow each other")
+	}
+
+	q.Hold(FromRetry, false)
+	if q.Ready() != 1 || q.Pop().since != 0 {
+		t.Error("the delivery is not ready after the hold")
+	}
+}
