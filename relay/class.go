@@ -12,12 +12,12 @@ const (
 	ClassRejected
 	// ClassUnavailable means that the receiver, or something on the way to it, is down or restarting.
 	ClassUnavailable
-	// ClassOverloaded means that the receiver needs fewer attempts at the same time.
+	// ClassOverloaded means that the receiver needs fewer attempts.
 	ClassOverloaded
 	// ClassGone means that the receiver wants no more events.
 	ClassGone
 	// ClassUp means that the attempt has failed although the receiver works: its status blames the event, a rule has
-	// refused a 2xx, or a mail has reached some of its recipients. The circuit breaker closes.
+	// refused a 2xx, or a mail has reached some of its recipients. The circuit breaker ignores it.
 	ClassUp
 	// ClassFinal means that a rule has given the delivery up, or that a mail server has refused it permanently.
 	ClassFinal

@@ -10,6 +10,7 @@ const (
 	UncountedBatch               // the event is sent in a smaller batch next
 	UncountedNodeFault           // a node has caused the failure
 	UncountedLogin               // the webhook waits for a new login, or for the cluster to finish a refresh
+	UncountedTooFast             // the receiver accepts events, but has asked to slow down
 )
 
 // ForReceiver reports whether the attempt also says nothing about the receiver's health.

@@ -35,6 +35,8 @@ type Obstacle struct {
 	// other tenants exist.
 	Limit Limit `json:",omitempty"`
 	Share bool  `json:",omitempty"`
+	// Pace may be set with WaitSlowReceiver.
+	Pace Pace `json:",omitzero"`
 	// EventID is the event that blocks OrderingKey, or the last one on which the filter failed.
 	EventID, OrderingKey string `json:",omitempty"`
 	// Plugin is the Ref of a plugin that fails, OnError the webhook's setting for it, and Last the time of its last error.

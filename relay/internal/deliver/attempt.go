@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
@@ -22,9 +23,10 @@ type attempt struct {
 // attemptResult is what the engine knows about an attempt beside its outcome. It is zero if nothing was sent.
 type attemptResult struct {
 	egress.Result
-	items []sender.Result // by attempt, if rules have judged them one by one
-	sent  bool            // the result says something about the receiver
-	pause time.Duration   // the receiver is left alone for this time, as it has asked
+	items   []sender.Result // by attempt, if rules have judged them one by one
+	sent    bool            // the result says something about the receiver
+	tooFast bool            // see health.Pace.TooFast
+	pause   time.Duration   // the receiver is left alone for this time, as it has asked
 	// jitterSeed is the same for all events of a batch, so that their retries are due together.
 	jitterSeed uint64
 
@@ -115,13 +117,14 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		result.pause = first.dl.lane.endpoint.pause(webhook.Webhook, result.RetryAfter)
 	}
 	result.jitterSeed = first.dl.sequence
+	result.tooFast = first.dl.cameTooFast(first.o, &result)
 	for i, a := range attempts {
 		if result.items != nil {
 			result.Result.Result = result.items[i]
 		}
 
 		dl, o := a.dl, a.o
-		if dl.probe && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp) {
+		if dl.inHold && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp) {
 			o.SetUncounted(relay.UncountedProbe)
 		}
 		if o.State != relay.Filtered {
@@ -251,6 +254,28 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 
 func pluginError(ref, reason string) string {
 	return relay.AttemptError{Code: relay.AttemptPlugin, Plugin: ref, Quote: &reason}.String()
+}
+
+// describe returns an attempt that has ended, for package health.
+func (dl *delivery) describe(o *relay.Outcome, result *attemptResult) health.Attempt {
+	a := health.Attempt{
+		Started: dl.since,
+		Took:    time.Duration(o.DurationUS) * time.Microsecond,
+		Retry:   dl.retried,
+		InHold:  dl.inHold,
+		Probe:   dl.probe,
+		Sent:    result.sent,
+	}
+
+	if o.Error != "" || o.AcceptedFault {
+		a.Class = result.Class
+		a.MayBeAboutEvent = result.MayBeAboutEvent() && !o.AcceptedFault // each accepted fault loses an event
+		a.Answered = result.Answered() || result.HungUp()
+		a.SlowDown = result.SlowDown()
+		a.Waited = dl.since.Sub(time.UnixMilli(dl.waitsSince))
+		a.TooFast = result.tooFast
+	}
+	return a
 }
 
 // traced describes an attempt that starts now, for its span.

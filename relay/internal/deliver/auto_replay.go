@@ -59,9 +59,9 @@ const (
 
 // refusals has the deliveries of a partition that are retried after their last attempt, until their final outcome is
 // committed. A new leader counts from zero, which only causes more retries.
-type refusals map[refusalKey]refusalCount
+type refusals map[deliveryKey]refusalCount
 
-type refusalKey struct {
+type deliveryKey struct {
 	sequence uint64
 	webhook  uint32
 }
@@ -73,7 +73,7 @@ type refusalCount struct {
 
 // add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
 // streak has the webhook's failures before this one.
-func (r refusals) add(key refusalKey, began, now time.Time, streak health.Streak) int {
+func (r refusals) add(key deliveryKey, began, now time.Time, streak health.Streak) int {
 	c, known := r[key]
 	switch {
 	case !known:
@@ -95,5 +95,5 @@ func (dl *delivery) refusedRepeatedly(streak health.Streak) bool {
 	if dl.lane.isExpired(dl) { // it has ended during the attempt, so nothing would remove its count
 		return false
 	}
-	return d.refusals.add(refusalKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), streak) >= maxRefusals
+	return d.refusals.add(deliveryKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), streak) >= maxRefusals
 }

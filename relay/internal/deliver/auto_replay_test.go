@@ -177,7 +177,7 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 		{"in the next outage", 300, 330, 169, 2},
 	} {
 		streak := health.Streak{Failures: 1, First: at(step.success)}
-		if got := r.add(refusalKey{1, 1}, at(step.began), at(step.ended), streak); got != step.want {
+		if got := r.add(deliveryKey{1, 1}, at(step.began), at(step.ended), streak); got != step.want {
 			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -14,9 +15,8 @@ type backlog struct {
 	// late has the rows that were written below readUpTo. They are looked up one by one, because a scan from there
 	// might pass a million tombstones.
 	late queue.Numbers
-	// held has the rows that a hold has set aside. Late rows are read before them, because a pause makes late rows of
-	// the oldest held rows.
-	held queue.Numbers
+	// setAside lets new deliveries pass the rows, until all rows have been read.
+	setAside bool
 	// duringScan has the rows that are written while a scan runs, which may miss them. It is nil at other times.
 	duringScan []uint64
 }
@@ -30,14 +30,6 @@ func (b *backlog) add(sequence uint64) {
 	case sequence <= b.readUpTo:
 		b.late.Push(sequence)
 	}
-}
-
-// listed returns the next rows to look up. If there are none, the scan continues.
-func (b *backlog) listed() *queue.Numbers {
-	if b.late.Len() > 0 {
-		return &b.late
-	}
-	return &b.held
 }
 
 // beginScan returns after which row to read.
@@ -55,7 +47,7 @@ func (b *backlog) endScan(through uint64, more bool) {
 	written := b.duringScan
 	b.duringScan = nil
 	b.readUpTo = through
-	b.exists = more || b.restart || b.listed().Len() > 0
+	b.exists = more || b.restart || b.late.Len() > 0
 
 	for _, sequence := range written {
 		b.add(sequence)
@@ -83,7 +75,7 @@ func (l *lane) scanBacklog(n int) error {
 	sequences := l.skipOrdered(rows)
 	taken := 0
 	if err == nil {
-		taken, err = l.queueRows(sequences, fromBacklog)
+		taken, err = l.queueRows(sequences, turn.FromBacklog)
 	}
 
 	switch {
@@ -96,6 +88,7 @@ func (l *lane) scanBacklog(n int) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	l.backlog.endScan(through, err != nil || taken < len(sequences) || len(rows) == n)
+	l.updateSetAside()
 	return err
 }
 

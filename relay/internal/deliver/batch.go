@@ -14,9 +14,8 @@ import (
 // delivery uses the batch.
 type batch struct {
 	maxEvents, maxBytes int
-	part                int    // suspect.part of all its deliveries
-	source              source // of its first delivery
-	attemptAt           int64  // the time that its first chain has read, unix ms; 0: none has
+	part                int   // suspect.part of all its deliveries
+	attemptAt           int64 // the time that its first chain has read, unix ms; 0: none has
 	opened              time.Time
 	lastQueued          time.Time // when the newest delivery was queued
 	owner               relay.Owner

@@ -75,12 +75,12 @@ func (b *batching) maxEvents() int {
 // requests estimates how many requests the lane's queue needs. It returns 0 while the first deliveries wait for more to
 // join their batch, and then schedules the lane for the end of that wait.
 func (l *lane) requests() int {
-	limits, queued := l.batching.limits, l.queue.Len()
-	if limits == nil || queued == 0 || l.endpoint.breakerOpen { // a probe has one event
+	limits, queued := l.batching.limits, l.queue.Ready()
+	if limits == nil || queued == 0 || l.endpoint.breaker.Open() { // see openBatch
 		return queued
 	}
 	n := l.nextBatch().n
-	if n == queued && n < cmp.Or(l.batching.partOf(l.queue.at(0)), limits.MaxEvents) {
+	if n == queued && n < cmp.Or(l.batching.partOf(l.queue.At(0)), limits.MaxEvents) {
 		if due := l.batchDue(); l.d.engine.opt.Now().Before(due) {
 			l.endpoint.wakeAt(due)
 			return 0
@@ -93,13 +93,13 @@ func (l *lane) requests() int {
 // nextBatch estimates which deliveries the next batch takes. The queue is not empty.
 func (l *lane) nextBatch() queueFront {
 	f, q, maxBytes := &l.batching.front, &l.queue, l.maxBatchBody()
-	if first := q.at(0).sequence; f.n == 0 || f.n > q.Len() || f.first != first || f.last != q.at(f.n-1).sequence {
+	if first := q.At(0).sequence; f.n == 0 || f.n > q.Ready() || f.first != first || f.last != q.At(f.n-1).sequence {
 		*f = queueFront{first: first}
 	}
 
-	part := l.batching.partOf(q.at(0))
-	for f.n < min(q.Len(), cmp.Or(part, l.batching.limits.MaxEvents)) {
-		dl := q.at(f.n)
+	part := l.batching.partOf(q.At(0))
+	for f.n < min(q.Ready(), cmp.Or(part, l.batching.limits.MaxEvents)) {
+		dl := q.At(f.n)
 		size := f.size + len(dl.body) + 1
 		if size >= maxBytes || l.batching.partOf(dl) != part {
 			break
@@ -111,7 +111,7 @@ func (l *lane) nextBatch() queueFront {
 
 // eventsPerBatch estimates from the queue how many deliveries the next batch needs to be full. It may return 0.
 func (l *lane) eventsPerBatch() int {
-	if l.batching.limits == nil || l.queue.Len() == 0 {
+	if l.batching.limits == nil || l.queue.Ready() == 0 {
 		return 0
 	}
 	f := l.nextBatch()
@@ -120,7 +120,7 @@ func (l *lane) eventsPerBatch() int {
 
 // batchDue returns when the first delivery of the queue has waited long enough for others.
 func (l *lane) batchDue() time.Time {
-	first, wait := l.queue.at(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
+	first, wait := l.queue.At(0), time.Duration(l.batching.limits.MaxWaitMs)*time.Millisecond
 	if l.batching.partOf(first) != 0 {
 		return first.since.Add(partWait)
 	}
@@ -166,12 +166,11 @@ func (l *lane) openBatch(first *delivery) {
 		maxEvents: min(cmp.Or(part, limits.MaxEvents), limits.MaxEvents),
 		maxBytes:  l.maxBytes(),
 		part:      part,
-		source:    first.source,
 		size:      render.BatchOverhead(limits),
 		opened:    l.d.engine.opt.Now(),
 		owner:     first.slot.owner,
 	}
-	if first.probe {
+	if first.inHold { // a bad event must not hide that the receiver works
 		b.maxEvents = 1
 	}
 	first.batch, l.batching.open = b, b
@@ -185,19 +184,22 @@ const maxFillTime = time.Second
 // returns nil if the batch must be sent now.
 func (l *lane) nextInBatch(last *delivery) *delivery {
 	b, now := last.batch, l.d.engine.opt.Now()
-	for l.queue.Len() > 0 && l.isExpired(l.queue.at(0)) {
+	for l.queue.Ready() > 0 && l.isExpired(l.queue.At(0)) {
 		l.popFirst()
 	}
-	if l.queue.Len() == 0 || len(b.attempts) == b.maxEvents || b.maxEvents == 1 || now.Sub(b.opened) > maxFillTime ||
+	if l.queue.Ready() == 0 || len(b.attempts) == b.maxEvents || b.maxEvents == 1 || now.Sub(b.opened) > maxFillTime ||
 		l.d.stopped || l.paused || l.endpoint.draining || l.d.engine.draining || !l.d.partition.HasLease() {
 		return nil
 	}
-	dl := l.queue.at(0)
+	dl := l.queue.At(0)
 	l.countMemory(b, b.memory)
 	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) {
 		return nil
 	}
-	dl.batch, dl.slot, dl.probe, b.lastQueued = b, last.slot, false, dl.since
+
+	dl.batch = b
+	dl.slot = last.slot
+	b.lastQueued = dl.since
 	l.startFirst(now)
 	if !b.includes(last) {
 		l.endAttempt(last)
@@ -214,7 +216,7 @@ func (l *lane) putBack(dl *delivery) bool {
 	l.inFlight.remove(dl)
 	l.d.inFlight--
 	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
-	l.queue.pushFront(dl)
+	l.queue.PushFront(dl.source, dl)
 	l.countQueued(dl, 1)
 	l.updateMaintenance()
 	return true
@@ -238,7 +240,6 @@ func (l *lane) sealBatch(newest *delivery) *delivery {
 func (l *lane) closeBatch(b *batch) {
 	if l.batching.open == b {
 		l.batching.open = nil
-		l.queue.endTurn(b.source, b.opened)
 		if l.wantsAnyRows() {
 			l.d.wake()
 		}

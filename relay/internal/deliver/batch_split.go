@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -29,38 +30,49 @@ const maxBlindHalvings = 3
 // partWait replaces the webhook's wait for a part of a failed batch. All its deliveries are due at the same time.
 const partWait = 100 * time.Millisecond
 
-// retrySmaller reports whether a delivery of a failed batch is retried at once in a smaller one, and sets the outcome
-// if so. Such a retry does not use up an attempt.
-func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult, usedUp bool) bool {
+// maxBatchDelay replaces a longer delay of the retry schedule, because most events of a failed batch may be good.
+const maxBatchDelay = 3 * time.Second
+
+// retrySmaller reports whether a delivery of a failed batch is retried in a smaller one before the schedule's delay,
+// and sets the outcome if so. Such a retry does not use up an attempt.
+func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult, delay time.Duration, usedUp bool) bool {
+	w.engine.mu.Lock()
+	defer w.engine.mu.Unlock()
+	l := dl.lane
+	key := deliveryKey{o.Sequence, o.Webhook}
+
 	cause := r.BatchCause()
+	if cause == sender.CauseReceiver && r.SlowDown() != 0 && l.d.tooFast[key].all >= maxTooFast {
+		cause = sender.CauseUnknown // slowing down has not helped
+	}
 	if cause == sender.CauseReceiver || cause == sender.CauseItem {
 		return false
 	}
-	now := dl.lane.d.clock.now()
+	l.d.doubtful[key] = true
 
-	w.engine.mu.Lock()
-	defer w.engine.mu.Unlock()
-
+	var wait time.Duration
 	if cause == sender.CauseSize {
-		dl.lane.shrinkBatches(dl.batch.size / 2)
+		l.shrinkBatches(dl.batch.size / 2)
 		o.Error = r.SizeError(dl.batch.size).String()
 	} else {
-		atOnce := dl.lane.batching.halve(o, cause, usedUp)
-		if !atOnce {
+		early := delay > maxBatchDelay
+		if atOnce := l.batching.halve(o, cause, usedUp, early); !atOnce {
+			wait = maxBatchDelay
+		}
+		if wait > 0 && !early {
 			return false
 		}
 		o.Error = r.Error.WithNote("the batch failed, so its events are sent in smaller ones").String()
 	}
 
-	o.State = relay.Retrying
 	o.SetUncounted(relay.UncountedBatch)
-	o.NextAt = now.Add(r.pause).UnixMilli()
-	w.engine.stats.retried.Add(1)
+	w.retryAfter(o, dl, r, wait)
 	return true
 }
 
-// halve decides the size of a delivery's next batch, and reports whether that batch is sent at once.
-func (b *batching) halve(o *relay.Outcome, cause sender.Cause, usedUp bool) (atOnce bool) {
+// halve decides the size of a delivery's next batch, and reports whether that batch is sent at once. early means
+// that it is otherwise sent before its schedule.
+func (b *batching) halve(o *relay.Outcome, cause sender.Cause, usedUp, early bool) (atOnce bool) {
 	s, failedBefore := b.suspects[o.Sequence]
 	if failedBefore && b.successes > s.successes {
 		s.sawSuccess = true
@@ -79,6 +91,11 @@ func (b *batching) halve(o *relay.Outcome, cause sender.Cause, usedUp bool) (atO
 		s.part = 1
 	case atOnce:
 		s.part = half
+	case early && !o.LaterInBatch: // one event shows whether the receiver works, so an outage leaves the rest together
+		s.part = 1
+		atOnce = true
+	case early:
+		s.part = cmp.Or(s.part, b.maxEvents())
 	case unknown && o.Attempt > 1: // without other events, only a half can show that the receiver works
 		s.part = half
 	}

@@ -26,7 +26,7 @@ func TestOneBadEventIsFoundByHalving(t *testing.T) {
 	}{
 		"rejected":     {422, 1, 3, nil, []int{1, 1}},
 		"server error": {500, 3, 3, nil, []int{8}},
-		"bad gateway":  {502, 3, 3, nil, []int{8}},
+		"bad gateway":  {502, 3, 3, nil, []int{8, 1, 1, 1, 1, 1}},
 		"timeout":      {timesOut, 3, 3, nil, []int{8}},
 		"one attempt":  {400, 1, 1, func(w *relay.Webhook) { w.MaxRetries = 1 }, nil},
 		"rule success": {202, 1, 3, func(w *relay.Webhook) { w.Success = "status == 200" }, []int{1, 1}},
@@ -90,30 +90,33 @@ func TestGoodEventsDontFailWithTheirBatch(t *testing.T) {
 	}
 }
 
-func TestBatchIsHalvedIfItFailsAgainWhileOthersSucceed(t *testing.T) {
+func TestShortOutageLeavesABatchTogether(t *testing.T) {
 	t.Parallel()
-	for _, status := range []int{403, 500} {
-		withBatches(t, eightAtOnce, everyMinute, func(_ *testing.T, n *batchNode) {
-			n.status = refuses("evt_2", status)
-			ids := n.publish(8, n.webhook)
-			n.after(time.Second)
-			n.publish(3, n.webhook)
+	limits := relay.Batch{MaxEvents: 100, MaxBytes: 1 << 20, MaxWaitMs: 1000}
+	withBatches(t, limits, everyMinute, func(t *testing.T, n *batchNode) {
+		answer := n.outage(502)
+		ids := n.publish(100, n.webhook)
+		n.after(20 * time.Second)
 
-			n.wantSizes(70*time.Second, 8, 3, 8, 4, 4, 2, 2, 1, 1)
-			n.wantStates(relay.Succeeded, 2, ids[1:]...)
-		})
-	}
+		answer.Store(200)
+		if requests := len(n.after(time.Minute)); requests > 25 {
+			t.Errorf("%d requests", requests)
+		}
+		for _, id := range ids {
+			n.wantState(id, relay.Succeeded)
+		}
+	})
 }
 
-func TestGoodEventsOfTheOnlyBatchArriveByTheFourthAttempt(t *testing.T) {
+func TestGoodEventsOfTheOnlyBatchDoNotWaitForTheSchedule(t *testing.T) {
 	t.Parallel()
 	limits := relay.Batch{MaxEvents: 64, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 	withBatches(t, limits, everyMinute, func(_ *testing.T, n *batchNode) {
-		n.status = refuses("evt_2", 500)
+		n.status = refuses("evt_65", 500)
 		ids := n.publish(64, n.webhook)
 
-		n.after(190 * time.Second)
-		for _, id := range ids[1:] {
+		n.after(10 * time.Second)
+		for _, id := range ids[:63] {
 			n.wantState(id, relay.Succeeded)
 		}
 	})

@@ -55,7 +55,10 @@ func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), 
 	})
 }
 
-const timesOut = -1
+const (
+	timesOut     = -1
+	dialTimesOut = -2
+)
 
 var tenAtOnce = relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 
@@ -69,8 +72,8 @@ func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *relay.AttemptErr
 	if *resp = (wire.Response{Status: 200, Body: []byte(r.body)}); n.status != nil {
 		resp.Status = n.status(r.ids)
 	}
-	if resp.Status == timesOut {
-		*resp = wire.Response{}
+	if resp.Status == timesOut || resp.Status == dialTimesOut {
+		*resp = wire.Response{DialFailed: resp.Status == dialTimesOut}
 		return &relay.AttemptError{Code: relay.AttemptTimeout, Detail: "the time ran out"}
 	}
 	return nil
@@ -248,7 +251,7 @@ func TestBatchIsRetriedAsAWholeAndFailsOnceWhileTheReceiverIsDown(t *testing.T) 
 		n.wantSizes(5*time.Minute, 50, 50, 50)
 		n.wantStates(relay.Dead, 3, ids...)
 		streak, err := partitionstate.LoadStreak(replicatest.Readers(n.Service.Partitions)[0], n.webhook.Ordinal)
-		if streak.Failures != 3 || err != nil || n.engine.Quotas.Limits(n.webhook.Ordinal).BreakerOpen() {
+		if streak.Failures != 3 || err != nil || n.engine.Quotas.Limits(n.webhook.Ordinal).Breaker().Open() {
 			t.Errorf("a streak of %d failures (%v), or the breaker is open", streak.Failures, err)
 		}
 		if all := n.after(0); all[0].header.Get("webhook-id") != all[2].header.Get("webhook-id") {

@@ -20,7 +20,7 @@ func TestOpenBreakerSendsSingleProbes(t *testing.T) {
 	rc := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {
 		came.Add(1)
 		if !healthy.Load() {
-			w.WriteHeader(500)
+			w.WriteHeader(503)
 		}
 	})
 	webhook := s.subscribe(rc.URL, func(webhook *relay.Webhook) { webhook.MaxRetries = 1 })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -77,12 +78,12 @@ func (l *lane) wantsEvents() bool {
 // rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too.
 func (l *lane) rowsComeFirst() bool {
 	unreadNeedRows := l.position.isUnread(l.rowsThrough)
-	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && l.hold == nil && !l.blocked()
+	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.
 func (l *lane) lacksKeys() bool {
-	return l.ordering != nil && l.queue.lenOf(fromLog) < max(l.eventsPerBatch(), 1)
+	return l.ordering != nil && l.queue.LenOf(turn.FromLog) < max(l.eventsPerBatch(), 1)
 }
 
 // requestEvents asks for a read if the lane needs one.

@@ -20,7 +20,7 @@ type effects struct {
 	succeeds bool // the delivery has succeeded
 	replays  bool // an automatic replay will send the dead letter again
 	outage   bool // the dead letter is listed as part of an outage
-	halves   bool // the webhook's concurrency is halved
+	slows    bool // the webhook's concurrency is lowered
 	pauses   bool // Retry-After is respected
 	disables bool // the webhook is disabled
 }
@@ -34,10 +34,11 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 		{200, 299, effects{succeeds: true}},
 		{408, 408, effects{replays: true}},
 		{410, 410, effects{disables: true}},
-		{429, 429, effects{replays: true, halves: true, pauses: true}},
+		{429, 429, effects{replays: true, slows: true, pauses: true}},
 		{300, 499, effects{}},
-		{503, 503, effects{replays: true, outage: true, halves: true, pauses: true}},
-		{502, 504, effects{replays: true, outage: true, halves: true}},
+		{503, 503, effects{replays: true, outage: true, slows: true, pauses: true}},
+		{502, 502, effects{replays: true, outage: true, slows: true}},
+		{504, 504, effects{replays: true, outage: true}}, // like a timeout
 		{500, 999, effects{replays: true}},
 	}
 	tested := map[int]bool{}
@@ -103,7 +104,7 @@ func TestEffectsOfTokenErrors(t *testing.T) {
 
 // SMTP's codes look like HTTP's, but 4xx is temporary and 5xx is permanent.
 func TestEffectsOfSMTPReplies(t *testing.T) {
-	down, busy := effects{replays: true, outage: true}, effects{replays: true, outage: true, halves: true}
+	down, busy := effects{replays: true, outage: true}, effects{replays: true, outage: true, slows: true}
 	for _, c := range []struct {
 		command string
 		code    int
@@ -205,7 +206,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *rel
 	now.Add(3600)
 	limits.Start(opt.Now(), true)
 	reached, _ := limits.Check(1)
-	got.halves = reached != ""
+	got.slows = reached != ""
 	limits.Finish()
 	return got, o
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -19,9 +20,9 @@ type delivery struct {
 	attempts      int    // attempts made before
 	replayed      bool   // somebody has replayed or resent it
 	retried       bool   // its last attempt has failed
-	source        source
-	dueAt         int64     // when its timer was due, unix ms; 0: it had none
-	passedSince   int64     // rowsSince of the unread ordering keys that it has passed; 0: there were none
+	source        turn.Source
+	waitsSince    int64     // when its event was accepted or its timer was due, unix ms; see also makeHead
+	jobRate       int32     // deliveries per second of its replay job; 0: no limit
 	parkedBytes   int32     // what lane.park has counted for it
 	since         time.Time // when it was queued, then when it started
 
@@ -39,7 +40,8 @@ type delivery struct {
 	revision   uint32             // selects its plugin chain
 	replayedAt uint32             // the revision at which a replay asked for the chain of the event; 0: none did
 	moved      bool               // its revision is the webhook's MinRevision
-	probe      bool               // the attempt started while the breaker was open
+	inHold     bool               // the attempt started while the breaker was open
+	probe      bool               // the hold applied to it
 	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it
 	refreshed  bool               // its chain has run again, because the first result was too old
 	chain      pluginchain.Result // of its plugin chain
@@ -111,12 +113,12 @@ func (dl *delivery) leave(what string, allowed ...stage) {
 
 // newParked returns a delivery that has a row. Its plugin revision is that of the row, if any, or else that of the
 // event.
-func newParked(e *relay.Event, webhook uint32, row partitionstate.DeliveryRow, s source) *delivery {
+func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.Source) *delivery {
 	dl := &delivery{
 		windowEvent:   newWindowEvent(e),
 		parked:        true,
 		source:        s,
-		dueAt:         row.Due,
+		waitsSince:    max(e.AcceptedAt, row.Due),
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
 		retried:       row.State == relay.Retrying || row.Attempts > 0,
@@ -124,12 +126,15 @@ func newParked(e *relay.Event, webhook uint32, row partitionstate.DeliveryRow, s
 		orderingGroup: row.OrderingGroup,
 		reresolved:    row.Revision != 0,
 	}
+	if row.Job != 0 {
+		dl.jobRate = int32(l.d.partition.JobRate(e.Store, l.webhook, row.Job))
+	}
 	if row.Revision&relay.RevisionAsAccepted != 0 {
 		dl.replayedAt = row.Revision &^ relay.RevisionAsAccepted
 		dl.reresolved = false
 	}
 
-	if at, ok := e.TargetIndex(webhook); ok && !dl.reresolved {
+	if at, ok := e.TargetIndex(l.webhook); ok && !dl.reresolved {
 		dl.revision = e.Targets[at].Revision
 	}
 	return dl

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"sync"
@@ -22,7 +23,8 @@ type Dispatcher struct {
 	clock        monotonicClock
 	predecessors *predecessorCheck // nil: there are no older partition sets
 	kick         chan struct{}     // wakes run
-	quit         chan struct{}
+	ctx          context.Context   // ends when the dispatcher stops
+	cancel       context.CancelFunc
 	once         sync.Once
 	wg           sync.WaitGroup
 
@@ -37,23 +39,27 @@ type Dispatcher struct {
 	lanes    map[uint32]*lane // by webhook
 	// lanesByAge includes some lanes that were dropped.
 	lanesByAge queue.Ring[*lane]
-	// needMaintenance has the lanes that are paused or have rows to read, unless they rest or are on hold.
-	// run goes through them.
+	// needMaintenance has the lanes that are paused or have rows to read, unless they rest. run goes through them.
 	needMaintenance map[*lane]bool
-	held            queue.Ring[*lane] // the lanes whose hold needs another step
-	unknown         []*lane           // the registry lacks their webhooks; run looks up whether they were deleted
-	checkedAt       time.Time         // when checkLanes last ran
-	checking        bool              // run has set its timer for checkLanes
-	spillers        []*lane           // they have spills, whose rows run writes
-	spilling        int               // the spills of all lanes
+	unknown         []*lane   // the registry lacks their webhooks; run looks up whether they were deleted
+	checkedAt       time.Time // when checkLanes last ran
+	checking        bool      // run has set its timer for checkLanes
+	spillers        []*lane   // they have spills, whose rows run writes
+	spilling        int       // the spills of all lanes
 	erasures        erasures
 	refusals        refusals
-	queued          int           // deliveries that wait in memory
-	queuedNew       int           // those of them without a row, which hold the window
-	parkedBytes     int64         // of the deliveries in memory that have a row
-	inFlight        int           // deliveries that workers have taken and not returned
-	stopped         bool          // set by Stop; no attempt starts any more
-	empty           chan struct{} // closed when stopped and nothing is in flight
+	tooFast         map[deliveryKey]tooFastCount
+	doubtful        map[deliveryKey]bool // their next retry has the class turn.Doubtful
+	queued          int                  // deliveries that wait in memory
+	queuedNew       int                  // those of them without a row, which hold the window
+	parkedBytes     int64                // of the deliveries in memory that have a row
+	inFlight        int                  // deliveries that workers have taken and not returned
+	stopped         bool                 // set by Stop; no attempt starts any more
+	empty           chan struct{}        // closed when stopped and nothing is in flight
+
+	// releases has the arguments for partitionstate.Leader.MakeDue. It is nil unless commitReleases runs.
+	releases     map[uint32]int64
+	releaseStamp int64 // of the last such call
 }
 
 // bounds limit what the engine keeps in memory: the window, the parked deliveries of one lane (laneParked) and of all
@@ -85,11 +91,14 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		erasures:        erasures{recent: map[uint64]bool{}},
 		refusals:        refusals{},
+		tooFast:         map[deliveryKey]tooFastCount{},
+		doubtful:        map[deliveryKey]bool{},
 		kick:            make(chan struct{}, 1),
-		quit:            make(chan struct{}),
 		empty:           make(chan struct{}),
 		timers:          retryTimers{nextDue: math.MaxInt64},
 	}
+	d.ctx, d.cancel = context.WithCancel(context.Background())
+
 	status, err := partitionstate.LoadStatus(partition.Reader())
 	if err != nil {
 		panic(fmt.Errorf("read the status of a led partition: %w", err)) // the disk failed
@@ -136,7 +145,7 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	if r.GiveUp != nil {
 		d.giveUp(r.GiveUp.Sequence, r.GiveUp.Webhook)
 	}
-	if r.TryNow != nil {
+	if r.TryNow != nil && r.TryNow.Stamp != d.releaseStamp { // only a person overrules Retry-After
 		d.engine.tryNow(r.TryNow.Webhook, r.TryNow.Stamp)
 	}
 	if r.SelectedChain != nil {
@@ -185,17 +194,19 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	d.window.open(ev)
 	l.position.open = append(l.position.open, openDelivery{ev.sequence, ev})
 	l.holdCursor()
+	l.endpoint.newest = newestDelivery{l, ev.sequence}
 
 	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
+	dl.waitsSince = min(ev.acceptedAt, now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
 	switch {
 	case erased || dl.givenUp:
 		d.erasures.cancel(l, dl)
-	case l.paused || l.hold != nil || ev.sequence <= l.rowsThrough:
+	case l.paused || ev.sequence <= l.rowsThrough:
 		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.enqueue(dl)
-	case l.backlog.exists:
+	case l.backlog.exists && !l.backlog.setAside:
 		l.spill(dl)
 	default:
 		l.addAt(dl, now)
@@ -208,7 +219,10 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		return
 	}
 	if o.State.Terminal() {
-		delete(d.refusals, refusalKey{o.Sequence, o.Webhook})
+		key := deliveryKey{o.Sequence, o.Webhook}
+		delete(d.refusals, key)
+		delete(d.tooFast, key)
+		delete(d.doubtful, key)
 	}
 
 	l := d.lanes[o.Webhook]

@@ -67,7 +67,7 @@ func (d *Dispatcher) shutdown(left func()) {
 		}
 		d.signalIfEmpty()
 		e.mu.Unlock()
-		close(d.quit)
+		d.cancel()
 		d.wg.Wait()
 		enough := time.NewTimer(stopTime)
 		defer enough.Stop()

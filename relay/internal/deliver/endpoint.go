@@ -10,7 +10,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 )
 
 // endpoint is what the lanes of one webhook in all partitions share: its limits, and its host. Every lane asks it
@@ -27,20 +28,24 @@ type endpoint struct {
 	refusedSince, refusedAt time.Time // the first and the last of its waits for a semaphore since an answer
 	host                    *slots
 	hostName                string
-	waitingFor              *semaphore     // the full semaphore that it waits for; nil: none
-	inFlight                int            // attempts on this node
-	maxInFlight             int            // of the webhook, on all nodes together
-	allowed                 int            // attempts at once that mayStart has allowed since it last refused one
-	sending                 int            // those that do not wait for their plugin chain
-	batchBytes              int            // its part of Engine.batchBytes
-	failed                  int            // failed attempts in a row on this node while the breaker was closed
-	failurePacing           time.Time      // next attempt on this node if the webhook only fails
-	disableCheckedAt        time.Time      // last check whether it has failed for too long
-	draining                bool           // the node is about to stop, and this receiver is slow
-	breakerOpen             bool           // as limits last said
-	failures                recentFailures // on this node
-	lastFailure             sender.Result  // on this node
+	waitingFor              *semaphore // the full semaphore that it waits for; nil: none
+	inFlight                int        // attempts on this node
+	maxInFlight             int        // of the webhook, on all nodes together
+	allowed                 int        // attempts at once that mayStart has allowed since it last refused one
+	sending                 int        // those that do not wait for their plugin chain
+	batchBytes              int        // its part of Engine.batchBytes
+	failed                  int        // failed attempts in a row on this node while the breaker was closed
+	failurePacing           time.Time  // next attempt on this node if the webhook only fails
+	disableCheckedAt        time.Time  // last check whether it has failed for too long
+	draining                bool       // the node is about to stop, and this receiver is slow
 	wait                    limitWait
+
+	order    turn.Order       // of the classes on this node
+	resends  ratelimit.Bucket // the rates of replay jobs
+	breaker  health.Breaker   // as limits last said
+	probing  bool             // a probe is in flight on this node
+	probedAt time.Time        // when the last one has failed; zero: the next may start at once
+	newest   newestDelivery
 
 	uncheckedCrashes atomic.Int32 // while it is above 0, a goroutine of Engine.onCrash runs; needs no lock
 
@@ -57,7 +62,7 @@ func (e *Engine) endpointOf(webhook uint32) *endpoint {
 	ep := e.endpoints[webhook]
 	if ep == nil {
 		ep = &endpoint{engine: e, webhook: webhook, limits: e.Quotas.Limits(webhook)}
-		ep.breakerOpen = ep.limits.BreakerOpen()
+		ep.breaker = ep.limits.Breaker()
 		e.capacity.move(ep, "")
 		e.endpoints[webhook] = ep
 	}
@@ -88,6 +93,9 @@ func (ep *endpoint) idle() bool { return ep.inFlight == 0 && ep.failed == 0 && e
 // because they also apply to the next leader term.
 func (ep *endpoint) removeLane(l *lane) {
 	ep.lanes = slices.DeleteFunc(ep.lanes, func(other *lane) bool { return other == l })
+	if ep.newest.lane == l {
+		ep.newest = newestDelivery{}
+	}
 }
 
 // configure applies the current version of the webhook.
@@ -101,6 +109,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 		}
 		ep.engine.capacity.move(ep, name)
 		ep.proven = 0
+		ep.probedAt = time.Time{}
 		delete(ep.engine.refusedBy, ep.webhook)
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
@@ -143,45 +152,6 @@ func (ep *endpoint) waitingInOrder() (n int) {
 	return n
 }
 
-// waitingSince returns this node's place in the line for the webhook's limits. Deliveries that could not start anyway
-// don't count, because other nodes would wait for them.
-func (ep *endpoint) waitingSince() time.Time {
-	now := ep.engine.opt.Now()
-	nodeIsBusy := ep.wait.limit == relay.LimitHost || ep.wait.limit == relay.LimitNode
-	if nodeIsBusy || ep.draining || ep.engine.draining {
-		return now
-	}
-
-	since := now.UnixMilli()
-	for _, l := range ep.lanes {
-		if l.requestsWanted() > 0 && l.d.partition.HasLease() {
-			since = min(since, l.waitingSince(now))
-		}
-	}
-	return time.UnixMilli(since)
-}
-
-// oldestLane returns the lane that gets the turn of l, which can start. Otherwise one partition could take all that
-// the webhook's limits allow.
-func (ep *endpoint) oldestLane(l *lane) *lane {
-	if len(ep.lanes) == 1 || l.chainsDone.Len() > 0 {
-		return l
-	}
-
-	now := ep.engine.opt.Now()
-	since := l.waitingSince(now)
-	for _, other := range ep.lanes {
-		if other == l || other.queue.Len() == 0 {
-			continue
-		}
-		if its := other.waitingSince(now); its < since && other.canStart() {
-			l = other
-			since = its
-		}
-	}
-	return l
-}
-
 // demand returns what waits for each of these webhooks.
 func (e *Engine) demand(webhooks []uint32) []quota.Demand {
 	e.mu.Lock()
@@ -192,7 +162,7 @@ func (e *Engine) demand(webhooks []uint32) []quota.Demand {
 			all[i] = quota.Demand{
 				Ready:   ep.queued(),
 				Ordered: ep.waitingInOrder(),
-				Since:   ep.waitingSince(),
+				Rank:    ep.rank(),
 				Took:    ep.wait.took,
 			}
 		}
@@ -284,10 +254,10 @@ func (ep *endpoint) wake() {
 // schedule schedules the endpoint's lanes, because its limits may allow another attempt.
 func (ep *endpoint) schedule() {
 	ep.wakesAt, ep.resting = time.Time{}, false
-	ep.setBreakerOpen(ep.limits.BreakerOpen())
+	ep.setBreaker(ep.limits.Breaker())
 	for _, l := range ep.lanes {
 		ep.engine.schedule(l)
-		if l.hold == nil && l.hasAnyRows() {
+		if l.hasAnyRows() {
 			l.updateMaintenance()
 			l.d.wake()
 		}
@@ -315,9 +285,14 @@ func (e *Engine) followQuotas() {
 // start takes a slot for an attempt. It returns false if there is none any more. sends is false if the webhook was
 // deleted.
 func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
-	if ok, dl.probe = ep.limits.Start(now, sends); !ok {
+	ok, hold := ep.limits.Start(now, sends)
+	if !ok {
 		return false
 	}
+
+	dl.inHold = hold != health.HoldNothing
+	dl.probe = isProbe(dl, hold)
+	ep.probing = ep.probing || dl.probe
 	ep.inFlight++
 	ep.engine.capacity.acquire(ep, dl)
 	if ep.failed >= failingAfter {
@@ -327,7 +302,8 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 }
 
 // finish returns the webhook's slot of an attempt. capacity.release returns those of its host and the node.
-func (ep *endpoint) finish() {
+func (ep *endpoint) finish(dl *delivery) {
+	ep.probing = ep.probing && !dl.probe
 	ep.inFlight--
 	ep.limits.Finish()
 }
@@ -336,8 +312,8 @@ func (ep *endpoint) finish() {
 // partitionstate.Leader.RecordOutcome, which takes the outcome over.
 func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult) quota.Result {
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
-	attempt := health.Attempt{Started: dl.since, Probe: dl.probe, Sent: result.sent, Class: result.Class}
-	r := ep.limits.Record(o, attempt, !quiet)
+	attempt := dl.describe(o, result)
+	r := ep.limits.Record(o, &attempt, !quiet)
 	ep.noteNodeRefusal(dl, o, result, r.Streak)
 
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
@@ -347,9 +323,8 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	switch {
 	case o.State == relay.Succeeded:
 		ep.resetFailures()
-		ep.failures.succeeded(dl)
 		ep.wait.took = time.Duration(o.DurationUS) * time.Microsecond
-	case r.BreakerOpen:
+	case r.Breaker.Open():
 		ep.resetFailures()
 		ep.wait.since = time.Time{}
 	case result.RefusesEvent(): // the next event may be a good one, and must not wait for the pacing
@@ -361,13 +336,10 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 		}
 	}
 
-	if o.Error != "" {
-		ep.failures.add(dl, o.StartedAt)
+	ep.setBreaker(r.Breaker)
+	if r.Probed == health.ProbeFailed {
+		ep.probeFailed(dl)
 	}
-	if o.Error != "" && result.sent {
-		ep.lastFailure = result.Result.Result
-	}
-	ep.setBreakerOpen(r.BreakerOpen)
 
 	if ep.resting && (o.State == relay.Succeeded || result.Class.Has(relay.ClassUp)) { // the wait may have ended
 		ep.schedule()

@@ -299,7 +299,7 @@ func (s *WebhookStates) add(ep *endpoint) {
 	case len(ep.lanes) == 0:
 	case ep.lanes[0].paused: // then all of them are
 		s.Held++
-	case ep.limits.BreakerOpen():
+	case ep.breaker.Open():
 		s.BreakerOpen++
 	case slices.ContainsFunc(ep.lanes, (*lane).hasBacklog):
 		s.Backlog++

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -81,7 +82,7 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 	})
 
 	isEvent := func(dl *delivery) bool { return dl.sequence == sequence }
-	queued := l.queue.remove(isEvent)
+	queued := l.queue.Remove(isEvent)
 	if l.ordering != nil {
 		for _, q := range l.ordering.byGroup {
 			queued = append(queued, q.waiting.Remove(isEvent)...)
@@ -91,7 +92,6 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 		l.countQueued(dl, -1)
 	}
 
-	l.updateHold()
 	return append(deliveries, queued...)
 }
 
@@ -108,7 +108,7 @@ func (d *Dispatcher) readErasedRows() error {
 		l := d.lane(row.Webhook)
 		d.engine.mu.Unlock()
 
-		if _, err := l.queueRows([]uint64{row.Sequence}, fromRetry); err != nil {
+		if _, err := l.queueRows([]uint64{row.Sequence}, turn.FromRetry); err != nil {
 			return err
 		}
 	}

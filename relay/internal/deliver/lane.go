@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -32,7 +33,7 @@ type lane struct {
 	selected      map[uint64]uint32 // plugin revisions of unfinished deliveries that were resent, by sequence
 	spills        []*delivery       // they are in no queue and need a backlog row
 
-	queue     laneQueue
+	queue     turn.Queue[*delivery]
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
 	inFlight  inFlightSet
 	// parked has the deliveries in memory that have a row, by sequence. It prevents reading a row twice.
@@ -41,14 +42,14 @@ type lane struct {
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
 	// The sequences of the deliveries that are due and have not been read.
-	dueRetries, dueResends queue.Numbers
+	dueUnheld, dueDoubtful, dueRetries, dueResends queue.Numbers
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool
 	ordering          *orderQueues // nil: the webhook is not ordered
 	pace              pace
 	batching          batching
-	hold              *hold // nil: it doesn't search for a probe
+	holdsEnded        [maxReleases]time.Time // the last ones, the oldest first
 
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
@@ -84,8 +85,7 @@ func (l *lane) refresh() {
 
 // updateMaintenance tells Dispatcher.run whether it has anything to do for the lane.
 func (l *lane) updateMaintenance() {
-	l.updateHold()
-	if l.paused || l.hold == nil && l.hasAnyRows() || l.ordering != nil && l.ordering.rowsUnknown {
+	if l.paused || l.hasAnyRows() || l.ordering != nil && l.ordering.rowsUnknown {
 		l.d.needMaintenance[l] = true
 	} else {
 		delete(l.d.needMaintenance, l)
@@ -136,6 +136,7 @@ func (l *lane) blocked() bool {
 // canStart reports whether a worker can take a delivery from the lane now. If a limit forbids that, the lane is
 // scheduled again when the limit may allow it.
 func (l *lane) canStart() bool {
+	l.arrange()
 	l.waitsFor = l.obstacle()
 	return l.waitsFor == ""
 }
@@ -144,7 +145,7 @@ func (l *lane) canStart() bool {
 func (l *lane) likelyToStart() bool {
 	ep := l.endpoint
 	usual := l.batching.limits == nil && !l.paused && !l.d.stopped && !l.d.engine.bursts.resting
-	return usual && l.queue.Len() > 0 && ep.inFlight < ep.allowed
+	return usual && l.queue.Ready() > 0 && ep.inFlight < ep.allowed
 }
 
 // obstacle returns why the lane can't start an attempt now, or "". Users see the reason: see Engine.Obstacles.
@@ -158,7 +159,7 @@ func (l *lane) obstacle() relay.Wait {
 		return relay.WaitPaused
 	case l.endpoint.draining || l.d.engine.draining:
 		return relay.WaitLeader
-	case l.queue.Len() == 0 && !l.hasBacklog():
+	case l.queue.Ready() == 0 && (l.queue.Len() > 0 || !l.hasBacklog()):
 		return relay.WaitTurn
 	case l.d.engine.bursts.holdsBack(l):
 		return relay.WaitTurn
@@ -200,9 +201,9 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 	if dl.parked {
 		l.park(dl)
 	}
-	l.queue.push(dl)
+	l.queue.Push(dl.source, dl)
 	l.countQueued(dl, 1)
-	if l.paused || l.hold != nil {
+	if l.paused {
 		l.updateMaintenance()
 	}
 	l.d.engine.schedule(l)
@@ -210,7 +211,7 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 
 // dequeue removes the deliveries that match from the queue, and returns those that have not expired.
 func (l *lane) dequeue(match func(*delivery) bool) []*delivery {
-	removed := l.queue.remove(match)
+	removed := l.queue.Remove(match)
 	for _, dl := range removed {
 		l.countQueued(dl, -1)
 	}
@@ -219,22 +220,14 @@ func (l *lane) dequeue(match func(*delivery) bool) []*delivery {
 
 // popFirst removes and returns the first delivery of the queue, and asks for more if the lane runs low.
 func (l *lane) popFirst() *delivery {
-	dl := l.queue.pop()
+	dl := l.queue.Pop()
 	l.countQueued(dl, -1)
 
 	l.requestEvents()
-	if l.hasRows(dl.source) && l.queue.lenOf(dl.source) <= min(l.pace.recent(), l.longQueue()/2)/2 {
+	if l.hasRows(dl.source) && l.queue.LenOf(dl.source) <= min(l.pace.recent(), l.longQueue()/2)/2 {
 		l.d.wake()
 	}
 	return dl
-}
-
-// waitingSince returns the lane's place among those of its webhook, on all nodes: the lowest time (unix ms) is first.
-func (l *lane) waitingSince(now time.Time) int64 {
-	if l.endpoint.breakerOpen {
-		return l.probeRank()
-	}
-	return l.queue.waitingSince(now)
 }
 
 // countQueued counts a delivery that begins (1) or ends (-1) to wait in memory.
@@ -256,25 +249,23 @@ func (l *lane) take() *delivery {
 		l.d.engine.capacity.acquire(l.endpoint, dl)
 		return dl
 	}
-	dl, now := l.queue.at(0), l.d.engine.opt.Now()
+	dl, now := l.queue.At(0), l.d.engine.opt.Now()
 	expired := l.isExpired(dl)
 	if !expired && !l.endpoint.start(dl, now, !l.deleted) {
 		return nil
 	}
 	if expired {
 		l.popFirst()
-		l.updateHold()
 		return nil
 	}
 
 	if l.inBurst() {
 		l.d.engine.countBurstAttempt(now)
 	}
+	l.endpoint.order.Served(l.rankOf(dl).Class)
+	l.queue.Served(dl.source)
 	l.openBatch(dl)
 	l.startFirst(now)
-	if dl.batch == nil {
-		l.queue.endTurn(dl.source, now)
-	}
 	return dl
 }
 
@@ -287,11 +278,7 @@ func (l *lane) startFirst(now time.Time) {
 	if revision, ok := l.selected[dl.sequence]; ok {
 		dl.setRevision(revision)
 	}
-
-	if l.hold != nil {
-		l.hold.probe = nil
-		l.hold.candidates.probed(dl)
-	}
+	l.endpoint.countResend(dl)
 }
 
 // A receiver that refuses connections immediately would be retried as fast as the node can, which is pointless and
@@ -305,10 +292,9 @@ const (
 
 // finish frees the slots that a delivery holds, and ends all attempts that have used them.
 func (l *lane) finish(dl *delivery) {
-	l.endpoint.finish()
+	l.endpoint.finish(dl)
 	l.d.engine.capacity.release(l.endpoint, dl)
 	l.endAttempts(dl)
-	l.updateHold()
 	l.dropIfDeleted()
 }
 

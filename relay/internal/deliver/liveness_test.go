@@ -66,7 +66,8 @@ func (e *Engine) leadPartition() *Dispatcher {
 		window:          window{events: map[uint64]*windowEvent{}},
 		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		kick:            make(chan struct{}, 1),
-		quit:            make(chan struct{}),
+		ctx:             context.Background(),
+		cancel:          func() {},
 		empty:           make(chan struct{}),
 	}
 }

@@ -77,11 +77,6 @@ func (r rules) leads(from, to relay.State) bool {
 	return false
 }
 
-type deliveryKey struct {
-	sequence uint64
-	webhook  uint32
-}
-
 // modelDelivery is what the model knows about a delivery from committed entries, and from its requests since the node
 // started.
 type modelDelivery struct {

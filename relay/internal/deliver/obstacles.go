@@ -30,23 +30,8 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 
 // hasBacklog reports whether some of the lane's deliveries wait on disk only.
 func (l *lane) hasBacklog() bool {
-	return l.backlog.exists || l.dueRetries.Len()+l.dueResends.Len() > 0 || l.position.behind() ||
-		l.hold != nil && l.hold.candidates.n > 0
-}
-
-// Stalled implements partitionstate.Dispatcher.
-func (d *Dispatcher) Stalled(webhook uint32) bool {
-	d.engine.mu.Lock()
-	defer d.engine.mu.Unlock()
-
-	l := d.lanes[webhook]
-	if l == nil || !l.blocked() {
-		return false
-	}
-
-	// If bad events have caused a hold, only a further delivery can end it.
-	needsGoodEvent := l.needsHold() && l.endpoint.lastFailure.MayBeAboutEvent()
-	return !needsGoodEvent && (l.queue.Len() > 0 || l.hasBacklog() || l.hasAnyRows())
+	due := l.dueUnheld.Len() + l.dueDoubtful.Len() + l.dueRetries.Len() + l.dueResends.Len()
+	return l.backlog.exists || due > 0 || l.position.behind()
 }
 
 // Obstacles returns what keeps the events of some webhooks from arriving, as far as only this node knows it.
@@ -74,10 +59,10 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 
 // heldUpBy returns the lane's obstacle, unless it is brief or another part reports it with more details.
 func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
-	if l.queue.Len() == 0 {
+	if l.queue.Ready() == 0 {
 		return none
 	}
-	o := relay.Obstacle{Wait: l.waitsFor, Since: l.queue.at(0).since.UnixMilli()}
+	o := relay.Obstacle{Wait: l.waitsFor, Since: l.queue.At(0).since.UnixMilli()}
 	switch l.waitsFor {
 	case "", relay.WaitTurn, relay.WaitPaused, relay.WaitLimit: // see relay.Webhook.HeldBy and slowedBy
 		return none
@@ -87,7 +72,7 @@ func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
 			return o
 		}
 	}
-	if now.Sub(l.queue.at(0).since) < limitedAfter {
+	if now.Sub(l.queue.At(0).since) < limitedAfter {
 		return none
 	}
 	return o
@@ -97,12 +82,18 @@ func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
 // would let them arrive sooner.
 func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
 	w := &ep.wait
+	pace := ep.limits.Pace()
+	found := pace.Found(now)
+	if found.Cause != 0 && ep.queued()+ep.waitingInOrder() > 0 && ep.limits.Throttled(w.limit) {
+		return relay.Obstacle{Wait: relay.WaitSlowReceiver, Since: max(w.since.UnixMilli(), 0), Pace: found}
+	}
+
 	if w.limit == "" || w.since.IsZero() || now.Sub(w.since) < limitedAfter {
 		return none
 	}
 	late, inFlight, hanging := false, 0, 0
 	for _, l := range ep.lanes {
-		late = late || !l.paused && (l.hasBacklog() || l.queue.Len() > 0 && now.Sub(l.queue.at(0).since) > time.Second)
+		late = late || !l.paused && (l.hasBacklog() || l.queue.Ready() > 0 && now.Sub(l.queue.At(0).since) > time.Second)
 		inFlight += len(l.inFlight) // with batches, there are more deliveries than requests
 		for _, dl := range l.inFlight {
 			if now.Sub(dl.since) > 2*w.took+time.Second {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -74,7 +75,8 @@ func (l *lane) setOrdered(ordered bool) {
 	default:
 		for _, q := range l.ordering.byGroup {
 			for q.waiting.Len() > 0 {
-				l.queue.push(q.waiting.Pop())
+				dl := q.waiting.Pop()
+				l.queue.Push(dl.source, dl)
 			}
 		}
 		l.ordering = nil
@@ -105,6 +107,8 @@ func (o *orderQueues) queue(group uint64) *orderQueue {
 func (o *orderQueues) enqueue(dl *delivery) {
 	dl.lane = o.lane
 	q := o.queue(dl.orderingGroup)
+	o.lane.lendFirstAttempt(q)
+
 	switch {
 	case q.hasRows:
 		o.lane.spill(dl)
@@ -137,10 +141,10 @@ func (o *orderQueues) takeWaiting(q *orderQueue) *delivery {
 
 // makeHead makes a delivery the active one of its ordering key and queues it in the lane.
 func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
-	// The next event of a key may be much newer than the unread keys that it passes. It counts as old as they are, or
-	// they would all wait for the other partitions.
-	if dl.source == fromKey && o.wantRows.Len() > 0 {
-		dl.passedSince = o.rowsSince
+	// The next event of a key may be much newer than the unread keys that it passes. It takes over their wait, or they
+	// would all wait for the other partitions.
+	if dl.source == turn.FromKey && o.wantRows.Len() > 0 {
+		dl.waitsSince = min(dl.waitsSince, o.rowsSince)
 	}
 
 	o.setHead(q, dl.sequence)

@@ -41,7 +41,7 @@ func (c *predecessorCheck) run() {
 		select {
 		case <-c.kick:
 		case <-timer.C:
-		case <-c.d.quit:
+		case <-c.d.ctx.Done():
 			return
 		}
 

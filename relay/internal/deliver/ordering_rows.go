@@ -5,21 +5,22 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // sourceOf returns the source of the rows of an ordering group.
-func sourceOf(group uint64) source {
+func sourceOf(group uint64) turn.Source {
 	if relay.IsResentGroup(group) {
-		return fromResentKey
+		return turn.FromResentKey
 	}
-	return fromKey
+	return turn.FromKey
 }
 
 // wanting returns the groups of a source whose next rows must be read.
-func (o *orderQueues) wanting(s source) *queue.Ring[uint64] {
-	if s == fromResentKey {
+func (o *orderQueues) wanting(s turn.Source) *queue.Ring[uint64] {
+	if s == turn.FromResentKey {
 		return &o.wantResentRows
 	}
 	return &o.wantRows
@@ -34,7 +35,7 @@ func (o *orderQueues) positionMoved() {
 }
 
 // readKeys reads the next rows of at most n ordering groups.
-func (l *lane) readKeys(n int, s source) error {
+func (l *lane) readKeys(n int, s turn.Source) error {
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
 
@@ -102,10 +103,7 @@ func (l *lane) readNextOfGroup(group uint64) error {
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
 	othersWaitLong := l.pace.recent() < slowPace && l.ordering.wanting(sourceOf(group)).Len() > groupRowsAtOnce
-	switch {
-	case l.hold != nil:
-		limit = 1 // only the first row can be a probe
-	case othersWaitLong:
+	if othersWaitLong {
 		limit = 1 // further rows would pass the unread groups
 	}
 	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
@@ -187,7 +185,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 		o.lane.park(dl)
 		o.lane.d.erasures.cancel(o.lane, dl)
 	default:
-		if dl.source == fromKey {
+		if dl.source == turn.FromKey {
 			o.rowsSince = dl.acceptedAt
 		}
 		o.makeHead(q, dl)
@@ -211,7 +209,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 			return groupRows{}, err
 		}
 		if e != nil {
-			found.deliveries = append(found.deliveries, newParked(e, l.webhook, row.DeliveryRow, sourceOf(group)))
+			found.deliveries = append(found.deliveries, l.newParked(e, row.DeliveryRow, sourceOf(group)))
 		}
 	}
 	found.whole = len(rows) < limit

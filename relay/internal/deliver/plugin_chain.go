@@ -154,7 +154,7 @@ func (dl *delivery) ChainDone(r pluginchain.Result) {
 // abandonDelivery gives up a delivery that has not sent a request. The next dispatcher delivers it.
 func (l *lane) abandonDelivery(dl *delivery) {
 	l.endAttempts(dl)
-	l.endpoint.finish()
+	l.endpoint.finish(dl)
 	for _, other := range l.endpoint.lanes { // other partitions may use the slot
 		l.d.engine.schedule(other)
 	}

@@ -267,7 +267,7 @@ func TestBreakerHoldsAcrossNodes(t *testing.T) {
 		h := r.subscribe("dead", func(h *watchedWebhook) {
 			h.respond = func() (int, string, time.Duration) {
 				if dead {
-					return 500, "", 50 * time.Millisecond
+					return 503, "", 50 * time.Millisecond
 				}
 				return 200, "", 50 * time.Millisecond
 			}

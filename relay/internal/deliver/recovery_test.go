@@ -78,17 +78,17 @@ func (c countingReader) Scan(lower, upper []byte, reverse bool, fn func(key, val
 var recoveryEvents = flag.Int("recovery.events", 4000, "how much waits for the receiver of TestRecovery")
 
 // recoveringReceiver is a receiver that was down. It records how many requests arrive at once when it is back, and how
-// many it has answered successfully by then.
+// many it has answered by then.
 type recoveringReceiver struct {
-	mu    sync.Mutex
-	down  bool
-	limit int
-	takes time.Duration
-	now   int // requests in flight
-	most  int
-	came  int
-	good  int
-	over  int // requests that arrived while more were in flight than had succeeded before, plus one
+	mu       sync.Mutex
+	down     bool
+	limit    int
+	takes    time.Duration
+	now      int // requests in flight
+	most     int
+	came     int
+	answered int
+	over     int // requests that arrived while more were in flight than were answered before, plus one
 }
 
 func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ []byte, nth int) {
@@ -96,12 +96,12 @@ func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ [
 	r.came++
 	if r.down {
 		defer r.mu.Unlock()
-		w.WriteHeader(500)
+		w.WriteHeader(503)
 		return
 	}
 	r.now++
 	r.most = max(r.most, r.now)
-	if r.now > min(r.limit, r.good+1) {
+	if r.now > min(r.limit, r.answered+1) {
 		r.over++
 	}
 	// They fail together, so that more retries become due at once than a lane can hold.
@@ -113,9 +113,7 @@ func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ [
 	}
 	r.mu.Lock()
 	r.now--
-	if !fails {
-		r.good++
-	}
+	r.answered++
 	r.mu.Unlock()
 }
 

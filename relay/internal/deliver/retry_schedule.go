@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -23,48 +24,56 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		w.retryUncounted(o, dl, result)
 		return
 	}
-	usedUp := o.Attempt >= webhook.MaxRetries && !o.UncountedForDelivery
-	if o.Batch.Shared() && w.retrySmaller(o, dl, result, usedUp) {
-		return
-	}
-	if result.Class.Has(relay.ClassFinal) ||
-		usedUp && !(result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result)) {
+
+	held := o.UncountedForDelivery
+	usedUp := o.Attempt >= webhook.MaxRetries && !held
+	final := result.Class.Has(relay.ClassFinal)
+	delay := retry.Backoff(webhook.Retry, min(o.Attempt, retry.MaxAttempts), w.drawJitter(o, result.jitterSeed))
+
+	// A batch that has timed out may be too large, so it is not repeated as it is.
+	mayRepeat := result.tooFast && !final && !(o.Batch.Shared() && result.MayBeAboutEvent())
+
+	switch {
+	case mayRepeat && w.retryTooFast(o, dl, result):
+	case o.Batch.Shared() && w.retrySmaller(o, dl, result, delay, usedUp):
+	case held && !final: // the hold decides when the delivery is sent
+		w.retryAfter(o, dl, result, min(delay, health.ProbeFirst))
+	case !usedUp && !final:
+		w.retryAfter(o, dl, result, delay)
+	case !final && result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result):
+		w.retryAfter(o, dl, result, outageWait(delay))
+	default:
 		o.State = relay.Dead
 		e.stats.dead.Add(1)
-		return
 	}
+}
+
+// retryAfter makes an outcome a retry that is due after a wait, or later if the result requires it.
+func (w *worker) retryAfter(o *relay.Outcome, dl *delivery, result *attemptResult, wait time.Duration) {
+	if wait = max(wait, result.pause, result.InFlightFor); wait > 0 {
+		wait += time.Millisecond - 1 // rounded up, so that the retry is never early
+	}
+
 	o.State = relay.Retrying
-	e.stats.retried.Add(1)
-	wait := w.retryDelay(o, webhook, result.jitterSeed)
-	if usedUp {
-		wait = outageWait(wait)
-	}
-	due := dl.lane.d.clock.now().Add(max(wait, result.pause, result.InFlightFor))
-	o.NextAt = due.Add(time.Millisecond - 1).UnixMilli() // rounded up, so that the retry is never early
+	o.NextAt = dl.lane.d.clock.now().Add(wait).UnixMilli()
+	w.engine.stats.retried.Add(1)
 }
 
 // retryUncounted retries a delivery that waits for a node or a login, without using up an attempt. The delay grows
 // with the age of the event, so that a lasting fault causes few attempts.
 func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptResult) {
-	now := dl.lane.d.clock.now()
-	age := now.Sub(time.UnixMilli(dl.acceptedAt))
-	wait := min(max(age/10, time.Second, result.InFlightFor), maxUncountedWait)
-
-	o.State = relay.Retrying
+	age := dl.lane.d.clock.now().Sub(time.UnixMilli(dl.acceptedAt))
 	o.SetUncounted(result.Uncounted)
-	o.NextAt = now.Add(wait).UnixMilli()
-	w.engine.stats.retried.Add(1)
+	w.retryAfter(o, dl, result, min(max(age/10, time.Second), maxUncountedWait))
 }
 
 const maxUncountedWait = 5 * time.Minute
 
-// retryDelay returns the delay after a failed attempt by the webhook's retry schedule, with jitter.
-func (w *worker) retryDelay(o *relay.Outcome, webhook *relay.Webhook, seed uint64) time.Duration {
+// drawJitter returns a number from 0 to 1 that is the same for the same arguments.
+func (w *worker) drawJitter(o *relay.Outcome, seed uint64) float64 {
 	w.jitter.Reset()
-	_, _ = w.jitter.WriteString(webhook.ID)
-	maphash.WriteComparable(&w.jitter, seed<<8|uint64(o.Attempt))
-	u := float64(w.jitter.Sum64()>>11) / (1 << 53)
-	return retry.Backoff(webhook.Retry, min(o.Attempt, retry.MaxAttempts), u)
+	maphash.WriteComparable(&w.jitter, [...]uint64{uint64(o.Webhook), uint64(o.Attempt), seed})
+	return float64(w.jitter.Sum64()>>11) / (1 << 53)
 }
 
 // pause leaves the receiver alone for as long as its Retry-After asks, up to Options.MaxRetryAfter. It returns that

@@ -107,9 +107,14 @@ func (d *Dispatcher) listDue(t partitionstate.RetryTimer) error {
 	defer d.engine.mu.Unlock()
 
 	l := d.lane(t.Webhook)
-	if isResent(row) {
+	key := deliveryKey{t.Sequence, t.Webhook}
+	switch {
+	case isResent(row):
 		l.dueResends.Push(t.Sequence)
-	} else {
+	case d.doubtful[key]:
+		delete(d.doubtful, key)
+		l.dueDoubtful.Push(t.Sequence)
+	default:
 		l.dueRetries.Push(t.Sequence)
 	}
 	l.updateMaintenance()

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -27,9 +28,6 @@ const (
 // readAhead returns how many deliveries to read at once: what the lane attempts in about a second, or one batch.
 // So the backlogs of receivers that hang or fail take little memory.
 func (l *lane) readAhead() int {
-	if l.hold != nil {
-		return max(l.longQueue()/2, 1) // they don't stay in memory
-	}
 	return min(max(l.pace.recent(), minReadAhead, l.eventsPerBatch()), max(l.longQueue()/2, 1))
 }
 
@@ -68,37 +66,52 @@ func (l *lane) unpark(sequence uint64) *delivery {
 
 // hasMemoryFor reports whether the lane may park another delivery. The lanes of a partition share one limit. Beyond
 // it, a lane still gets what it needs for the next request of each source, so none waits for another.
-func (l *lane) hasMemoryFor(s source) bool {
+func (l *lane) hasMemoryFor(s turn.Source) bool {
 	limit := l.d.engine.bounds.bytes
 	return l.d.parkedBytes < limit || l.parkedBytes < limit/ownPart ||
-		l.queue.lenOf(s) == 0 || l.queue.Len() < l.eventsPerBatch()
+		l.queue.LenOf(s) == 0 || l.queue.Len() < l.eventsPerBatch()
 }
 
 // hasRows reports whether a source has rows that the lane has not read.
-func (l *lane) hasRows(s source) bool {
+func (l *lane) hasRows(s turn.Source) bool {
 	switch s {
-	case fromBacklog:
+	case turn.FromBacklog:
 		return l.backlog.exists
-	case fromRetry:
-		return l.dueRetries.Len() > 0
-	case fromResend:
-		return l.dueResends.Len() > 0
-	case fromKey, fromResentKey:
+	case turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend:
+		return l.due(s).Len() > 0
+	case turn.FromKey, turn.FromResentKey:
 		return l.ordering != nil && l.ordering.wanting(s).Len() > 0
 	}
 	return false
 }
 
-var sourcesOfRows = []source{fromBacklog, fromRetry, fromResend, fromKey, fromResentKey}
+// due returns the list of a source's unread rows, or nil if the source has no such list.
+func (l *lane) due(s turn.Source) *queue.Numbers {
+	switch s {
+	case turn.FromHold:
+		return &l.dueUnheld
+	case turn.FromDoubt:
+		return &l.dueDoubtful
+	case turn.FromRetry:
+		return &l.dueRetries
+	case turn.FromResend:
+		return &l.dueResends
+	}
+	return nil
+}
+
+var sourcesOfRows = []turn.Source{
+	turn.FromBacklog, turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend, turn.FromKey, turn.FromResentKey,
+}
 
 func (l *lane) hasAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.hasRows) }
 
 // wantsRows reports whether the lane is about to run out of the deliveries of a source.
-func (l *lane) wantsRows(s source) bool {
+func (l *lane) wantsRows(s turn.Source) bool {
 	if !l.hasRows(s) || l.paused {
 		return false
 	}
-	low := l.queue.lenOf(s) <= l.readAhead()/2 || l.queue.Len() < l.eventsPerBatch()
+	low := l.queue.LenOf(s) <= l.readAhead()/2 || l.queue.Len() < l.eventsPerBatch()
 	return low && l.hasMemoryFor(s)
 }
 
@@ -115,7 +128,7 @@ func (d *Dispatcher) refillLanes() (err error) {
 		switch {
 		case l.ordering != nil && l.ordering.rowsUnknown:
 			steps = append(steps, l.findOrderedRows)
-		case l.hold != nil || !l.wantsAnyRows():
+		case !l.wantsAnyRows():
 		case l.blocked():
 			l.rest()
 		default:
@@ -149,31 +162,28 @@ func (l *lane) refill() error {
 	return nil
 }
 
-func (l *lane) refillFrom(s source) error {
+func (l *lane) refillFrom(s turn.Source) error {
 	l.d.engine.mu.Lock()
 	wanted := l.wantsRows(s)
 	n := l.readAhead()
-	listed := l.backlog.listed()
-	hasListedRows := listed.Len() > 0
+	hasLateRows := l.backlog.late.Len() > 0
 	l.d.engine.mu.Unlock()
 
 	switch {
 	case !wanted:
 		return nil
-	case s == fromRetry:
-		return l.queueListed(&l.dueRetries, n, s)
-	case s == fromResend:
-		return l.queueListed(&l.dueResends, n, s)
-	case s == fromBacklog && hasListedRows:
-		return l.queueListed(listed, n, s)
-	case s == fromBacklog:
+	case l.due(s) != nil:
+		return l.queueListed(l.due(s), n, s)
+	case s == turn.FromBacklog && hasLateRows:
+		return l.queueListed(&l.backlog.late, n, s)
+	case s == turn.FromBacklog:
 		return l.scanBacklog(n)
 	}
 	return l.readKeys(n, s)
 }
 
 // queueListed queues the first deliveries of a list, at most n, and removes them from the list.
-func (l *lane) queueListed(list *queue.Numbers, n int, s source) error {
+func (l *lane) queueListed(list *queue.Numbers, n int, s turn.Source) error {
 	e := l.d.engine
 	e.mu.Lock()
 	sequences := list.Peek(n)
@@ -191,28 +201,27 @@ func (l *lane) queueListed(list *queue.Numbers, n int, s source) error {
 
 // queueRows queues the deliveries of some events, and returns for how many the lane had room. The row of each delivery
 // decides whether it may start, so a sequence may be outdated or repeated. Only Dispatcher.run calls it.
-func (l *lane) queueRows(sequences []uint64, s source) (taken int, err error) {
+func (l *lane) queueRows(sequences []uint64, s turn.Source) (taken int, err error) {
 	e := l.d.engine
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	l.settledDuringRead = map[uint64]bool{}
 	defer func() { l.settledDuringRead = nil }()
 
-	asCandidates := l.hold != nil && s != fromHold
 	for taken < len(sequences) {
 		n := min(len(sequences)-taken, rowsPerLoad, 1+bytesPerLoad/max(l.typicalBody, 1))
 		next := sequences[taken : taken+n]
 		onDisk := slices.DeleteFunc(slices.Clone(next), func(sequence uint64) bool { return l.parked[sequence] != nil })
 
 		e.mu.Unlock()
-		loaded, err := l.loadDue(onDisk, s, !asCandidates)
+		loaded, err := l.loadDue(onDisk, s)
 		e.mu.Lock()
 		if err != nil {
 			return taken, err
 		}
 
 		for _, sequence := range next {
-			if dl := loaded[sequence]; dl != nil && !l.admitParked(dl, asCandidates) {
+			if dl := loaded[sequence]; dl != nil && !l.admitParked(dl) {
 				return taken, nil
 			}
 			taken++
@@ -222,7 +231,7 @@ func (l *lane) queueRows(sequences []uint64, s source) (taken int, err error) {
 }
 
 // loadDue returns those deliveries of some events that may start now, by sequence.
-func (l *lane) loadDue(sequences []uint64, s source, withData bool) (map[uint64]*delivery, error) {
+func (l *lane) loadDue(sequences []uint64, s turn.Source) (map[uint64]*delivery, error) {
 	r := l.d.partition.Reader()
 	rows := make(map[uint64]partitionstate.DeliveryRow, len(sequences))
 	now := l.d.clock.now().UnixMilli()
@@ -236,14 +245,10 @@ func (l *lane) loadDue(sequences []uint64, s source, withData bool) (map[uint64]
 		}
 	}
 
-	load := partitionstate.LoadHeaders
-	if withData {
-		load = partitionstate.LoadEvents
-	}
-	events, err := load(r, slices.Sorted(maps.Keys(rows)), l.webhook)
+	events, err := partitionstate.LoadEvents(r, slices.Sorted(maps.Keys(rows)), l.webhook)
 	loaded := make(map[uint64]*delivery, len(events))
 	for _, ev := range events {
-		loaded[ev.Sequence] = newParked(ev, l.webhook, rows[ev.Sequence], s)
+		loaded[ev.Sequence] = l.newParked(ev, rows[ev.Sequence], s)
 	}
 	return loaded, err
 }
@@ -253,7 +258,7 @@ func waitsForTimer(row partitionstate.DeliveryRow, now int64) bool {
 }
 
 // admitParked takes a delivery that was read from its row. It returns false if the lane has no room.
-func (l *lane) admitParked(dl *delivery, asCandidate bool) bool {
+func (l *lane) admitParked(dl *delivery) bool {
 	switch {
 	case l.parked[dl.sequence] != nil || l.settledDuringRead[dl.sequence]:
 	case l.d.erasures.includes(dl.windowEvent):
@@ -261,8 +266,6 @@ func (l *lane) admitParked(dl *delivery, asCandidate bool) bool {
 		l.d.erasures.cancel(l, dl)
 	case l.isOrdered(dl.orderingGroup) && !l.ordering.isHead(dl):
 		l.ordering.addRow(dl.orderingGroup) // it is read again when its key has come to it
-	case asCandidate:
-		l.addCandidate(dl)
 	case l.paused || !l.hasMemoryFor(dl.source):
 		return false
 	default:

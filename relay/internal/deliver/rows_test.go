@@ -126,7 +126,7 @@ func TestNewEventAndItsRetryPassALargeReplayAlsoAfterAHold(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.after(40 * time.Second)
-		if !n.engine.Quotas.Limits(limited.Ordinal).BreakerOpen() {
+		if !n.engine.Quotas.Limits(limited.Ordinal).Breaker().Open() {
 			t.Fatal("the webhook is not on hold")
 		}
 

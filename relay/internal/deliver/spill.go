@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 // This file moves deliveries from memory to backlog rows, so that the cursor can pass them.
@@ -66,10 +67,10 @@ func (l *lane) spillLongWaiting(now time.Time) {
 	switch {
 	case l.queuedNew == 0:
 		return
-	case l.queue.lenOf(fromLog) == 0:
+	case l.queue.LenOf(turn.FromLog) == 0:
 	case l.waitsFor == relay.WaitBatch:
 		l.d.engine.schedule(l) // an overdue lane waits less for a full batch
-	case l.heldTooLong(l.queue.bySource[fromLog].At(0), now):
+	case l.heldTooLong(l.queue.FirstOf(turn.FromLog), now):
 		l.spillQueued(func(dl *delivery) bool { return !dl.parked })
 	}
 

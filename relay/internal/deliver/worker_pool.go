@@ -114,7 +114,7 @@ func (e *Engine) takeTurn(l *lane) (dl *delivery) {
 	wokenBy := l.wokenBy
 	l.queued, l.wokenBy = false, nil
 	if l.canStart() {
-		if dl = l.endpoint.oldestLane(l).take(); dl != nil {
+		if dl = l.endpoint.nextLane(l).take(); dl != nil {
 			e.workers.looking--
 		}
 		e.schedule(l)

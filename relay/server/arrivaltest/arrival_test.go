@@ -37,14 +37,21 @@ func TestE2E_GoodEventsArriveSoonOnOneNode(t *testing.T) {
 }
 
 func TestE2E_GoodEventsArriveSoonOnACluster(t *testing.T) {
-	simulate(t, 24, func(t *testing.T, seed uint64) (nodes []servertest.API) {
-		size := []int{5, 3, 3}[seed%3]
-		c := servertest.StartCluster(t, size)
-		for i := range size {
-			nodes = append(nodes, c.Node(i).API)
-		}
-		return nodes
+	simulate(t, 24, func(t *testing.T, seed uint64) []servertest.API {
+		return startNodes(t, []int{5, 3, 3}[seed%3])
 	})
+}
+
+func startNodes(t *testing.T, size int) (nodes []servertest.API) {
+	if size == 1 {
+		return []servertest.API{servertest.Start(t).API}
+	}
+
+	c := servertest.StartCluster(t, size)
+	for i := range size {
+		nodes = append(nodes, c.Node(i).API)
+	}
+	return nodes
 }
 
 func simulate(t *testing.T, scenarios int, start func(t *testing.T, seed uint64) []servertest.API) {
@@ -68,7 +75,7 @@ func simulate(t *testing.T, scenarios int, start func(t *testing.T, seed uint64)
 			run(t, nodes, shops)
 
 			for _, s := range shops {
-				s.check(partitions)
+				s.check(len(nodes), partitions)
 				sum.Faults++
 				sum.Operations += int64(len(s.events))
 			}

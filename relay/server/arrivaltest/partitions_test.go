@@ -108,54 +108,20 @@ func TestE2E_PartitionsRetryBesideTheBacklogOfAnother(t *testing.T) {
 	})
 }
 
-func TestE2E_PartitionsLeaveTheProbeToATypeThatHasNotFailed(t *testing.T) {
+func TestE2E_PartitionsLetANewEventPassTheBadOnesOfAHold(t *testing.T) {
 	withSpreadWebhook(t, twoPerSecond, func(t *testing.T, w *spreadWebhook) {
 		for key := range 100 {
 			w.publish("order.updated", spreadEvent{Key: key, Failures: 100})
 		}
 		time.Sleep(holdAfterTime + 10*time.Second)
 
-		// The partition of the last probe would be the last to have its turn again.
 		before := w.received()
 		good := spreadEvent{Key: before[len(before)-1].Key}
 		w.publish("order.created", good)
 
-		time.Sleep(probeEvery)
-		if after := w.received()[len(before):]; slices.Index(after, good) != 0 {
-			t.Errorf("the next requests have %v, want %v first", after, good)
-		}
-	})
-}
-
-// In an outage the good key fails too, so each key must be tried again. Five keys don't spread evenly.
-func TestE2E_PartitionsProbeFewKeysInTurn(t *testing.T) {
-	const keys = 5
-
-	withSpreadWebhook(t, twoPerSecond+`,"max_retries":10`, func(t *testing.T, w *spreadWebhook) {
-		for i := range 100 {
-			w.publish("order.updated", spreadEvent{Key: i % keys, Number: i, Failures: 100})
-		}
-		time.Sleep(holdAfterTime + 10*time.Second)
-		before := len(w.received())
-		time.Sleep(40 * probeEvery)
-
-		// In between, a partition with several keys may send its oldest event.
-		const round = keys + keys/2
-		for probes := w.received()[before:]; len(probes) >= round; probes = probes[1:] {
-			tried := map[int]bool{}
-			for _, e := range probes[:round] {
-				tried[e.Key] = true
-			}
-			if len(tried) < keys {
-				t.Fatalf("a key is missing in %v", probes[:round])
-			}
-		}
-
-		good := spreadEvent{Key: 10}
-		w.publish("order.updated", good)
-		time.Sleep(round * probeEvery)
-		if w.count(good) == 0 {
-			t.Error("a key that has never failed has no turn in a whole round")
+		time.Sleep(2 * time.Second)
+		if after := w.received()[len(before):]; !slices.Contains(after, good) {
+			t.Errorf("the next requests have %v, want %v among them", after, good)
 		}
 	})
 }

@@ -4,6 +4,7 @@ package arrivaltest
 
 import (
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 	"time"
@@ -16,6 +17,9 @@ const (
 	probeEvery    = 30 * time.Second
 	// autoReplayWithin is the time from the first success after an outage to its replay, if one has just run.
 	autoReplayWithin = 75 * time.Second
+	halvingWait      = 3 * time.Second // of a failed batch
+	acceptsFor       = time.Minute     // after a success, "slow down" uses no attempt,
+	maxSlowDowns     = 5               // this often for an event
 )
 
 // slack is the wait that needs no explanation.
@@ -24,15 +28,15 @@ const slack = 5 * time.Second
 // verdict judges a shop by what its receiver has seen.
 type verdict struct {
 	*shop
-	partitions int
-	listed     map[string]bool // failures, by event id
-	holds      []period        // in which the circuit breaker may have been open
-	excused    []period        // in which nothing needs to arrive
-	faults     []string
+	nodes, partitions int
+	listed            map[string]bool // failures, by event id
+	holds             []period        // in which the circuit breaker may have been open
+	excused           []period        // in which nothing needs to arrive
+	faults            []string
 }
 
-func (s *shop) check(partitions int) {
-	v := verdict{shop: s, partitions: partitions, listed: s.failures()}
+func (s *shop) check(nodes, partitions int) {
+	v := verdict{shop: s, nodes: nodes, partitions: partitions, listed: s.failures()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -88,7 +92,13 @@ func (v *verdict) findHolds() {
 	failed, open := 0, false
 
 	for _, r := range byEnd {
-		if r.accepted() || r.answer.blamesEvent() {
+		good := slices.ContainsFunc(r.events, func(e *event) bool { return !e.bad })
+		succeeded := r.accepted() && good
+		if !succeeded && r.answer.blamesEvent() {
+			continue
+		}
+
+		if succeeded {
 			if open {
 				v.holds[len(v.holds)-1].to = r.to
 			}
@@ -114,11 +124,13 @@ func (v *verdict) findHolds() {
 // when the event has freed its ordering key.
 func (v *verdict) checkGoodEvent(n int, ready time.Duration) time.Duration {
 	e := v.events[n]
-	inOutage, withBadEvents := 0, 0
+	var inOutage, noRoom, withBadEvents int
+	var counted bool // a lack of room may have used up an attempt
 
 	for i := 0; ; i++ {
 		// Only an outage may use up the attempts of a good event, and only until the breaker opens.
-		mayHaveFailed := inOutage > 0 && i >= v.Attempts && !v.isHeld(e.requests[0].from)
+		mayHaveFailed := inOutage > 0 && i >= v.Attempts && !v.isHeld(e.requests[0].from) ||
+			counted && i >= v.Attempts
 		replayed := v.AutoReplay && v.Down != 401 // the first 20 such answers are not taken for an outage
 		switch {
 		case mayHaveFailed && !replayed:
@@ -139,15 +151,78 @@ func (v *verdict) checkGoodEvent(n int, ready time.Duration) time.Duration {
 			return r.to
 		case r.inOutage:
 			inOutage++
+			ready = min(r.to+v.retryDelay(i), v.endOfHoldAfter(r))
+		case r.noRoom:
+			noRoom++
+			counted = counted || noRoom > maxSlowDowns || !v.isSlowDown(r)
+			ready = r.to + slowDownDelay(i)
+			if counted {
+				ready = r.to + v.retryDelay(i)
+			}
 		default:
 			withBadEvents++
+			ready = r.to + halvingWait
 		}
 
 		if withBadEvents > v.maxRequests()*(1+min(inOutage, 1)) {
 			v.fail("event %d was sent %d times together with bad ones", n, withBadEvents)
 		}
-		ready = r.to + v.RetryDelay
 	}
+}
+
+// retryDelay returns the longest wait after an event's request with an index.
+func (v *verdict) retryDelay(i int) time.Duration {
+	delay := v.RetryDelay
+	if delay == 0 {
+		delay = time.Duration(5.5 * math.Pow(4, float64(min(i, 4))) * float64(time.Second))
+	}
+	if v.mayAskToSlowDown() {
+		return max(delay, slowDownDelay(i))
+	}
+	return delay
+}
+
+func slowDownDelay(i int) time.Duration { return time.Duration(max(i, 1)) * 1500 * time.Millisecond }
+
+func (v *verdict) mayAskToSlowDown() bool {
+	return v.Limit+v.Workers > 0 || v.Down == 503 || v.Down == asksToWait
+}
+
+// isSlowDown reports whether a request without room must not use up an attempt, because the receiver accepts others.
+func (v *verdict) isSlowDown(r *request) bool {
+	var last *request
+	refusedBefore := false
+	for _, other := range v.requests {
+		if other.answer == 200 && other.to < r.to-time.Second {
+			last = other
+		}
+	}
+	if last == nil || r.from-last.from > acceptsFor {
+		return false
+	}
+
+	for _, other := range v.requests {
+		refusedBefore = refusedBefore || other.noRoom && other.to < last.from && r.to-other.to < probeEvery
+	}
+	if v.nodes > 1 && !refusedBefore {
+		return false // nodes share their successes only after a failure
+	}
+
+	switch r.answer {
+	case 503:
+		return refusedBefore
+	case hangs:
+		return v.Bad == 0 && last.to-last.from > timeout/2
+	}
+	return true
+}
+
+// endOfHoldAfter returns when a hold has ended that was certainly open in the outage of a request, or runTime.
+func (v *verdict) endOfHoldAfter(r *request) time.Duration {
+	if len(v.holds) != 1 || !v.isHeld(v.Outage.to-1) {
+		return runTime
+	}
+	return max(r.to, v.holds[0].to)
 }
 
 // endOfSchedule returns the latest time at which a delivery that may have failed can have ended.
@@ -167,6 +242,12 @@ func (v *verdict) maxRequests() int {
 	if v.Pause.to > 0 {
 		n += bits.Len(uint(v.Batch)) // a changed webhook starts with full batches again
 	}
+	if v.Batch > 0 && v.RetryDelay != time.Second && !v.Bad.blamesEvent() {
+		n += min(v.Batch, int(holdAfterTime/halvingWait)) // while nothing succeeds, one event at a time leaves the batch
+	}
+	if v.Workers > 0 && (v.Bad == hangs || v.Bad == closesConnection) {
+		n += maxSlowDowns // these attempts may time out as if they had waited in the queue
+	}
 	if v.Bad == closesConnection {
 		return 2 * n // a request is repeated if its connection was not new
 	}
@@ -184,10 +265,15 @@ func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
 	}
 
 	counted := 0
-	for _, r := range e.requests {
-		ready = r.to + v.RetryDelay
-		if !r.inOutage {
+	for i, r := range e.requests {
+		ready = r.to + v.retryDelay(i)
+		if !r.inOutage && !r.noRoom {
 			counted++
+		}
+
+		repeated := i > 0 && e.requests[i-1].answer == closesConnection && e.requests[i-1].to == r.from
+		if repeated && r.noRoom { // both requests are one attempt, which has come too fast
+			counted--
 		}
 	}
 
@@ -198,7 +284,7 @@ func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
 	if v.AutoReplay {
 		schedules++
 	}
-	if counted > schedules*v.maxRequests() {
+	if counted > schedules*v.maxRequests()+len(v.holds) { // the end of a hold adds an attempt
 		v.fail("bad event %d was sent %d times", n, counted)
 	}
 
@@ -211,14 +297,14 @@ func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
 
 // isHeld reports whether the breaker has certainly been open for some time.
 func (v *verdict) isHeld(at time.Duration) bool {
-	first := slices.IndexFunc(v.requests, func(r *request) bool { return r.inOutage })
-	certain := first + 2*holdAfter // an attempt may make two requests
-	if first < 0 || certain >= len(v.requests) || !v.Outage.has(at) {
+	const certain = 2 * holdAfter // an attempt may make two requests
+	failed := slices.DeleteFunc(slices.Clone(v.requests), func(r *request) bool { return !r.inOutage })
+	if certain >= len(failed) || !v.Outage.has(at) {
 		return false
 	}
 
-	return slices.ContainsFunc(v.requests[certain:], func(r *request) bool {
-		return r.from > v.requests[first].to+holdAfterTime && r.to+time.Second < at
+	return slices.ContainsFunc(failed[certain:], func(r *request) bool {
+		return r.from > failed[0].to+timeout+holdAfterTime && r.to+time.Second < at
 	})
 }
 
@@ -241,7 +327,7 @@ func (v *verdict) checkWait(n int, wait period, isRetry bool) {
 	older := func(r *request, e *event) bool {
 		return e.at <= wait.from && (isRetry && v.AutoReplay || !v.isResend(r, e))
 	}
-	if bound := v.bound(wait, older); wait.to-wait.from > bound {
+	if bound := v.bound(wait, isRetry, older); wait.to-wait.from > bound {
 		v.fail("event %d waited %v, which is more than %v", n, wait, bound)
 	}
 }
@@ -252,7 +338,7 @@ func (v *verdict) isResend(r *request, e *event) bool {
 }
 
 // bound returns how long a wait may last. older reports whether an event in a request is work that came before.
-func (v *verdict) bound(wait period, older func(*request, *event) bool) time.Duration {
+func (v *verdict) bound(wait period, isRetry bool, older func(*request, *event) bool) time.Duration {
 	overlap := func(p period) time.Duration { return max(0, min(p.to, wait.to)-max(p.from, wait.from)) }
 
 	// Each partition may have a turn first, and each of these requests may hang.
@@ -271,7 +357,7 @@ func (v *verdict) bound(wait period, older func(*request, *event) bool) time.Dur
 		bound += overlap(p)
 	}
 	for _, hold := range v.holds {
-		bound += min(overlap(hold), v.probesToFindGoodEvent()*(probeEvery+timeout))
+		bound += min(overlap(hold), v.heldFor(hold, isRetry))
 	}
 	return bound
 }
@@ -279,7 +365,7 @@ func (v *verdict) bound(wait period, older func(*request, *event) bool) time.Dur
 // cost returns for how long a request uses the webhook's limits.
 func (v *verdict) cost(took time.Duration) time.Duration {
 	slots := v.MaxInFlight
-	if v.Down != 0 || v.Pause.to > 0 || len(v.holds) > 0 {
+	if v.Down != 0 || v.Pause.to > 0 || len(v.holds) > 0 || v.Workers > 0 {
 		slots = min(slots, 2) // deliveries start slowly after these
 	}
 
@@ -288,13 +374,16 @@ func (v *verdict) cost(took time.Duration) time.Duration {
 	if v.Rate > 0 {
 		cost += time.Second / time.Duration(v.Rate)
 	}
+	if v.Limit > 0 {
+		cost += time.Second / time.Duration(v.Limit)
+	}
 	return cost
 }
 
 // shares returns how many kinds of deliveries take turns.
 func (v *verdict) shares() time.Duration {
 	n := time.Duration(1)
-	fails := v.Bad != 0 || v.Down != 0
+	fails := v.Bad != 0 || v.Down != 0 || v.Limit+v.Workers > 0
 	if fails {
 		n++
 	}
@@ -311,18 +400,16 @@ func (v *verdict) shares() time.Duration {
 	return n
 }
 
-// probesToFindGoodEvent returns how many probes a hold lasts at most while a good event waits.
-func (v *verdict) probesToFindGoodEvent() time.Duration {
-	if v.Bad != 0 && v.BadByKey && v.Down != 0 { // good keys have failed too
-		const threeBadKeysAndTheOldestEvent = 4
-		return time.Duration(1 + max(threeBadKeysAndTheOldestEvent, 1+v.partitions))
+// heldFor returns how long a hold may delay a delivery that the receiver would accept.
+func (v *verdict) heldFor(hold period, isRetry bool) time.Duration {
+	aboutReceiver := v.Down == 401 || v.Down == 503 || v.Down == asksToWait
+	switch {
+	case isRetry && v.Bad != 0:
+		return longestPause + timeout // the probes may be bad events, so the next good one ends the hold
+	case isRetry, aboutReceiver && hold.from < v.Outage.to+timeout, v.Limit > 0:
+		return probeEvery + timeout
 	}
-
-	goodTypeHasFailed := v.BadByKey || v.Down != 0 || v.Batch > 0
-	if v.Bad != 0 && goodTypeHasFailed {
-		return time.Duration(2 + v.partitions)
-	}
-	return 2
+	return 0
 }
 
 // checkResend checks that new events don't hold a resend up, and that a paced one is even.
@@ -352,9 +439,9 @@ func (v *verdict) checkResend() {
 	var usedBySkipped time.Duration // each skipped event explains one wait only
 	for i := 1; i < len(times); i++ {
 		gap := period{times[i-1], times[i]}
-		bound := v.bound(gap, func(_ *request, e *event) bool { return e.at <= gap.from })
+		bound := v.bound(gap, true, func(_ *request, e *event) bool { return e.at <= gap.from })
 		if v.JobRate > 0 {
-			bound += 2 * time.Duration(v.partitions+v.countSentAgain(gap)) * time.Second
+			bound += time.Duration(2*v.partitions+v.countSentAgain(gap)*v.nodes) * time.Second
 
 			unused := time.Duration(v.countSkipped(gap))*time.Second - usedBySkipped
 			used := max(0, min(unused, gap.to-gap.from-bound))
@@ -362,43 +449,33 @@ func (v *verdict) checkResend() {
 			bound += used
 		}
 		// In an ordered webhook, a resent event may wait for the retries of the one before.
-		retries := v.Ordered && (v.Down != 0 || v.Bad != 0)
+		retries := v.Ordered && (v.Down != 0 || v.Bad != 0 || v.Limit+v.Workers > 0)
 		if gap.to-gap.from > bound && !retries {
 			v.fail("the resend sent nothing in %v, which is more than %v", gap, bound)
 		}
 	}
 
-	unhindered := v.Rate == 0 && v.Batch == 0 && v.MaxInFlight > 1 && v.Bad != hangs && v.Down == 0 && len(v.holds) == 0
-	for i := 2; v.JobRate == 1 && unhindered && i < len(resent); i++ {
-		if resent[i]-resent[i-2] < time.Second/2 && !v.replayHasTheSlots(resent[i-2]) {
-			v.fail("a resend of one event a second sent three at %v", resent[i])
+	// Each node keeps the pace, whatever has held the deliveries up.
+	unhindered := v.Rate == 0 && v.MaxInFlight > 1 && v.Bad != hangs && v.Down == 0 && len(v.holds) == 0 &&
+		v.Limit+v.Workers == 0
+	atOnce := v.nodes
+	if unhindered {
+		atOnce = min(atOnce, 2)
+	}
+	for i := atOnce; v.JobRate == 1 && v.Batch == 0 && i < len(resent); i++ {
+		if resent[i]-resent[i-atOnce] < time.Second/2 {
+			v.fail("a resend of one event a second sent %d at %v", atOnce+1, resent[i])
 		}
 	}
 }
 
-// replayHasTheSlots reports whether resent events may have waited behind an automatic replay just before a time.
-func (v *verdict) replayHasTheSlots(at time.Duration) bool {
-	var busy time.Duration
-	replayed := 0
-	for _, r := range v.requests {
-		busy += max(0, min(r.to, at)-max(r.from, at-time.Second))
-
-		first := r.events[0]
-		isReplay := first.bad && slices.Index(first.requests, r) >= v.Attempts
-		if isReplay && (period{at - slack, at}).has(r.from) {
-			replayed++
-		}
-	}
-
-	moreThanTheResend := replayed > v.JobRate*int(slack.Seconds())
-	return v.AutoReplay && moreThanTheResend && busy >= time.Duration(v.MaxInFlight)*time.Second*3/4
-}
-
-// countSentAgain counts the events in a period that may be the job's, which also resends those that had failed.
+// countSentAgain counts the attempts in a period that may use the job's rate. It also resends events that had failed.
 func (v *verdict) countSentAgain(p period) (n int) {
 	for _, e := range v.events {
-		if e.at <= v.JobAt && slices.ContainsFunc(e.requests, func(r *request) bool { return p.has(r.from) }) {
-			n++
+		for _, r := range e.requests {
+			if e.at <= v.JobAt && p.has(r.from) {
+				n++
+			}
 		}
 	}
 	return n

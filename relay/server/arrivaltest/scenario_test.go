@@ -12,8 +12,9 @@ import (
 
 // All times of a scenario count from the start of its traffic.
 const (
-	runTime = 7 * time.Minute
-	timeout = 2 * time.Second // of every webhook
+	runTime      = 7 * time.Minute
+	timeout      = 2 * time.Second  // of every webhook
+	longestPause = 45 * time.Second // between two good events
 )
 
 type period struct{ from, to time.Duration }
@@ -40,20 +41,24 @@ type settings struct {
 	Rate, Burst int // 0: no limit
 	MaxInFlight int
 	Attempts    int
-	RetryDelay  time.Duration
-	Grant       string // "": no login
+	RetryDelay  time.Duration // 0: the schedule 3d
+	Grant       string        // "": no login
 }
 
 // troubles are what happens to a webhook. A zero value means that it doesn't.
 type troubles struct {
 	Latency time.Duration
+	Limit   int    // requests per second that the receiver takes
+	TooMany answer // to further ones
+	Workers int    // of the receiver, with a queue in front of them
 
-	Bad      answer // to bad events
-	BadByKey bool   // they differ from good ones in their ordering keys, not in their type
-	Import   period // in which they are published
+	Bad    answer // to bad events
+	BadBy  string // how they differ from good ones: type, key or data
+	Import period // in which they are published
 
-	Down   answer // to all requests in the outage
-	Outage period
+	Down      answer // to all requests in the outage
+	Outage    period
+	Validates bool // even in the outage, it answers Bad to bad events
 
 	Pause period
 	Rush  period // good events come faster than the limits allow
@@ -110,8 +115,11 @@ func drawSettings(rng *rand.Rand) settings {
 		Rate:        pick(rng, 0, 0, 1, 2, 5),
 		MaxInFlight: pick(rng, 1, 4, 64, 64),
 		Attempts:    pick(rng, 1, 3, 3, 5),
-		RetryDelay:  pick(rng, time.Second, time.Second, 10*time.Second),
+		RetryDelay:  pick(rng, time.Second, time.Second, 10*time.Second, 0),
 		Grant:       pick(rng, "", "", "client_credentials", "refresh_token"),
+	}
+	if s.RetryDelay == 0 {
+		s.Attempts = 13
 	}
 	s.Burst = pick(rng, 1, s.Rate)
 	s.ItemRule = s.Batch > 0 && oneIn(rng, 2)
@@ -123,7 +131,7 @@ func (s *scenario) drawTroubles(rng *rand.Rand) {
 
 	if !oneIn(rng, 3) {
 		s.Bad = pick(rng, 400, 422, 403, 404, 500, 500, hangs, closesConnection)
-		s.BadByKey = oneIn(rng, 3)
+		s.BadBy = pick(rng, "type", "key", "data")
 		s.Import = drawPeriod(rng, 40, pick(rng, 60, 400))
 		if s.ItemRule && oneIn(rng, 2) {
 			s.Bad = refusesItem
@@ -132,6 +140,7 @@ func (s *scenario) drawTroubles(rng *rand.Rand) {
 	if oneIn(rng, 3) {
 		s.Down = pick(rng, 401, 500, 503, hangs, closesConnection, asksToWait)
 		s.Outage = drawPeriod(rng, 5, 120)
+		s.Validates = s.Bad == 400 || s.Bad == 422
 	}
 	if oneIn(rng, 6) {
 		s.Pause = drawPeriod(rng, 5, 90)
@@ -143,6 +152,17 @@ func (s *scenario) drawTroubles(rng *rand.Rand) {
 		s.Job = pick(rng, "resend", "resend", "replay")
 		s.JobAt = seconds(rng, 150, 250)
 		s.JobRate = pick(rng, 0, 0, 1)
+	}
+
+	switch rng.IntN(6) {
+	case 0:
+		s.Limit = pick(rng, 2, 3, 10)
+		s.TooMany = pick[answer](rng, 429, 503)
+		s.Rush = drawPeriod(rng, 30, 120)
+	case 1:
+		s.Workers = pick(rng, 1, 2)
+		s.Latency = time.Duration(s.Workers) * 300 * time.Millisecond
+		s.Rush = drawPeriod(rng, 30, 120)
 	}
 }
 
@@ -174,12 +194,14 @@ func (s *scenario) drawEvents(rng *rand.Rand) {
 
 	// With the longest pause between orders, bad events fail in a row for long enough to look like an outage.
 	keys := pick(rng, 0, 1, 5, 1000)
-	add(period{0, runTime}, pick[time.Duration](rng, 2, 10, 45)*time.Second, "order.created", "good", keys, false)
+	add(period{0, runTime}, pick(rng, 2*time.Second, 10*time.Second, longestPause), "order.created", "good", keys, false)
 	add(s.Rush, time.Second/time.Duration(2*cmp.Or(s.Rate, 2)), "order.updated", "rush", pick(rng, 0, 1000), false)
 
 	every := pick(rng, 500*time.Millisecond, time.Second)
 	switch {
-	case s.BadByKey:
+	case s.BadBy == "data" && (!s.Ordered || s.Bad.blamesEvent()):
+		add(s.Import, every, "order.created", "good", keys, true)
+	case s.BadBy == "key":
 		add(s.Import, every, "order.created", "bad", pick(rng, 1, 3), true)
 	case s.Bad.blamesEvent():
 		// Only such an answer lets good events share their keys with bad ones. With any other, an ordered webhook

@@ -3,6 +3,7 @@
 package arrivaltest
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ type shop struct {
 
 	mu        sync.Mutex
 	published int
+	capacity  capacity
 	requests  []*request // by their start
 }
 
@@ -36,6 +38,7 @@ type request struct {
 	events   []*event
 	answer   answer
 	inOutage bool
+	noRoom   bool // it was over the receiver's limit, or has timed out in its queue
 }
 
 func (r *request) accepted() bool { return r.answer == 200 || r.answer == refusesItem }
@@ -54,7 +57,13 @@ const (
 )
 
 func openShop(t *testing.T, node servertest.API, sc *scenario) *shop {
-	s := &shop{scenario: sc, t: t, node: node}
+	s := &shop{scenario: sc, t: t, node: node, capacity: unlimited(sc.Latency)}
+	if s.Limit > 0 {
+		s.capacity = leakyBucket(float64(s.Limit), s.Limit, s.Latency)
+	} else if s.Workers > 0 {
+		s.capacity = workers(s.Workers, true, s.Latency)
+	}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", s.receive)
 	mux.HandleFunc("/token", issueToken)
@@ -82,6 +91,10 @@ func (s *shop) webhook(url string) object {
 		"retry":           object{"initial_delay_ms": delay, "max_delay_ms": delay, "multiplier": 1},
 	}
 
+	if s.RetryDelay == 0 {
+		w["retry"] = object{"preset": "3d"}
+		delete(w, "max_retries")
+	}
 	if s.Rate > 0 {
 		w["rate_limit"] = object{"per_second": s.Rate, "burst": s.Burst}
 	}
@@ -203,17 +216,23 @@ func (s *shop) record(body []byte) *request {
 	defer s.mu.Unlock()
 
 	now := s.now()
-	r := &request{period: period{now, now + s.Latency}, answer: 200, inOutage: s.Outage.has(now)}
+	hasRoom, took := s.capacity(now)
+	r := &request{period: period{now, now + took}, answer: 200, inOutage: s.Outage.has(now)}
 	for _, item := range items {
 		e := s.events[item.Data.N]
 		e.requests = append(e.requests, r)
 		r.events = append(r.events, e)
 	}
 
+	bad := slices.ContainsFunc(r.events, func(e *event) bool { return e.bad })
+	r.inOutage = r.inOutage && !(bad && s.Validates)
 	switch {
-	case r.inOutage:
+	case r.inOutage && took < timeout:
 		r.answer = s.Down
-	case slices.ContainsFunc(r.events, func(e *event) bool { return e.bad }):
+	case !hasRoom || took >= timeout:
+		r.answer = cmp.Or(s.TooMany, hangs)
+		r.noRoom = true
+	case bad:
 		r.answer = s.Bad
 	}
 	if r.answer == hangs {

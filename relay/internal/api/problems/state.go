@@ -100,6 +100,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	}
 
 	failing := relay.Obstacle{Wait: relay.WaitFailing, Since: cmp.Or(health.Since, attempts.First)}
+	paced := slices.ContainsFunc(f.obstacles[w.Ordinal], func(o relay.Obstacle) bool { return o.Pace.Cause != 0 })
 	lost := attempts.Dead && counts.Failed > 0
 	switch {
 	case inPlugin && (lost || health.Status != "" || counts.Pending > 0 && lasts(attempts)):
@@ -109,7 +110,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 		add(failing)
 	case lost || health.Status == "failing":
 		add(failing)
-	case attempts.N > 0 && counts.Pending > 0:
+	case attempts.N > 0 && counts.Pending > 0 && !paced: // finding a pace takes a failure now and then
 		add(relay.Obstacle{Wait: relay.WaitRetry, Since: attempts.First})
 	}
 
@@ -120,6 +121,10 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 		add(relay.Obstacle{Wait: relay.WaitLeader})
 	}
 	for _, o := range f.obstacles[w.Ordinal] {
+		if paced && o.Pace.Cause == 0 && (o.Wait == relay.WaitLimit || o.Wait == relay.WaitSlowReceiver) {
+			continue // another node knows more about the same wait
+		}
+
 		// A newer node may know more reasons. And the plugin may have worked on another node since.
 		if kindOf(o.Wait) != nil && (o.Last == 0 || o.Last >= streaks.SucceededAt) {
 			add(o)

@@ -144,7 +144,7 @@ var stateKinds = []StateKind{
 		Describe: describeLimit},
 	{wait: relay.WaitSlowReceiver, summary: summaryDelayed, label: "Slow receiver", severity: severityNotice,
 		Waiting:  WaitsQueued,
-		Describe: says("Deliveries wait because the receiver is slow or overloaded.", "They are sent as fast as it answers.")},
+		Describe: describePace},
 	{wait: relay.WaitSlowPlugins, summary: summaryDelayed, label: "Slow plugins", severity: severityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
 		Describe: says("Deliveries wait because their plugins are slow.",
@@ -240,6 +240,34 @@ func shownLimit(r *web.Request, limit relay.Limit) relay.Limit {
 		return limit
 	}
 	return relay.LimitShare
+}
+
+// slowDowns completes "because".
+var slowDowns = map[relay.SlowDown]string{
+	relay.SlowDownRateLimit:   "the receiver answered 429 to more",
+	relay.SlowDownUnavailable: "the receiver answered 503 to more",
+	relay.SlowDownTimeout:     "requests timed out when there were more",
+	relay.SlowDownBadGateway:  "the receiver answered 502 to more",
+}
+
+func describePace(_ *web.Request, c *Condition) (reason, advice string) {
+	cause, known := slowDowns[c.Pace.Cause]
+	if !known {
+		return "Deliveries wait because the receiver is slow or overloaded.", "They are sent as fast as it answers."
+	}
+	if _, mails := destination.MailAddress(c.Webhook.URL); mails {
+		cause = "the mail server could not take more"
+	}
+
+	pace := fmt.Sprintf("%d at a time", c.Pace.InFlight)
+	switch rate := c.Pace.PerSecond; {
+	case rate >= 1:
+		pace = fmt.Sprintf("about %.0f per second", rate)
+	case rate > 0:
+		pace = fmt.Sprintf("about %.0f per minute", 60*rate)
+	}
+	return "Requests are slowed to " + pace + ", because " + cause + ".",
+		"The pace rises by itself when the receiver can take more."
 }
 
 func describeLimit(r *web.Request, c *Condition) (reason, advice string) {

@@ -8,24 +8,43 @@ const (
 	probeMost  = 30 * time.Second
 )
 
-// Breaker keeps deliveries from a receiver that only fails. While it is open, one attempt at a time is made as a probe;
-// a failed probe does not use up an attempt. A success closes the breaker. The webhook then has one slot and gets more
-// with each success.
+// Hold says which deliveries wait while the breaker is open. Nodes exchange the numbers.
+type Hold int
+
+const (
+	// HoldNothing means that the breaker is closed.
+	HoldNothing Hold = iota
+	// HoldRetries follows a failure that may be about its event. Only sending an event shows whether it is good, so
+	// first attempts continue.
+	HoldRetries
+	// HoldAll follows a failure that any other event would have had too.
+	HoldAll
+)
+
+// Breaker holds deliveries while their receiver only fails. The held deliveries are sent one at a time, as probes. A
+// success closes the breaker.
 type Breaker struct {
-	Open   bool
+	Hold   Hold
 	Opened time.Time
-	Probe  time.Time // when the next probe may start
-	Wait   time.Duration
+	Probe  time.Time     // when the next probe may start
+	Wait   time.Duration // between the last probe and the next
 }
 
-// probed applies the result of an unsuccessful probe.
-func (b *Breaker) probed(result ProbeResult, now time.Time) {
-	switch {
-	case !b.Open || result == 0:
-	case result == ProbeNothing:
-		b.Probe = now // the receiver was not tested
-	default:
-		b.Wait = min(2*b.Wait, probeMost)
+// Open reports whether any deliveries are held.
+func (b Breaker) Open() bool { return b.Hold != HoldNothing }
+
+// apply updates an open breaker from unsuccessful attempts.
+func (b *Breaker) apply(o *Outcomes, now time.Time) {
+	if o.Hold != HoldNothing {
+		b.Hold = o.Hold
+	}
+
+	switch o.Probed {
+	case ProbeNothing:
+		b.Probe = now
+	case ProbeFailed:
+		// The age of the hold limits the wait, because several nodes may have probed at the same time.
+		b.Wait = min(2*b.Wait, ProbeFirst+now.Sub(b.Opened).Abs(), probeMost)
 		b.Probe = now.Add(b.Wait)
 	}
 }

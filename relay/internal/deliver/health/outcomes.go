@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -12,43 +13,68 @@ type Outcomes struct {
 	Failed        int       // since the last success
 	First, Last   time.Time // first and last of these failures
 	Sent          bool      // at least one of them sent a request
-	Up            bool      // at least one of them had relay.ClassUp, or a test event has succeeded at Last
-	Overloaded    time.Time // start of an attempt that found the receiver overloaded
+	Rejected      int       // those of them with relay.ClassUp
+	Hold          Hold      // that the last failure calls for; HoldNothing: not known
+	Tested        bool      // a test event has succeeded
 	Pause         time.Time // the receiver asked for a pause until then
 	Probed        ProbeResult
 	FailingRaised bool // webhook.failing was raised
+	Signs         Signs
 }
 
-// ProbeResult is the result of an unsuccessful half-open probe.
+// Signs is what attempts show about the pace of their receiver.
+type Signs struct {
+	Overloads     int
+	Started       time.Time      // of the last attempt that found an overload
+	Cause         relay.SlowDown // of the same attempt
+	TimedOutAfter time.Duration  // of an attempt that has waited too long in the receiver's queue; 0: none has
+	OtherFailures int
+	Hung          bool // one of them has timed out during a hold, with a backlog
+
+	Refused      int // first attempts that came too fast
+	RefusedAgain int // retries that came too fast, and other attempts whose event may be the cause
+	Recovered    int // retries that have found no overload
+	Latest       Latest
+}
+
+// ProbeResult is the result of an unsuccessful probe.
 type ProbeResult int
 
 const (
 	ProbeFailed  ProbeResult = 1 + iota
-	ProbeNothing             // no request was sent
+	ProbeNothing             // no request was sent, or the event was at fault
 )
 
 // Attempt is what Of needs to know about an attempt beside its outcome.
 type Attempt struct {
 	Started time.Time
-	Probe   bool        // it started while the breaker was open
-	Sent    bool        // it sent a request
-	Class   relay.Class // of its result, if it has failed
+	Took    time.Duration
+	Retry   bool // the delivery has failed before
+	InHold  bool // it started while the breaker was open
+	Probe   bool // its delivery was held
+	Sent    bool // it sent a request
+
+	// These fields describe a failure.
+	Class           relay.Class
+	Answered        bool // the receiver has responded or closed the connection
+	MayBeAboutEvent bool
+	SlowDown        relay.SlowDown
+	Waited          time.Duration // before it started
+	TooFast         bool          // the result of Pace.TooFast
 }
 
 // Of returns the outcome of one attempt that has ended now.
-func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
+func Of(o *relay.Outcome, a *Attempt, now time.Time) (of Outcomes) {
 	switch {
 	case o.UncountedForReceiver:
 	case o.State == relay.Succeeded && !o.AcceptedFault:
-		return Outcomes{Succeeded: 1}
+		return Outcomes{Succeeded: 1, Signs: a.passed(true)}
 	case o.Error != "" || o.AcceptedFault:
-		of = Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent, Up: a.Class.Has(relay.ClassUp)}
+		of = a.failure(now)
 	}
-	if a.Class.Has(relay.ClassOverloaded) && !o.UncountedForReceiver {
-		of.Overloaded = a.Started
-	}
+
 	switch {
-	case a.Probe && a.Sent && of.Failed > 0:
+	case a.Probe && of.faults():
 		of.Probed = ProbeFailed
 	case a.Probe:
 		of.Probed = ProbeNothing
@@ -56,27 +82,109 @@ func Of(o *relay.Outcome, a Attempt, now time.Time) (of Outcomes) {
 	return of
 }
 
+// Latest returns what the attempt adds to Pace.Latest.
+func (a *Attempt) Latest(succeeded bool) Latest {
+	switch {
+	case succeeded:
+		return Latest{Accepted: a.Started, Answered: a.Started, Took: a.Took}
+	case a.Answered && a.SlowDown == 0:
+		return Latest{Answered: a.Started, Took: a.Took}
+	}
+	return Latest{}
+}
+
+func (a *Attempt) failure(now time.Time) Outcomes {
+	of := Outcomes{Failed: 1, First: now, Last: now, Sent: a.Sent}
+	if !a.Sent {
+		return of
+	}
+
+	of.Signs = a.signs()
+
+	// A few events may get 429 or 503 each time. So only a first attempt shows that others would get it too.
+	refusedAgain := a.Retry && a.Answered && a.SlowDown != 0
+	switch {
+	case a.MayBeAboutEvent, a.TooFast:
+		of.Hold = HoldRetries
+	case !refusedAgain:
+		of.Hold = HoldAll
+	}
+
+	if a.Class.Has(relay.ClassUp) {
+		of.Rejected = 1
+	}
+	return of
+}
+
+// passed returns the signs of an attempt that has found no overload.
+func (a *Attempt) passed(succeeded bool) Signs {
+	s := Signs{Latest: a.Latest(succeeded)}
+	if a.Retry {
+		s.Recovered = 1
+	}
+	return s
+}
+
+// signs returns the signs of a failed attempt.
+func (a *Attempt) signs() Signs {
+	timedOut := a.SlowDown == relay.SlowDownTimeout
+	if a.SlowDown == 0 || timedOut && !a.TooFast {
+		s := a.passed(false)
+		s.OtherFailures = 1
+		s.Hung = timedOut && a.InHold && !a.Probe && a.Waited > a.Took
+		return s
+	}
+
+	s := Signs{Overloads: 1, Started: a.Started, Cause: a.SlowDown}
+	switch {
+	case timedOut:
+		s.TimedOutAfter = a.Took
+	case a.TooFast && (a.Retry || a.MayBeAboutEvent):
+		s.RefusedAgain = 1
+	case a.TooFast:
+		s.Refused = 1
+	}
+	return s
+}
+
+// faults reports whether any of the failures counts against the receiver.
+func (o *Outcomes) faults() bool { return o.Sent && o.Failed > o.Rejected }
+
 // Add appends newer outcomes.
 func (o *Outcomes) Add(newer *Outcomes) {
-	sum := *newer
-	if sum.Succeeded == 0 && o.Failed > 0 {
-		sum.Failed, sum.First, sum.Sent = sum.Failed+o.Failed, o.First, sum.Sent || o.Sent
-		sum.Last = Later(sum.Last, o.Last)
+	if newer.Succeeded > 0 {
+		*o = Outcomes{Succeeded: o.Succeeded, Pause: o.Pause, FailingRaised: o.FailingRaised, Signs: o.Signs}
 	}
-	if sum.Succeeded == 0 {
-		sum.Up = sum.Up || o.Up
-	}
-	sum.Succeeded += o.Succeeded
-	sum.FailingRaised = sum.FailingRaised || o.FailingRaised
-	if sum.Probed == 0 {
-		sum.Probed = o.Probed
-	}
-	if sum.Overloaded.IsZero() {
-		sum.Overloaded = o.Overloaded
-	}
-	sum.Pause = Later(sum.Pause, o.Pause)
-	*o = sum
+
+	o.Succeeded += newer.Succeeded
+	o.Failed += newer.Failed
+	o.First = cmp.Or(o.First, newer.First)
+	o.Last = Later(o.Last, newer.Last)
+	o.Sent = o.Sent || newer.Sent
+	o.Rejected += newer.Rejected
+	o.Hold = cmp.Or(newer.Hold, o.Hold)
+	o.Tested = o.Tested || newer.Tested
+	o.Pause = Later(o.Pause, newer.Pause)
+	o.Probed = cmp.Or(newer.Probed, o.Probed)
+	o.FailingRaised = o.FailingRaised || newer.FailingRaised
+	o.Signs.add(&newer.Signs)
+}
+
+func (s *Signs) add(newer *Signs) {
+	s.Overloads += newer.Overloads
+	s.Started = Later(s.Started, newer.Started)
+	s.Cause = cmp.Or(newer.Cause, s.Cause)
+	s.TimedOutAfter = max(s.TimedOutAfter, newer.TimedOutAfter)
+	s.OtherFailures += newer.OtherFailures
+	s.Hung = s.Hung || newer.Hung
+
+	s.Refused += newer.Refused
+	s.RefusedAgain += newer.RefusedAgain
+	s.Recovered += newer.Recovered
+	s.Latest.Note(newer.Latest)
 }
 
 // Urgent reports whether the other nodes should know at once.
-func (o *Outcomes) Urgent() bool { return o.Probed != 0 || !o.Overloaded.IsZero() || !o.Pause.IsZero() }
+func (o *Outcomes) Urgent() bool {
+	return o.Probed != 0 || o.Tested || o.Signs.Overloads > 0 || !o.Pause.IsZero()
+}

@@ -1,5 +1,5 @@
 // Package health judges the receiver of a webhook by the outcomes of its attempts: whether it must be left alone, and
-// how many attempts it can take at once. Its types have no locks, and time is an argument.
+// how many attempts it can take. Its types have no locks, and time is an argument.
 package health
 
 import (
@@ -14,26 +14,26 @@ import (
 type Receiver struct {
 	Breaker     Breaker
 	Streak      Streak
-	Concurrency Concurrency
+	Pace        Pace
 	PausedUntil time.Time // the receiver asked for a pause until then
 }
 
 // Slots returns how many attempts may be in flight.
 func (r *Receiver) Slots(maxInFlight int) int {
-	if r.Breaker.Open {
+	if r.Breaker.Hold == HoldAll {
 		return 1
 	}
-	return r.Concurrency.Slots(maxInFlight)
+	return r.Pace.InFlight(maxInFlight)
 }
 
 // Degraded reports whether a success would change the receiver's health.
 func (r *Receiver) Degraded() bool {
-	return r.Breaker.Open || r.Streak.Failures > 0 || r.Concurrency.Size > 0
+	return r.Breaker.Open() || r.Streak.Failures > 0 || r.Pace.Lowered() || r.Pace.Mixed
 }
 
 // ResumesAt returns until when the receiver must be left alone.
 func (r *Receiver) ResumesAt() time.Time {
-	if r.Breaker.Open {
+	if r.Breaker.Hold == HoldAll {
 		return Later(r.PausedUntil, r.Breaker.Probe)
 	}
 	return r.PausedUntil
@@ -50,35 +50,32 @@ func Later(a, b time.Time) time.Time {
 	return b
 }
 
-// maxCountedSuccesses limits how many successes raise the concurrency at once.
-const maxCountedSuccesses = 1024
-
 // Apply updates the receiver's health from the outcomes of attempts, on this node or another.
-func (r *Receiver) Apply(o *Outcomes, maxInFlight int, now time.Time) {
-	if o.Succeeded > 0 || o.Up {
-		if r.Breaker.Open {
-			r.Breaker = Breaker{}
-			r.Concurrency.Begin(maxInFlight)
+func (r *Receiver) Apply(o *Outcomes, load Load, now time.Time) {
+	if o.Succeeded > 0 || o.Tested {
+		if r.Breaker.Hold == HoldAll {
+			r.Pace.StartSlowly()
 		}
-		for range min(max(o.Succeeded, 1), maxCountedSuccesses) {
-			r.Concurrency.raise(maxInFlight)
-		}
+		r.Breaker = Breaker{}
 	}
+
 	r.Streak.Apply(o)
-	if o.Sent && r.Streak.down() && !r.Breaker.Open {
-		r.Breaker = Breaker{Open: true, Opened: now, Wait: ProbeFirst, Probe: now.Add(ProbeFirst)}
+	if o.faults() && r.Streak.down() && !r.Breaker.Open() {
+		r.Breaker = Breaker{Hold: HoldAll, Opened: now, Wait: ProbeFirst, Probe: now.Add(ProbeFirst)}
 	}
-	if !o.Overloaded.IsZero() {
-		r.Concurrency.backOff(maxInFlight, o.Overloaded, now)
+	if r.Breaker.Open() {
+		r.Breaker.apply(o, now)
 	}
-	r.Breaker.probed(o.Probed, now)
+
 	r.Pause(o.Pause)
+	load.pause = max(0, r.PausedUntil.Sub(now))
+	r.Pace.apply(o, load, now)
 }
 
 // Merge applies what another node knows about the receiver, as far as it is worse.
 func (r *Receiver) Merge(other *Receiver) {
 	r.Pause(other.PausedUntil)
-	if other.Breaker.Open && (!r.Breaker.Open || other.Breaker.Wait > r.Breaker.Wait) {
+	if other.Breaker.Open() && (!r.Breaker.Open() || other.Breaker.Wait > r.Breaker.Wait) {
 		r.Breaker = other.Breaker
 	}
 	raised := r.Streak.Raised || other.Streak.Raised
@@ -86,8 +83,8 @@ func (r *Receiver) Merge(other *Receiver) {
 		r.Streak = other.Streak
 	}
 	r.Streak.Raised = raised
-	if size := other.Concurrency.Size; size > 0 && (r.Concurrency.Size == 0 || size < r.Concurrency.Size) {
-		r.Concurrency.Size, r.Concurrency.Steady = size, other.Concurrency.Steady
+	if other.Pace.Lowered() && !r.Pace.Lowered() {
+		r.Pace = other.Pace
 	}
 }
 
@@ -95,14 +92,21 @@ func (r *Receiver) Merge(other *Receiver) {
 func (r *Receiver) Describe(next, now time.Time) (h relay.DeliveryHealth) {
 	s := &r.Streak
 	switch {
-	case r.Breaker.Open:
+	case r.Breaker.Open():
+		held := "deliveries"
+		if r.Breaker.Hold == HoldRetries {
+			held = "retries"
+		}
+
+		next = Later(next, r.Breaker.Probe)
 		h = relay.DeliveryHealth{
 			Status: "breaker_open",
 			Since:  s.First.UnixMilli(),
 			NextAt: next.UnixMilli(),
 			Reason: fmt.Sprintf(
-				"%s: deliveries wait, without using up attempts, until it answers; the next probe is at %s",
+				"%s: %s wait, without using up attempts, until it answers; the next probe is at %s",
 				systemevent.DescribeStreak(s.Failures, s.First),
+				held,
 				relay.FormatTime(next.Unix()),
 			),
 		}

@@ -15,8 +15,8 @@ func (r *Receiver) attempt(status int, started, now time.Time) int {
 	if status >= 300 {
 		o.State, o.Error = relay.Retrying, "status"
 	}
-	of := Of(o, Attempt{Started: started, Probe: r.Breaker.Open, Sent: true, Class: relay.HTTPClass(status)}, now)
-	r.Apply(&of, 64, now)
+	of := Of(o, &Attempt{Started: started, Probe: r.Breaker.Open(), Sent: true, Class: relay.HTTPClass(status)}, now)
+	r.Apply(&of, sixtyFourSlots, now)
 	return r.Slots(64)
 }
 
@@ -50,7 +50,7 @@ func TestBreakerDoublesProbeInterval(t *testing.T) {
 	now := start
 	var r Receiver
 	for range FailingAttempts {
-		if r.Breaker.Open {
+		if r.Breaker.Open() {
 			t.Fatal("the breaker is open after fewer failures")
 		}
 		r.attempt(500, now, now)
@@ -64,40 +64,12 @@ func TestBreakerDoublesProbeInterval(t *testing.T) {
 		now = r.Breaker.Probe
 		r.attempt(500, now, now)
 	}
-	filtered := Of(&relay.Outcome{State: relay.Filtered}, Attempt{Probe: true}, now)
-	if r.Apply(&filtered, 64, now); r.Breaker.Probe != now || !r.Breaker.Open {
+	filtered := Of(&relay.Outcome{State: relay.Filtered}, &Attempt{Probe: true}, now)
+	if r.Apply(&filtered, sixtyFourSlots, now); r.Breaker.Probe != now || !r.Breaker.Open() {
 		t.Error("a probe that sent nothing delays the next one")
 	}
-	if slots := r.attempt(200, now, now); r.Breaker.Open || slots != 2 {
-		t.Errorf("after a success the breaker is open: %v, with %d slots", r.Breaker.Open, slots)
-	}
-}
-
-func TestConcurrencyFollowsReceiver(t *testing.T) {
-	now := start
-	var r Receiver
-	for _, step := range []struct {
-		status, times, want int
-	}{
-		{200, 5, 64}, {500, 15, 64}, {503, 1, 32}, {200, 32, 32}, {200, 2, 33}, {429, 1, 16}, {502, 1, 8}, {504, 9, 1},
-		{200, 1, 2}, {200, 2300, 64},
-	} {
-		got := 0
-		for range step.times {
-			now = now.Add(time.Second)
-			got = r.attempt(step.status, now, now)
-		}
-		if got != step.want {
-			t.Errorf("after %d times %d: %d slots, want %d", step.times, step.status, got, step.want)
-		}
-	}
-	began, got := now, 0
-	for range 10 { // they were in flight together
-		now = now.Add(time.Second)
-		got = r.attempt(503, began, now)
-	}
-	if got != 32 {
-		t.Errorf("%d slots after one overload, want 32", got)
+	if slots := r.attempt(200, now, now); r.Breaker.Open() || slots != 2 {
+		t.Errorf("after a success the breaker is open: %v, with %d slots", r.Breaker.Open(), slots)
 	}
 }
 
@@ -115,24 +87,21 @@ func TestAddingOutcomes(t *testing.T) {
 	}
 }
 
-func TestBreakerCountsFailuresSinceTheLast2xx(t *testing.T) {
+func TestBreakerIgnoresRejections(t *testing.T) {
 	var r Receiver
 	now := start
-	fail := func(class relay.Class) {
+	for range FailingAttempts {
+		r.attempt(422, now, now)
+		if r.Breaker.Open() {
+			t.Fatalf("the breaker is open after %d failures", r.Streak.Failures)
+		}
+
 		now = now.Add(FailingFor)
-		of := Of(&relay.Outcome{Error: "error"}, Attempt{Probe: r.Breaker.Open, Sent: true, Class: class}, now)
-		r.Apply(&of, 64, now)
+		r.attempt(500, now, now)
 	}
-	for range 2 {
-		for range FailingAttempts {
-			if r.Breaker.Open {
-				t.Fatalf("the breaker is open after %d failures", r.Streak.Failures)
-			}
-			fail(relay.ClassUnavailable)
-		}
-		if !r.Breaker.Open {
-			t.Fatalf("the breaker is closed after %d failures", r.Streak.Failures)
-		}
-		fail(relay.ClassRejected | relay.ClassUp)
+
+	r.attempt(422, now, now)
+	if !r.Breaker.Open() || r.Breaker.Probe != now {
+		t.Errorf("the breaker is %+v, want it open with the next probe at once", r.Breaker)
 	}
 }

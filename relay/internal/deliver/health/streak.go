@@ -1,6 +1,9 @@
 package health
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A webhook counts as failing after FailingAttempts failures in a row over at least FailingFor.
 const (
@@ -14,16 +17,16 @@ type Streak struct {
 	First, Last time.Time // first and last failure
 	Raised      bool      // webhook.failing was raised
 
-	// The failures up to the last one with relay.ClassUp don't count for the circuit breaker. Only the owner of the
-	// webhook's quota knows them.
-	upFailures int
-	downSince  time.Time // the first failure after them
+	// Uncounted are the failures that don't count for the circuit breaker: those with relay.ClassUp, and those before a
+	// successful test.
+	Uncounted int
+	DownSince time.Time // the first failure that has counted
 }
 
 // down reports whether the circuit breaker must open.
 func (s *Streak) down() bool {
-	since := Streak{Failures: s.Failures - s.upFailures, First: Later(s.First, s.downSince), Last: s.Last}
-	return since.Failing()
+	counted := Streak{Failures: s.Failures - s.Uncounted, First: s.DownSince, Last: s.Last}
+	return counted.Failing()
 }
 
 // Long reports whether at least FailingAttempts have failed. The receiver is then the likely cause.
@@ -47,16 +50,20 @@ func (s *Streak) Apply(o *Outcomes) {
 	if o.Succeeded > 0 {
 		*s = Streak{}
 	}
+
 	if o.Failed > 0 {
-		if s.Failures == 0 {
-			s.First = o.First
-		} else if s.Failures == s.upFailures {
-			s.downSince = o.First
-		}
-		s.Failures, s.Last = s.Failures+o.Failed, o.Last
+		s.Failures += o.Failed
+		s.Uncounted += o.Rejected
+		s.First = cmp.Or(s.First, o.First)
+		s.Last = o.Last
 	}
-	if o.Up {
-		s.upFailures = s.Failures
+	if o.Failed > o.Rejected {
+		s.DownSince = cmp.Or(s.DownSince, o.First)
+	}
+
+	// A test may succeed although real events fail. DownSince stays, so that few of them use up their attempts.
+	if o.Tested {
+		s.Uncounted = s.Failures
 	}
 	s.Raised = s.Raised || o.FailingRaised
 }

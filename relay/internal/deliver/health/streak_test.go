@@ -10,7 +10,7 @@ func TestOutageDoesNotCountFromAnEarlierRefusal(t *testing.T) {
 	began := refusedAt.Add(time.Hour)
 
 	var s Streak
-	s.Apply(&Outcomes{Failed: 1, First: refusedAt, Last: refusedAt, Up: true})
+	s.Apply(&Outcomes{Failed: 1, First: refusedAt, Last: refusedAt, Rejected: 1})
 	s.Apply(&Outcomes{Failed: FailingAttempts, First: began, Last: began.Add(time.Second)})
 	if s.down() {
 		t.Error("the receiver is down after one second")

@@ -23,7 +23,7 @@ type ownerConn struct {
 	unconfirmed    []sentUsage   // usage sent in the current request
 	returned       []uint32      // webhooks whose quota this node returns
 	requestContact bool          // ask the other node to send a request to this one
-	readsClaims    bool          // as its last response said
+	readsPace      bool          // as its last response said
 	roundTrip      time.Duration // of the last request
 	kick           chan struct{}
 }
@@ -139,6 +139,8 @@ func (conn *ownerConn) buildRequest(now time.Time) []byte {
 		seq:            conn.seq,
 		acked:          conn.lastResponse,
 		requestContact: conn.requestContact,
+		readsPace:      true,
+		withPace:       conn.readsPace,
 	}
 	conn.requestContact = false
 	again := now.Sub(conn.lastRefresh) >= renewEvery
@@ -278,12 +280,11 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 	borrowed.unreported, borrowed.reportPending = health.Outcomes{}, false
 	conn.unconfirmed = append(conn.unconfirmed, sentUsage{limits.webhook, n})
 
-	var c claim
-	if conn.readsClaims {
-		slots := max(borrowed.slots, 1) // the first slot comes with its permit
-		c = limits.claim(slots, &borrowed.permits, conn.m.opt.Now())
-		c.delay = conn.responseDelay()
-	}
+	n.Signs.Latest = limits.latest // successes are not reported while the receiver is healthy
+
+	slots := max(borrowed.slots, 1) // the first slot comes with its permit
+	c := limits.claim(slots, &borrowed.permits, conn.m.opt.Now())
+	c.delay = conn.responseDelay()
 	return usageReport{
 		claim:    c,
 		webhook:  limits.webhook,
@@ -296,7 +297,7 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 
 // resendUsage queues the usage of a lost request again. Attempts may be counted twice.
 func (conn *ownerConn) resendUsage(now time.Time) {
-	conn.readsClaims = false // the owner may run an older release by now
+	conn.readsPace = false // the owner may run an older release by now
 	for _, t := range conn.unconfirmed {
 		limits := conn.m.webhooks[t.webhook]
 		if t.outcomes != (health.Outcomes{}) {
@@ -310,7 +311,7 @@ func (conn *ownerConn) resendUsage(now time.Time) {
 			limits.borrowed.unreported = t.outcomes
 			limits.queueReport(false)
 		default: // this node has become the owner
-			limits.receiver.Apply(&t.outcomes, limits.config.MaxInFlight, now)
+			limits.apply(&t.outcomes, now)
 		}
 	}
 	conn.unconfirmed = conn.unconfirmed[:0]
@@ -332,7 +333,7 @@ func (conn *ownerConn) handleResponse(b []byte, sentAt, now time.Time) error {
 		return err
 	}
 	conn.lastResponse, conn.validUntil, conn.unconfirmed = r.number, sentAt.Add(grantTime), conn.unconfirmed[:0]
-	conn.readsClaims = r.readsClaims
+	conn.readsPace = r.withPace
 	conn.roundTrip = now.Sub(sentAt)
 	for _, rs := range r.shards {
 		shard := conn.m.shardOfPartition(rs.partition)
@@ -386,7 +387,14 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 	if g.permits.left > 0 && g.permits.spacing > 0 {
 		borrowed.permits.add(g.permits, now.Sub(sentAt))
 	}
+
+	ownerLacksSuccess := conn.readsPace && g.receiver.Degraded() && !limits.receiver.Degraded()
+	if ownerLacksSuccess {
+		limits.queueReport(true)
+	}
 	limits.receiver = g.receiver
+	limits.receiver.Pace.Latest.Note(limits.latest)
+	limits.configureRate(now)
 	limits.receiver.Pause(borrowed.unreported.Pause)
 	borrowed.nextRequest = now.Add(cmp.Or(g.again, quotaRetry))
 	if borrowed.slots < had {

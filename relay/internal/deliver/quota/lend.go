@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 const (
@@ -25,6 +26,7 @@ type borrower struct {
 	incarnation         uint64
 	previousIncarnation uint64 // process that has ended; its requests are refused
 	seq                 uint64
+	readsPace           bool   // as its last request said
 	lastResponse        uint64 // number of the last response
 	ackedResponse       uint64 // last response that is known to have arrived
 	validUntil          time.Time
@@ -156,6 +158,8 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 		b.incarnation, b.previousIncarnation, b.ackedResponse = v.incarnation, b.incarnation, 0
 	}
 	b.seq, b.ackedResponse = v.seq, min(v.acked, b.lastResponse)
+	b.readsPace = v.readsPace
+	b.validUntil = now.Add(grantTime) // before the grants, which must not count this borrower as silent
 	for _, limits := range b.sentGrants {
 		if loan := limits.loanTo(b); loan.responseNumber > b.ackedResponse { // that response was lost
 			loan.maxBelieved, loan.responseNumber = loan.granted(), lostResponse
@@ -166,14 +170,13 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 	if v.requestContact {
 		m.connTo(b.node).wake()
 	}
-	r := &response{seq: v.seq, number: b.lastResponse + 1, readsClaims: true}
+	r := &response{seq: v.seq, number: b.lastResponse + 1, withPace: b.readsPace}
 	for i := range v.shards {
 		r.shards = append(
 			r.shards,
 			b.handleShardRequest(m.shardOfPartition(v.shards[i].partition), &v.shards[i], now),
 		)
 	}
-	b.validUntil = now.Add(grantTime) // before the grants, which must not count this borrower as silent
 	r.more = b.appendGrants(r.shards, now)
 	b.lastResponse = r.number
 	for i := range v.shards {
@@ -244,16 +247,13 @@ func (b *borrower) handleReport(shard *ownerShard, r *usageReport, fullSync bool
 	if fullSync && shard.unsyncedNodes[b.node] {
 		limits.receiver.Merge(&r.receiver)
 	}
-	limits.receiver.Apply(&r.outcomes, limits.config.MaxInFlight, now)
 	lent := limits.lent
 	if r.outcomes.Failed > 0 && (lent.failingReporter == nil || now.After(lent.failingReporter.validUntil)) {
 		lent.failingReporter = b
 	}
 	loan.inFlight, loan.wants, loan.wantsPermits, loan.wantedAt = r.inFlight, r.wants, r.permits, now
 	loan.claim = r.claim
-	if r.claim.since.IsZero() {
-		loan.claim.since = now // a report without a claim must not count as the oldest
-	}
+	limits.apply(&r.outcomes, now)
 	limits.notifyBorrowers(was)
 	limits.queueGrant(loan, false)
 }
@@ -291,10 +291,11 @@ func (b *borrower) appendGrants(shards []shardResponse, now time.Time) (more boo
 // grantFor returns what a borrower gets of a webhook's quota now.
 func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 	breaker := &l.receiver.Breaker
-	g := grant{webhook: l.webhook, slots: l.lendSlots(loan, now), needsPermits: breaker.Open || l.rate.Interval > 0}
+	onlyProbes := breaker.Hold == health.HoldAll
+	g := grant{webhook: l.webhook, slots: l.lendSlots(loan, now), needsPermits: onlyProbes || l.rate.Interval > 0}
 	probe := false
 	switch {
-	case breaker.Open:
+	case onlyProbes:
 		probe = g.slots > 0 && loan.inFlight == 0 && loan.wants > 0 && !now.Before(l.receiver.ResumesAt())
 		g.clear, g.again = true, max(breaker.Probe.Sub(now), ownerPoll)
 		if probe {
@@ -310,7 +311,7 @@ func (l *Limits) grantFor(loan *loan, now time.Time) grant {
 	}
 
 	g.raisesFailing = l.receiver.Streak.Failing() && !l.receiver.Streak.Raised &&
-		(probe || !breaker.Open && l.lent.failingReporter == loan.borrower)
+		(probe || !onlyProbes && l.lent.failingReporter == loan.borrower)
 	g.receiver = l.receiver
 	return g
 }
@@ -331,15 +332,19 @@ func (l *Limits) queueGrant(loan *loan, urgent bool) {
 
 // summary is the part of the limits that borrowers must know.
 type summary struct {
-	open, degraded bool
-	outage         bool // rejected deliveries are marked for the automatic replay
-	slots          int
-	until          time.Time
+	hold            health.Hold
+	degraded, mixed bool
+	paced           bool // attempts need permits
+	outage          bool // rejected deliveries are marked for the automatic replay
+	slots           int
+	until           time.Time
 }
 
 func (l *Limits) summary() summary {
 	return summary{
-		open:     l.receiver.Breaker.Open,
+		hold:     l.receiver.Breaker.Hold,
+		mixed:    l.receiver.Pace.Mixed,
+		paced:    l.rate.Interval > 0,
 		degraded: l.receiver.Degraded(),
 		outage:   l.config.AutoReplay && l.receiver.Streak.Long(),
 		slots:    l.clusterSlots(),
@@ -356,7 +361,8 @@ func (l *Limits) notifyBorrowers(was summary) {
 	if is == was {
 		return
 	}
-	urgent := is.open && !was.open || is.slots < was.slots || is.until != was.until || is.outage != was.outage
+	urgent := is.hold != was.hold || is.slots < was.slots || is.paced != was.paced ||
+		is.until != was.until || is.outage != was.outage
 	for _, loan := range l.lent.loans {
 		l.queueGrant(loan, urgent)
 	}

@@ -11,18 +11,21 @@ import (
 // Limits decide when one webhook may start an attempt on this node. If another node owns the webhook's quota, they
 // contain what that node granted and last reported. Guarded by Manager.mu.
 type Limits struct {
-	m        *Manager
-	webhook  uint32
-	config   *relay.Webhook
-	held     bool // the caller of Manager.Limits still uses it
-	inFlight int  // attempts on this node
-	demand   Demand
-	asked    int // number of calls that have changed demand.Ready
-	receiver health.Receiver
-	rate     ratelimit.Limiter
+	m            *Manager
+	webhook      uint32
+	config       *relay.Webhook
+	held         bool // the caller of Manager.Limits still uses it
+	inFlight     int  // attempts on this node
+	demand       Demand
+	asked        int // number of calls that have changed demand.Ready
+	receiver     health.Receiver
+	rate         ratelimit.Limiter
+	rateLimit    relay.RateLimit // the lower of the webhook's rate limit and the rate of receiver.Pace
+	rateWasFound bool            // receiver.Pace has lowered rateLimit
 
-	startedAt  time.Time // of the last attempt on this node
-	lastTryNow int64     // the request that Manager.TryNow has last applied
+	startedAt  time.Time     // of the last attempt on this node
+	latest     health.Latest // on this node
+	lastTryNow int64         // the request that Manager.TryNow has last applied
 
 	shard      *ownerShard    // nil: there are no other nodes, or the owner is not known yet
 	shardIndex int            // index in shard.webhooks
@@ -72,17 +75,22 @@ func (l *Limits) Throttled(waitFor relay.Limit) bool {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
 	r := &l.receiver
-	return r.Degraded() && (waitFor != relay.LimitRate || r.Streak.Failures > 0) || r.PausedUntil.After(l.m.opt.Now())
+	if r.Streak.Failures > 0 || r.PausedUntil.After(l.m.opt.Now()) {
+		return true
+	}
+
+	found := r.Pace.Rate.PerSecond
+	belowRateLimit := found > 0 && (l.config.RateLimit == nil || found < l.config.RateLimit.PerSecond)
+	return belowRateLimit || r.Pace.Slots > 0 && waitFor != relay.LimitRate
 }
 
 // Start counts an attempt that starts at the time now. ok is false if another node has got the last slot since Check
-// allowed it. That isn't checked if nothing will be sent. probe means that the attempt tests a receiver whose breaker
-// is open.
-func (l *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
+// allowed it. That isn't checked if nothing will be sent. The caller enforces health.HoldRetries.
+func (l *Limits) Start(now time.Time, sends bool) (ok bool, hold health.Hold) {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
 	if sends && l.m.opt.Peers != nil && !l.m.stillAllows(l, now) {
-		return false, false
+		return false, hold
 	}
 	l.inFlight++
 	l.startedAt = now
@@ -96,7 +104,7 @@ func (l *Limits) Start(now time.Time, sends bool) (ok, probe bool) {
 	case l.needsPermits() && l.borrowed.permits.left() > 0: // there may be none if the webhook was deleted
 		l.borrowed.permits.take()
 	}
-	return true, l.receiver.Breaker.Open
+	return true, l.receiver.Breaker.Hold
 }
 
 // Finish counts an attempt that has ended. It informs another node that may need the slot.
@@ -108,7 +116,7 @@ func (l *Limits) Finish() {
 	switch {
 	case l.borrowed != nil:
 		n := &l.borrowed.unreported
-		if n.Failed == 0 && !n.Up && !n.Urgent() && !l.receiver.Degraded() {
+		if n.Failed == 0 && !n.Urgent() && !l.receiver.Degraded() {
 			*n = health.Outcomes{} // the owner already knows that the receiver is healthy
 		} else {
 			// Until a node knows that an outage has begun, its rejected deliveries are not marked for the replay.
@@ -125,24 +133,31 @@ func (l *Limits) Finish() {
 
 // Result is what the outcome of an attempt means for its webhook.
 type Result struct {
-	BreakerOpen  bool
+	Breaker      health.Breaker
+	Probed       health.ProbeResult
 	Streak       health.Streak // failed attempts in a row
 	RaiseFailing bool          // the caller must raise webhook.failing
 }
 
 // Record updates the health of the webhook's receiver after an attempt. The caller can raise webhook.failing if
 // mayRaise is set.
-func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Result) {
+func (l *Limits) Record(o *relay.Outcome, a *health.Attempt, mayRaise bool) (r Result) {
 	m := l.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if l.borrowed == nil && o.State == relay.Succeeded && !o.AcceptedFault && !l.receiver.Degraded() {
+
+	succeeded := o.State == relay.Succeeded && !o.AcceptedFault
+	l.latest.Note(a.Latest(succeeded))
+	l.receiver.Pace.Latest.Note(l.latest)
+	hasUnreportedFailure := l.borrowed != nil && l.borrowed.unreported.Failed > 0
+	if succeeded && !hasUnreportedFailure && !l.receiver.Degraded() {
 		return r // as most attempts
 	}
+
 	now, was := m.opt.Now(), l.summary()
 	of := health.Of(o, a, now)
 	if l.borrowed == nil {
-		l.receiver.Apply(&of, l.config.MaxInFlight, now)
+		l.apply(&of, now)
 	} else if of.Failed > 0 { // the owner decides what a success means
 		l.receiver.Streak.Apply(&of)
 	}
@@ -155,8 +170,57 @@ func (l *Limits) Record(o *relay.Outcome, a health.Attempt, mayRaise bool) (r Re
 		l.borrowed.unreported.Add(&of)
 	}
 	l.notifyBorrowers(was)
-	r.BreakerOpen, r.Streak = l.receiver.Breaker.Open, *s
+
+	r.Breaker = l.receiver.Breaker
+	r.Probed = of.Probed
+	r.Streak = *s
 	return r
+}
+
+// apply updates the receiver's health from outcomes, and the rate from its health.
+func (l *Limits) apply(o *health.Outcomes, now time.Time) {
+	load := health.Load{
+		MaxInFlight: l.config.MaxInFlight,
+		InFlight:    l.inFlight,
+		Reserved:    max(0, l.rate.Used(now)-l.rate.Tolerance),
+	}
+
+	lendsToOlder := false
+	if l.lent != nil {
+		for _, loan := range l.lent.loans {
+			load.InFlight += loan.inFlight
+			lendsToOlder = lendsToOlder || !loan.borrower.readsPace && now.Before(loan.borrower.validUntil)
+		}
+	}
+
+	l.receiver.Apply(o, load, now)
+	if lendsToOlder && l.receiver.Breaker.Open() {
+		l.receiver.Breaker.Hold = health.HoldAll // release 0.5.0 knows no other hold
+	}
+	l.configureRate(now)
+}
+
+// configureRate applies the webhook's rate limit and the rate that was found for its receiver.
+func (l *Limits) configureRate(now time.Time) {
+	var want relay.RateLimit
+	limit := l.receiver.Pace.Rate.Limit(l.config.RateLimit)
+	if limit != nil {
+		want = *limit
+	}
+
+	if want == l.rateLimit {
+		return
+	}
+
+	next := l.rate.NextStart()
+	l.rate.Configure(limit, now, l.reservedAhead(now))
+	if l.rateWasFound && want.Burst > l.rateLimit.Burst {
+		l.rate.TakeAll(next) // the webhook's own burst may have been used up before
+	}
+
+	l.rateLimit = want
+	l.rateWasFound = l.receiver.Pace.Rate.PerSecond > 0
+	l.m.wakeWebhook(l)
 }
 
 // OpenBreaker opens the breaker of a receiver that has been failing since a time, unless this node knows that already.
@@ -168,6 +232,8 @@ func (l *Limits) OpenBreaker(since time.Time) {
 	if l.receiver.Streak.Failing() || now.Sub(since) < health.FailingFor {
 		return
 	}
+
+	l.m.shardOf(l) // so that the owner reports the end of the hold
 	l.announce(health.Outcomes{Failed: health.FailingAttempts, First: since, Last: now, Sent: true, FailingRaised: true})
 }
 
@@ -178,7 +244,7 @@ func (m *Manager) CloseBreaker(webhook uint32) {
 
 	if l := m.find(webhook); l != nil {
 		m.shardOf(l)
-		l.announce(health.Outcomes{Up: true, Last: m.opt.Now()})
+		l.announce(health.Outcomes{Tested: true})
 		m.wakeWebhook(l)
 		m.dropIfUnused(l)
 	}
@@ -187,7 +253,7 @@ func (m *Manager) CloseBreaker(webhook uint32) {
 // announce applies outcomes that belong to no attempt of a delivery, and tells the other nodes.
 func (l *Limits) announce(of health.Outcomes) {
 	was := l.summary()
-	l.receiver.Apply(&of, l.config.MaxInFlight, l.m.opt.Now())
+	l.apply(&of, l.m.opt.Now())
 	if l.borrowed != nil {
 		l.borrowed.unreported.Add(&of)
 		l.queueReport(true)
@@ -227,11 +293,18 @@ func (l *Limits) ResumesAt() time.Time {
 	return l.receiver.ResumesAt()
 }
 
-// BreakerOpen reports whether the circuit breaker is open or half open, as far as this node knows.
-func (l *Limits) BreakerOpen() bool {
+// Breaker returns the circuit breaker, as far as this node knows it.
+func (l *Limits) Breaker() health.Breaker {
 	l.m.mu.Lock()
 	defer l.m.mu.Unlock()
-	return l.receiver.Breaker.Open
+	return l.receiver.Breaker
+}
+
+// Pace returns the pace of the receiver, as far as this node knows it.
+func (l *Limits) Pace() health.Pace {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	return l.receiver.Pace
 }
 
 // Streak returns the failed attempts in a row on all nodes, as far as this node knows.
@@ -279,16 +352,18 @@ func (l *Limits) configure(config *relay.Webhook) {
 	moved := hasMoved(old, config)
 	resumed := old.DeliveriesPaused() && !config.DeliveriesPaused()
 	l.config = config
-	if moved && old.URL != "" { // the pause was for the old receiver or token endpoint
+	if moved && old.URL != "" { // the pause and the pace were for the old receiver or token endpoint
 		l.endOldPause(now)
+		l.receiver.Pace = health.Pace{Slots: l.receiver.Pace.Slots}
+		l.latest = health.Latest{}
 	}
 	if resumed {
-		l.receiver.Concurrency.Begin(config.MaxInFlight) // deliveries that waited must not arrive all at once
+		l.receiver.Pace.StartSlowly()
 	}
-	if l.receiver.Breaker.Open && (resumed || moved) {
+	if l.receiver.Breaker.Open() && (resumed || moved) {
 		l.receiver.Breaker.Probe = now
 	}
-	l.rate.Configure(config.RateLimit, now, l.reservedAhead(now))
+	l.configureRate(now)
 	l.notifyBorrowers(was)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 // Nodes exchange two kinds of messages: a request, in which a borrower reports usage and demand, and a
@@ -25,6 +26,8 @@ const (
 type request struct {
 	incarnation, seq, acked uint64
 	requestContact          bool // the receiver of this request should send one too
+	readsPace               bool // the response may have withPace
+	withPace                bool // see fields.withPace
 	shards                  []shardRequest
 }
 
@@ -39,7 +42,7 @@ type shardRequest struct {
 type usageReport struct {
 	webhook                  uint32
 	inFlight, wants, permits int
-	claim                    claim // only for an owner with response.readsClaims
+	claim                    claim
 	outcomes                 health.Outcomes
 	receiver                 health.Receiver // in a full sync
 }
@@ -47,7 +50,7 @@ type usageReport struct {
 type response struct {
 	seq, number uint64
 	more        bool // more grants wait; send another request
-	readsClaims bool // older releases refuse a report with a claim
+	withPace    bool // see fields.withPace; it also says that the owner reads these fields
 	shards      []shardResponse
 }
 
@@ -73,10 +76,12 @@ type fields struct {
 	now     time.Time
 	values  []int64
 	reading bool
+	// withPace includes the fields about the pace, the kind of hold and the class. Release 0.5.0 refuses them.
+	withPace bool
 }
 
 // numberOfFields is how many fields a report and a grant have at most.
-const numberOfFields = 26
+const numberOfFields = 52
 
 func (r *usageReport) visit(f *fields) {
 	o := &r.outcomes
@@ -88,15 +93,43 @@ func (r *usageReport) visit(f *fields) {
 	f.past(&o.First)
 	f.past(&o.Last)
 	f.bool(&o.Sent)
-	f.past(&o.Overloaded)
+	f.past(&o.Signs.Started)
 	f.future(&o.Pause)
 	f.int((*int)(&o.Probed))
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
-	f.bool(&o.Up)
-	f.past(&r.claim.since)
+	up := o.Rejected > 0 || o.Tested
+	f.bool(&up)
+	f.past(&r.claim.rank.Since)
 	f.int(&r.claim.permits)
 	f.duration(&r.claim.delay)
+
+	switch {
+	case f.withPace:
+		f.int((*int)(&r.claim.rank.Class))
+		f.int(&o.Rejected)
+		f.int((*int)(&o.Hold))
+		f.bool(&o.Tested)
+		f.signs(&o.Signs)
+		f.pace(&r.receiver)
+	case f.reading:
+		estimateNewFields(o, up)
+	}
+
+	if !r.claim.rank.Class.Known() {
+		r.claim.rank.Class = turn.First
+	}
+}
+
+// estimateNewFields completes outcomes from a report without withPace. up tells of a rejection or a successful test.
+func estimateNewFields(o *health.Outcomes, up bool) {
+	if up {
+		o.Rejected = o.Failed
+		o.Tested = o.Failed == 0
+	}
+	if !o.Signs.Started.IsZero() {
+		o.Signs.Overloads = max(o.Failed, 1)
+	}
 }
 
 func (g *grant) visit(f *fields) {
@@ -112,23 +145,60 @@ func (g *grant) visit(f *fields) {
 	f.duration(&p.late)
 	f.bool(&g.clear)
 	f.receiver(&g.receiver)
+	if f.withPace {
+		f.pace(&g.receiver)
+	}
 }
 
 func (f *fields) receiver(r *health.Receiver) {
-	b, s, c := &r.Breaker, &r.Streak, &r.Concurrency
+	b := &r.Breaker
+	s := &r.Streak
 	f.future(&r.PausedUntil)
 	f.past(&b.Opened)
 	f.offset(&b.Probe)
 	f.duration(&b.Wait)
-	if b.Open = !b.Opened.IsZero(); !b.Open {
+	if b.Opened.IsZero() {
 		*b = health.Breaker{}
+	} else if f.reading {
+		b.Hold = health.HoldAll
 	}
 	f.int(&s.Failures)
 	f.past(&s.First)
 	f.past(&s.Last)
 	f.bool(&s.Raised)
-	f.thousandths(&c.Size)
-	f.thousandths(&c.Steady)
+	f.thousandths(&r.Pace.Slots)
+	f.thousandths(new(r.Pace.Slots)) // release 0.5.0 raises the slots quickly up to this number
+}
+
+func (f *fields) pace(r *health.Receiver) {
+	p := &r.Pace
+	f.int((*int)(&r.Breaker.Hold))
+	f.int(&r.Streak.Uncounted)
+	f.past(&r.Streak.DownSince)
+	f.thousandths(&p.Rate.PerSecond)
+	f.int((*int)(&p.Cause))
+	f.latest(&p.Latest)
+	f.bool(&p.Mixed)
+	f.past(&p.SlowedAt)
+	f.duration(&p.Patience)
+}
+
+func (f *fields) signs(s *health.Signs) {
+	f.int(&s.Overloads)
+	f.int((*int)(&s.Cause))
+	f.duration(&s.TimedOutAfter)
+	f.int(&s.OtherFailures)
+	f.bool(&s.Hung)
+	f.int(&s.Refused)
+	f.int(&s.RefusedAgain)
+	f.int(&s.Recovered)
+	f.latest(&s.Latest)
+}
+
+func (f *fields) latest(l *health.Latest) {
+	f.past(&l.Accepted)
+	f.past(&l.Answered)
+	f.duration(&l.Took)
 }
 
 func (f *fields) next(v int64) int64 {
@@ -179,9 +249,9 @@ func (f *fields) offset(v *time.Time) {
 	}
 }
 
-func appendFields(b []byte, webhook uint32, visit func(*fields), now time.Time) []byte {
+func appendFields(b []byte, webhook uint32, visit func(*fields), withPace bool, now time.Time) []byte {
 	var room [numberOfFields]int64
-	f := fields{now: now, values: room[:0]}
+	f := fields{now: now, values: room[:0], withPace: withPace}
 	visit(&f)
 	mask := uint64(0)
 	for i, v := range f.values {
@@ -204,7 +274,7 @@ var errMessage = &relay.Error{
 }
 
 // readFields reads what appendFields has written after the webhook.
-func readFields(r *codec.Reader, visit func(*fields), now time.Time) {
+func readFields(r *codec.Reader, visit func(*fields), withPace bool, now time.Time) {
 	var values [numberOfFields]int64
 	mask := r.Uint()
 	for i := range values {
@@ -216,7 +286,7 @@ func readFields(r *codec.Reader, visit func(*fields), now time.Time) {
 	if mask != 0 {
 		r.Fail()
 	}
-	visit(&fields{now: now, values: values[:], reading: true})
+	visit(&fields{now: now, values: values[:], reading: true, withPace: withPace})
 }
 
 // readCount reads the number of items that follow, which must not exceed most.
@@ -255,13 +325,13 @@ func (r *request) encode(now time.Time) []byte {
 		r.incarnation,
 		r.seq,
 		r.acked,
-		uint64(codec.Flags(r.requestContact)),
+		uint64(codec.Flags(r.requestContact, r.readsPace, r.withPace)),
 		uint64(len(r.shards)),
 	)
 	for _, s := range r.shards {
 		b = codec.AppendUints(b, s.partition, s.term, uint64(codec.Flags(s.fullSync, s.begin, s.more)), uint64(len(s.reports)))
 		for i := range s.reports {
-			b = appendFields(b, s.reports[i].webhook, s.reports[i].visit, now)
+			b = appendFields(b, s.reports[i].webhook, s.reports[i].visit, r.withPace, now)
 		}
 	}
 	return b
@@ -270,7 +340,10 @@ func (r *request) encode(now time.Time) []byte {
 func decodeRequest(b []byte, now time.Time) (v request, err error) {
 	n := readVersion(b)
 	v.incarnation, v.seq, v.acked = n.Uint(), n.Uint(), n.Uint()
-	v.requestContact = n.Uint()&1 != 0
+	flags := n.Uint()
+	v.requestContact = flags&1 != 0
+	v.readsPace = flags&2 != 0
+	v.withPace = flags&4 != 0
 	for range readCount(&n, maxShards) {
 		s := shardRequest{partition: n.Uint(), term: n.Uint()}
 		set := n.Uint()
@@ -278,7 +351,7 @@ func decodeRequest(b []byte, now time.Time) (v request, err error) {
 		s.reports = make([]usageReport, readCount(&n, maxReports))
 		for i := range s.reports {
 			s.reports[i].webhook = uint32(n.Uint())
-			readFields(&n, s.reports[i].visit, now)
+			readFields(&n, s.reports[i].visit, v.withPace, now)
 		}
 		v.shards = append(v.shards, s)
 	}
@@ -286,12 +359,13 @@ func decodeRequest(b []byte, now time.Time) (v request, err error) {
 }
 
 func (r *response) encode(now time.Time) []byte {
-	flags := codec.Flags(r.more, r.readsClaims)
+	const readsClaims = true // release 0.5.0 sends none otherwise
+	flags := codec.Flags(r.more, readsClaims, r.withPace)
 	b := codec.AppendUints(nil, messageVersion, r.seq, r.number, uint64(flags), uint64(len(r.shards)))
 	for _, s := range r.shards {
 		b = codec.AppendUints(b, s.partition, s.term, uint64(codec.Flags(s.synced)), uint64(len(s.grants)))
 		for i := range s.grants {
-			b = appendFields(b, s.grants[i].webhook, s.grants[i].visit, now)
+			b = appendFields(b, s.grants[i].webhook, s.grants[i].visit, r.withPace, now)
 		}
 	}
 	return b
@@ -302,13 +376,13 @@ func decodeResponse(b []byte, now time.Time) (r response, err error) {
 	r.seq, r.number = n.Uint(), n.Uint()
 	flags := n.Uint()
 	r.more = flags&1 != 0
-	r.readsClaims = flags&2 != 0
+	r.withPace = flags&4 != 0
 	for range readCount(&n, maxShards) {
 		s := shardResponse{partition: n.Uint(), term: n.Uint(), synced: n.Uint()&1 != 0}
 		s.grants = make([]grant, readCount(&n, maxGrants))
 		for i := range s.grants {
 			s.grants[i].webhook = uint32(n.Uint())
-			readFields(&n, s.grants[i].visit, now)
+			readFields(&n, s.grants[i].visit, r.withPace, now)
 		}
 		r.shards = append(r.shards, s)
 	}

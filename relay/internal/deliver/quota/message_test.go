@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 func TestMessagesRoundTrip(t *testing.T) {
@@ -16,20 +18,31 @@ func TestMessagesRoundTrip(t *testing.T) {
 	h := health.Receiver{
 		PausedUntil: now.Add(time.Second),
 		Streak: health.Streak{
-			Failures: 20,
-			First:    now.Add(-time.Minute),
-			Last:     now.Add(-time.Second),
-			Raised:   true,
+			Failures:  20,
+			First:     now.Add(-time.Minute),
+			Last:      now.Add(-time.Second),
+			Raised:    true,
+			Uncounted: 3,
+			DownSince: ago(8),
 		},
-		Concurrency: health.Concurrency{Size: 2.5, Steady: 8},
+		Pace: health.Pace{
+			Slots: 2.5, Rate: health.Rate{PerSecond: 0.25}, Cause: relay.SlowDownTimeout, Mixed: true,
+			Latest: health.Latest{Accepted: ago(6), Answered: ago(5), Took: 4}, SlowedAt: ago(6), Patience: 7,
+		},
 		Breaker: health.Breaker{
-			Open:   true,
+			Hold:   health.HoldRetries,
 			Opened: now.Add(-time.Second / 2),
 			Probe:  now.Add(time.Second / 2),
 			Wait:   time.Second,
 		},
 	}
+	outcomes := health.Outcomes{Rejected: 2, Hold: health.HoldAll, Tested: true, Signs: health.Signs{
+		Overloads: 1, Started: ago(3), Cause: relay.SlowDownRateLimit, TimedOutAfter: 2, OtherFailures: 3, Hung: true,
+		Refused: 4, RefusedAgain: 5, Recovered: 6, Latest: h.Pace.Latest,
+	}}
 	v := request{
+		readsPace:      true,
+		withPace:       true,
 		incarnation:    1 << 63,
 		seq:            7,
 		acked:          3,
@@ -41,8 +54,8 @@ func TestMessagesRoundTrip(t *testing.T) {
 				fullSync:  true,
 				more:      true,
 				reports: []usageReport{
-					{webhook: 5, inFlight: 1, wants: 70_000, outcomes: health.Outcomes{Overloaded: ago(3)}, receiver: h},
-					{webhook: 6},
+					{webhook: 5, inFlight: 1, wants: 70_000, outcomes: outcomes, receiver: h},
+					{webhook: 6, claim: claim{rank: turn.Rank{Class: turn.Resend, Since: ago(9)}}},
 				},
 			},
 			{partition: 3},
@@ -54,9 +67,10 @@ func TestMessagesRoundTrip(t *testing.T) {
 		t.Errorf("request decoded as %+v, %v", got, err)
 	}
 	r := response{
-		seq:    7,
-		number: 4,
-		more:   true,
+		withPace: true,
+		seq:      7,
+		number:   4,
+		more:     true,
 		shards: []shardResponse{
 			{
 				partition: 2,
@@ -83,22 +97,42 @@ func TestMessagesRoundTrip(t *testing.T) {
 func TestMessagesOfOlderReleases(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	written, _ := hex.DecodeString("0180808080808080808001070301020209030205ffffff0102e0c508080c0480f882ad1680d0acf30e02" +
-		"068098dc9334020280a8d6b9078094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827807d06020103000000")
+		"068098dc9334020280a8d6b9078094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827882706020103000000")
 	v, err := decodeRequest(written, now)
 	if err != nil || !bytes.Equal(v.encode(now), written) {
 		t.Errorf("request decoded as %+v, %v", v, err)
 	}
 	if r := v.shards[0].reports[0]; r.wants != 70_000 || r.outcomes.First != now.Add(-3*time.Second) ||
-		!r.receiver.Breaker.Open || r.receiver.Concurrency.Size != 2.5 || v.shards[0].reports[1].wants != returnsAll {
+		!r.receiver.Breaker.Open() || r.receiver.Pace.Slots != 2.5 || v.shards[0].reports[1].wants != returnsAll {
 		t.Errorf("reports decoded as %+v", v.shards[0].reports)
 	}
-	written, _ = hex.DecodeString("01070401010209010105ffff3f06020280c6868f01ff91f4010880b489138084af5f80dac4090280a8d6b907" +
-		"8094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827807d")
+	written, _ = hex.DecodeString("01070403010209010105ffff3f06020280c6868f01ff91f4010880b489138084af5f80dac4090280a8d6b907" +
+		"8094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b9070288278827")
 	r, err := decodeResponse(written, now)
 	if err != nil || !bytes.Equal(r.encode(now), written) {
 		t.Errorf("response decoded as %+v, %v", r, err)
 	}
 	if p := r.shards[0].grants[0].permits; p.first != now.Add(-2*time.Millisecond) || p.left != 4 {
 		t.Errorf("permits decoded as %+v", p)
+	}
+}
+
+func TestOlderNodesGetNoNewFields(t *testing.T) {
+	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
+	s.noFaults = true
+	s.run(time.Second)
+	conn := s.nodes[1].m.connTo("n1")
+
+	for _, current := range []bool{true, false} {
+		conn.seq += 10
+		asked := request{incarnation: conn.m.incarnation, seq: conn.seq, readsPace: current}
+		answer, _ := s.nodes[0].m.HandleRequest("n2", asked.encode(s.now))
+		if err := conn.handleResponse(answer, s.now, s.now); err != nil {
+			t.Fatal(err)
+		}
+
+		if next, err := decodeRequest(conn.buildRequest(s.now), s.now); err != nil || next.withPace != current {
+			t.Errorf("if the other node is current (%v), the next request is %+v, %v", current, next, err)
+		}
 	}
 }

@@ -14,8 +14,8 @@ func hang() (status, retryAfter int, took time.Duration) { return 200, 0, time.H
 func TestWebhookContinuesWithoutANodeOrZone(t *testing.T) {
 	receivers := map[string]func(*Limits){
 		"healthy":      func(*Limits) {},
-		"one slot":     func(l *Limits) { l.receiver.Concurrency.Size = 1 },
-		"four slots":   func(l *Limits) { l.receiver.Concurrency.Size = 4 },
+		"one slot":     func(l *Limits) { l.receiver.Pace.Slots = 1 },
+		"four slots":   func(l *Limits) { l.receiver.Pace.Slots = 4 },
 		"open breaker": func(l *Limits) { l.OpenBreaker(l.m.opt.Now().Add(-time.Hour)) },
 	}
 

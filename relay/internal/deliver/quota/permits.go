@@ -1,10 +1,10 @@
 package quota
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 const (
@@ -18,9 +18,9 @@ const (
 	MaxPermits = 4096
 )
 
-// claim is what a node needs of a webhook's rate limit. Older claims are served first.
+// claim is what a node needs of a webhook's rate limit. Claims are served by their rank.
 type claim struct {
-	since   time.Time     // see Demand.Since
+	rank    turn.Rank
 	permits int           // that the node lacks, and would certainly use
 	delay   time.Duration // that a response to the node may take
 }
@@ -30,7 +30,7 @@ type claim struct {
 func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
 	d := &l.demand
 	if d.Ready == 0 {
-		return claim{since: now}
+		return claim{}
 	}
 
 	usable := min(slots-l.inFlight, d.Ready)
@@ -46,7 +46,7 @@ func (l *Limits) claim(slots int, held *permits, now time.Time) claim {
 
 	held.next(now) // drops those that have expired
 	lacking := min(usable, d.Ready+d.Ordered, MaxPermits) - held.left()
-	return claim{since: cmp.Or(d.Since, now), permits: max(0, lacking)}
+	return claim{rank: d.Rank, permits: max(0, lacking)}
 }
 
 // ownClaim returns the claim of this node as the owner.
@@ -54,14 +54,15 @@ func (l *Limits) ownClaim(now time.Time) claim {
 	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
 }
 
-// claimedByOthers returns how many permits the other nodes claim: those that have waited since before a time, and all.
+// claimedByOthers returns how many permits the other nodes claim: those that come before a rank, and all.
 // self is nil for the owner.
-func (l *Limits) claimedByOthers(self *loan, since, now time.Time) (older, all int) {
+func (l *Limits) claimedByOthers(self *loan, rank turn.Rank, now time.Time) (older, all int) {
+	order := turn.OrderAt(now)
 	count := func(c claim, madeAt time.Time) {
 		all += c.permits
 
 		// If all claims were from "just now" and counted, each node would wait for the one that has asked before it.
-		if c.since.Before(since) && madeAt.Sub(c.since) > time.Millisecond {
+		if order.Compare(c.rank, rank) < 0 && madeAt.Sub(c.rank.Since) > time.Millisecond {
 			older += c.permits
 		}
 	}
@@ -82,7 +83,7 @@ func (l *Limits) claimedByOthers(self *loan, since, now time.Time) (older, all i
 func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r permitRun, again time.Duration) {
 	used := l.rate.Used(now)
 	early := used - l.rate.Tolerance
-	older, all := l.claimedByOthers(to, c.since, now)
+	older, all := l.claimedByOthers(to, c.rank, now)
 
 	// The delay of the response makes the whole run late. So a gap stays unused after the run, unless the burst absorbs
 	// the delay or it is a small part of the interval.
@@ -110,7 +111,7 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	if to != nil {
 		slots = &to.slotDemand
 	}
-	if n <= 0 || l.lent.turnIsOver(slots, c.since, now) {
+	if n <= 0 || l.lent.turnIsOver(slots, c.rank, now) {
 		return permitRun{}, permitLead / 6
 	}
 
@@ -155,7 +156,8 @@ func maxLateness(spacing time.Duration) time.Duration { return spacing / 8 * 7 }
 // nextOwnStart is nextStart for the owner. Borrowers reserve starts ahead of time, so the owner would never find a free
 // one. Unless a start is free and unclaimed, it takes permits as they do.
 func (l *Limits) nextOwnStart(now time.Time) time.Time {
-	if l.lent == nil || l.rate.Interval == 0 || l.receiver.Breaker.Open || now.Before(l.receiver.PausedUntil) {
+	onlyProbes := l.receiver.Breaker.Hold == health.HoldAll
+	if l.lent == nil || l.rate.Interval == 0 || onlyProbes || now.Before(l.receiver.PausedUntil) {
 		return l.nextStart()
 	}
 
@@ -165,7 +167,7 @@ func (l *Limits) nextOwnStart(now time.Time) time.Time {
 	}
 
 	c := l.ownClaim(now)
-	_, claimed := l.claimedByOthers(nil, now, now)
+	_, claimed := l.claimedByOthers(nil, c.rank, now)
 	if at := l.nextStart(); claimed == 0 && !now.Before(at) {
 		return at
 	}

@@ -88,27 +88,6 @@ func TestSingleDeliveryOfTheOwnerStartsBesideABusyBorrower(t *testing.T) {
 	}
 }
 
-func TestOnlyAnOwnerThatReadsClaimsGetsThem(t *testing.T) {
-	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1, RateLimit: &relay.RateLimit{PerSecond: 1, Burst: 1}})
-	s.noFaults = true
-	s.nodes[1].publish(1, 10)
-	s.run(time.Second)
-
-	limits := s.nodes[1].m.webhooks[1]
-	conn := limits.shard.owner
-	if conn.takeReport(limits).claim == (claim{}) {
-		t.Error("a current owner gets no claim")
-	}
-
-	ofOlderRelease := response{seq: conn.seq}
-	if err := conn.handleResponse(ofOlderRelease.encode(s.now), s.now, s.now); err != nil {
-		t.Fatal(err)
-	}
-	if c := conn.takeReport(limits).claim; c != (claim{}) {
-		t.Errorf("an older owner gets %+v", c)
-	}
-}
-
 // A borrower of release 0.5.0 sends no claim in its first report, and after a lost request.
 func TestReportWithoutAClaimOvertakesNobody(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})

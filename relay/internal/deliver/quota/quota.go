@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
@@ -32,11 +33,10 @@ type Options struct {
 
 // Demand is what waits on this node for a webhook.
 type Demand struct {
-	Ready   int // deliveries that could start now
-	Ordered int // deliveries that wait for others of their ordering key
-	// Since is when the oldest of the ready deliveries began to wait; zero: just now.
-	Since time.Time
-	Took  time.Duration // of a recent attempt; 0: not known
+	Ready   int           // deliveries that could start now
+	Ordered int           // deliveries that wait for others of their ordering key
+	Rank    turn.Rank     // of the first ready delivery
+	Took    time.Duration // of a recent attempt; 0: not known
 }
 
 // Peers are the other nodes. All methods except SendQuotaRequest are called with Manager.mu held and must return at
@@ -157,7 +157,7 @@ func (m *Manager) find(webhook uint32) *Limits {
 
 func (m *Manager) add(webhook uint32, config *relay.Webhook) *Limits {
 	limits := &Limits{m: m, webhook: webhook, config: config}
-	limits.rate.Configure(config.RateLimit, m.opt.Now(), 0)
+	limits.configureRate(m.opt.Now())
 	m.webhooks[webhook] = limits
 	return limits
 }
@@ -232,7 +232,7 @@ func (m *Manager) Breakers() (n Breakers) {
 	for _, limits := range m.webhooks {
 		switch {
 		case limits.borrowed != nil:
-		case !limits.receiver.Breaker.Open:
+		case !limits.receiver.Breaker.Open():
 			n.Closed++
 		case now.Before(limits.receiver.Breaker.Probe):
 			n.Open++

@@ -44,6 +44,13 @@ func TestLimitsHoldThroughFaults(t *testing.T) {
 			}
 			return 200, 0, s.millis(1, 100)
 		}
+		// A rate is found for this receiver, and dropped again.
+		s.webhooks[5].respond = func() (int, int, time.Duration) {
+			if !s.noFaults && s.now.Second()%20 < 3 {
+				return http.StatusServiceUnavailable, 0, s.millis(1, 20)
+			}
+			return 200, 0, s.millis(1, 50)
+		}
 		dead := s.webhooks[6]
 		dead.respond = func() (int, int, time.Duration) {
 			if s.noFaults {

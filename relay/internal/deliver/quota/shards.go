@@ -174,7 +174,7 @@ func (m *Manager) owns(shard *ownerShard, now time.Time) bool {
 	}
 	for _, limits := range shard.webhooks {
 		if limits.borrowed != nil {
-			limits.receiver.Apply(&limits.borrowed.unreported, limits.config.MaxInFlight, now)
+			limits.apply(&limits.borrowed.unreported, now)
 		}
 		limits.borrowed, limits.lent = nil, nil
 		if shard.otherNodes > 0 {

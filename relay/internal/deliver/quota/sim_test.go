@@ -219,7 +219,7 @@ func (s *simulation) newPeer(name string) *simPeer {
 				q := n.queues[webhook]
 				all[i] = Demand{Ready: q.waiting, Took: q.took}
 				if len(q.published) > 0 {
-					all[i].Since = q.published[0]
+					all[i].Rank.Since = q.published[0]
 				}
 			}
 			return all
@@ -298,7 +298,8 @@ func (p *simPeer) startAttempts(webhook uint32, q *simQueue) {
 
 func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 	s, h, started := p.sim, p.sim.webhooks[webhook], p.sim.now
-	ok, probe := q.limits.Start(started, true)
+	ok, hold := q.limits.Start(started, true)
+	probe := hold == health.HoldAll
 	if !ok {
 		s.t.Errorf("%s: an attempt cannot start although it may", h.ID)
 	}
@@ -342,7 +343,11 @@ func (p *simPeer) attempt(webhook uint32, q *simQueue) {
 			q.published = append(q.published, s.now)
 		}
 		attempt := health.Attempt{Started: started, Probe: probe, Sent: true, Class: relay.HTTPClass(status)}
-		q.limits.Record(o, attempt, true)
+		if attempt.Class.Has(relay.ClassOverloaded) {
+			attempt.SlowDown = relay.SlowDownUnavailable
+			attempt.TooFast = true
+		}
+		q.limits.Record(o, &attempt, true)
 		p.finish(webhook, q)
 	})
 }

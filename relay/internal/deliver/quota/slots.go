@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 const (
@@ -45,7 +47,7 @@ func (m *Manager) refreshLayout(now time.Time) {
 type slotDemand struct {
 	wants, has   int
 	since        time.Time // when it last got its first slot
-	waitingSince time.Time // see Demand.Since
+	rank         turn.Rank
 	permitsUntil time.Time // when it has had the time to use its last permit
 }
 
@@ -94,32 +96,34 @@ func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 }
 
 // compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn, and until its
-// permits are due, which are useless without it. Then the node with the oldest delivery gets it.
+// permits are due, which are useless without it. Then the node with the first rank gets it.
 func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
-	rank := func(d *slotDemand) int {
+	order := turn.OrderAt(now)
+	mustYield := func(d *slotDemand) int {
 		if d.has > 0 && (now.Sub(d.since) < slotTurn || now.Before(d.permitsUntil)) {
 			return 0
 		}
 		return 1
 	}
 	return cmp.Or(
-		cmp.Compare(rank(d), rank(other)),
-		d.waitingSince.Compare(other.waitingSince),
+		cmp.Compare(mustYield(d), mustYield(other)),
+		order.Compare(d.rank, other.rank),
 		d.since.Compare(other.since),
 	)
 }
 
-// turnIsOver reports whether a node must give up its slot, because a node without a slot has an older delivery.
-func (lent *lentQuota) turnIsOver(d *slotDemand, waitingSince, now time.Time) bool {
+// turnIsOver reports whether a node must give up its slot, because a node without a slot comes before it.
+func (lent *lentQuota) turnIsOver(d *slotDemand, rank turn.Rank, now time.Time) bool {
 	if now.Sub(d.since) < slotTurn {
 		return false
 	}
 
-	if own := &lent.ownSlots; own.wants > 0 && own.has == 0 && own.waitingSince.Before(waitingSince) {
+	order := turn.OrderAt(now)
+	if own := &lent.ownSlots; own.wants > 0 && own.has == 0 && order.Compare(own.rank, rank) < 0 {
 		return true
 	}
 	return slices.ContainsFunc(lent.loans, func(l *loan) bool {
-		return l.wantedSlots(now) > 0 && l.target == 0 && l.claim.since.Before(waitingSince)
+		return l.wantedSlots(now) > 0 && l.target == 0 && order.Compare(l.claim.rank, rank) < 0
 	})
 }
 
@@ -169,12 +173,12 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 	lent := l.lent
 	size, lentSlots := l.reachableSlots(now)
 	lent.ownSlots.wants = l.inFlight + l.demand.Ready
-	lent.ownSlots.waitingSince = l.ownClaim(now).since
+	lent.ownSlots.rank = l.ownClaim(now).rank
 	claims, wanted := []slotDemand{lent.ownSlots}, lent.ownSlots.wants
 	for _, loan := range lent.loans {
 		c := loan.slotDemand
 		c.wants = loan.wantedSlots(now)
-		c.waitingSince = loan.claim.since
+		c.rank = loan.claim.rank
 		claims = append(claims, c)
 		wanted += c.wants
 	}

@@ -4,11 +4,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 )
 
 func TestSplitSlots(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
+	waits := func(d time.Duration) turn.Rank { return turn.Rank{Since: ago(d)} }
 	for name, c := range map[string]struct {
 		size   int
 		claims []slotDemand
@@ -20,17 +23,17 @@ func TestSplitSlots(t *testing.T) {
 		"spare slots are divided": {64, []slotDemand{{wants: 4}, {wants: 1}, {wants: 2}}, []int{23, 20, 21}},
 		"one slot, nobody has it": {
 			1,
-			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, waitingSince: ago(2 * time.Second)}},
+			[]slotDemand{{wants: 9, rank: waits(time.Second)}, {wants: 9, rank: waits(2 * time.Second)}},
 			[]int{0, 1},
 		},
 		"one slot, the turn continues": {
 			1,
-			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn / 2)}},
+			[]slotDemand{{wants: 9, rank: waits(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn / 2)}},
 			[]int{0, 1},
 		},
 		"one slot, its turn is over": {
 			1,
-			[]slotDemand{{wants: 9, waitingSince: ago(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn), waitingSince: now}},
+			[]slotDemand{{wants: 9, rank: waits(time.Second)}, {wants: 9, has: 1, since: ago(slotTurn), rank: waits(0)}},
 			[]int{1, 0},
 		},
 		"one slot, nobody else wants": {1, []slotDemand{{}, {wants: 9, has: 1, since: ago(time.Hour)}}, []int{0, 1}},

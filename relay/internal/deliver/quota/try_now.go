@@ -18,9 +18,10 @@ func (m *Manager) TryNow(webhook uint32, request int64) bool {
 	now := m.opt.Now()
 	if l.receiver.PausedUntil.After(now) {
 		l.receiver.PausedUntil = time.Time{}
-		l.receiver.Concurrency.Begin(l.config.MaxInFlight) // the receiver may still be overloaded
+		l.receiver.Pace.StartSlowly() // the receiver may still be overloaded
+		l.configureRate(now)
 	}
-	if l.receiver.Breaker.Open {
+	if l.receiver.Breaker.Open() {
 		l.receiver.Breaker.Probe = now
 	}
 

@@ -65,6 +65,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 	req.Body = nil
 	if err != nil {
 		r := noResponse(err, resp.Duration)
+		r.dialFailed = resp.DialFailed
 		if err.Code == relay.AttemptToken {
 			r.RetryAfter = h.tokens.RetryAfter()
 		}

@@ -28,6 +28,8 @@ type Result struct {
 	Busy        bool // the node had no free connection
 	SetupFailed bool // a mail has failed at the connection, the login or the sender
 
+	dialFailed bool // on this node
+
 	// Rules set these, after the result has reached the leader.
 	ofItem     bool              // it is the result of one item of the request
 	unreadable filter.Unreadable // why the body of an otherwise successful response could not be judged
@@ -38,6 +40,9 @@ func (r Result) Answered() bool { return r.StatusCode != 0 && !r.SetupFailed }
 
 // TimedOut reports whether the time ran out before the receiver responded.
 func (r Result) TimedOut() bool { return r.Error.Code == relay.AttemptTimeout }
+
+// HungUp reports whether the receiver has closed the connection without a response.
+func (r Result) HungUp() bool { return r.Error.Code == relay.AttemptConnectionReset }
 
 // RefusesEvent reports whether the receiver has said that it works, and that the event is at fault.
 func (r Result) RefusesEvent() bool {
@@ -61,9 +66,21 @@ func (r Result) WithoutItemResult() Result {
 // MayBeAboutEvent reports whether another event might have succeeded instead of this failure.
 func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
 
-// Unreachable reports whether the attempt has failed before the receiver could see the event.
-func (r Result) Unreachable() bool {
-	return r.Error.Code != "" && !r.Answered() && !r.MayBeAboutEvent()
+// SlowDown returns how the receiver may have shown that it gets too many requests, or 0.
+func (r Result) SlowDown() relay.SlowDown {
+	switch {
+	case r.TimedOut() && !r.Busy:
+		return relay.SlowDownTimeout
+	case !r.Class.Has(relay.ClassOverloaded):
+		return 0
+	case r.StatusCode == http.StatusTooManyRequests:
+		return relay.SlowDownRateLimit
+	case r.StatusCode == http.StatusGatewayTimeout:
+		return relay.SlowDownTimeout
+	case r.StatusCode == http.StatusBadGateway:
+		return relay.SlowDownBadGateway
+	}
+	return relay.SlowDownUnavailable
 }
 
 // AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in
@@ -98,14 +115,14 @@ const (
 
 // BatchCause returns why a request has failed, whether it had one event or several.
 func (r Result) BatchCause() Cause {
-	askedToWait := r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusServiceUnavailable
+	askedToWait := r.SlowDown() == relay.SlowDownRateLimit || r.SlowDown() == relay.SlowDownUnavailable
 
 	switch {
 	case r.StatusCode == http.StatusRequestEntityTooLarge, string(r.unreadable) == wire.ErrTextTooLong.Error():
 		return CauseSize
 	case r.ofItem && r.unreadable == "":
 		return CauseItem
-	case refusesRequest(r.StatusCode):
+	case r.dialFailed, refusesRequest(r.StatusCode):
 		return CauseReceiver
 	case r.Class.Has(relay.ClassFinal):
 		return CauseEvent

@@ -158,6 +158,7 @@ func (c *Client) attempt(x *exchange) *relay.AttemptError {
 	}
 	fresh, err := c.dial(x)
 	if err != nil {
+		x.resp.DialFailed = true
 		return err
 	}
 	err, _ = x.run(fresh)

@@ -65,6 +65,8 @@ type Response struct {
 	// An idle connection was reused. Connect and TLS are then 0, and usually DNS, unless the host had to be looked up
 	// again.
 	Reused bool
+	// DialFailed means that no new connection could be made.
+	DialFailed bool
 	// FirstByte is the time from the end of the request to the first byte of a response.
 	DNS, Connect, TLS, FirstByte time.Duration
 	// Duration is the time from the call of Do to the end of the response's header, or to the error. If the header is
@@ -116,6 +118,7 @@ func (r *Response) header(name string) []byte {
 func (r *Response) reset() {
 	r.Status, r.Body, r.Truncated = 0, r.Body[:0], false
 	r.Remote, r.Reused, r.RetryAfter = "", false, ""
+	r.DialFailed = false
 	r.DNS, r.Connect, r.TLS, r.FirstByte, r.Duration = 0, 0, 0, 0, 0
 	r.clearHeader()
 	if cap(r.fields) > 2*readBuffer || cap(r.ends) > 2*readBuffer/16 {

@@ -188,10 +188,11 @@ func (w *worker) step(
 		return wait, nil
 	}
 
-	// Deliveries that pile up would later be sent all at once. An automatic job must end, so that users can start theirs.
+	// Deliveries that pile up could not be cancelled, and each node would send its own at the full rate. An automatic job
+	// must end, so that users can start theirs.
 	keepsPace := j.PerSecond > 0 && !j.Automatic && !j.AllWebhooks
 	if keepsPace && row.Done < row.Count && w.p.Stalled(j.Webhook) {
-		return jobRetryEvery, nil
+		return time.Second / stepsPerSecond, nil
 	}
 
 	take := s.take

@@ -95,7 +95,7 @@ func (l *leading) dispatcherStopped() bool {
 	return l.dispatcher == nil
 }
 
-// Stalled reports whether this node leads, and deliveries of a webhook wait for the end of a pause or an outage.
+// Stalled reports whether this node leads, and resent deliveries of a webhook are due and have not started.
 func (p *Partition) Stalled(webhook uint32) bool {
 	p.leading.applying.Lock()
 	d := p.leading.dispatcher

@@ -32,6 +32,7 @@ type outcomeWriter struct {
 	ctx        context.Context // ends when close no longer waits for commits
 	cancel     context.CancelFunc
 	wg         sync.WaitGroup
+	lastJob    atomic.Pointer[jobRate] // the last result of JobRate, which is called for each delivery of a job
 }
 
 const (
@@ -98,6 +99,32 @@ func (w *outcomeWriter) Deleted(webhook uint32) bool {
 		w.p.opt.Logger.Error("failed to look up a deleted webhook", "error", err)
 	}
 	return id != ""
+}
+
+type jobRate struct {
+	job       uint64
+	perSecond int
+}
+
+// JobRate implements partitionstate.Leader.
+func (w *outcomeWriter) JobRate(tenant, webhook uint32, job uint64) int {
+	if last := w.lastJob.Load(); last != nil && last.job == job {
+		return last.perSecond
+	}
+
+	rate := &jobRate{job: job}
+	j, err := metastate.LoadJob(w.p.meta.View(), webhook, job)
+	if j == nil && err == nil {
+		j, err = metastate.LoadJob(w.p.meta.View(), relay.TenantScope(tenant), job)
+	}
+	if err != nil {
+		w.p.opt.Logger.Error("failed to look up a replay job", "error", err)
+	} else if j != nil {
+		rate.perSecond = j.PerSecond
+	}
+
+	w.lastJob.Store(rate)
+	return rate.perSecond
 }
 
 // SetCursor sets the cursor for the next entry.

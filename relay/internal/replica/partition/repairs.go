@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -61,6 +62,24 @@ func (e *Events) makeDue(ctx context.Context, webhook uint32) (int, error) {
 		return 0, err
 	})
 	return pending, err
+}
+
+// MakeDue implements partitionstate.Leader.
+func (w *outcomeWriter) MakeDue(ctx context.Context, acceptedAfter map[uint32]int64, stamp int64) error {
+	byWebhook, err := partitionstate.ScheduledRetries(w.Reader(), acceptedAfter, stamp)
+	if err != nil || !w.p.meta.FormatActive(state.Format9) {
+		return err
+	}
+
+	for webhook, retries := range byWebhook {
+		for chunk := range slices.Chunk(retries, replayChunk) {
+			c := partitionstate.TryNow{Stamp: stamp, Webhook: webhook, Sequences: chunk}
+			if _, err := w.p.Propose(ctx, c.Encode()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 type retriesArgs struct {

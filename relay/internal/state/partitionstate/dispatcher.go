@@ -1,6 +1,8 @@
 package partitionstate
 
 import (
+	"context"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -34,6 +36,10 @@ type Leader interface {
 	// 0 if fewer than MaxStreakCount attempts have failed since. It may wait two seconds for other nodes.
 	// It may return 0 for a time after latest.
 	FailingSince(webhook uint32, latest int64) (int64, error)
+	// MakeDue commits TryNow with a stamp for the retries that ScheduledRetries returns. The call may take long.
+	MakeDue(ctx context.Context, acceptedAfter map[uint32]int64, stamp int64) error
+	// JobRate returns the deliveries per second of a webhook's replay job, or 0 if it has no limit or is not known.
+	JobRate(tenant, webhook uint32, job uint64) int
 	// Deleted reports whether a webhook that is missing from the registry was deleted. Otherwise this node may only not
 	// know it yet.
 	Deleted(webhook uint32) bool
@@ -46,6 +52,6 @@ type Dispatcher interface {
 	Stop()
 	// StopForTransfer is Stop for the case that another node leads next.
 	StopForTransfer()
-	// Stalled reports whether deliveries of a webhook wait for the end of a pause or an outage.
+	// Stalled reports whether resent deliveries of a webhook are due and have not started.
 	Stalled(webhook uint32) bool
 }

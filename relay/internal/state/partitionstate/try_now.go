@@ -58,3 +58,30 @@ func RetriesAfter(r state.Reader, webhook uint32, after int64) (sequences []uint
 	slices.Sort(sequences)
 	return sequences, err
 }
+
+// ScheduledRetries is RetriesAfter for several webhooks. It returns only deliveries that have used up an attempt, and
+// whose event was accepted after the time that acceptedAfter has for their webhook.
+func ScheduledRetries(r state.Reader, acceptedAfter map[uint32]int64, after int64) (_ map[uint32][]uint64, err error) {
+	byWebhook := map[uint32][]uint64{}
+	for k := range state.Scan(r, keyTimer(after+1, 0, 0), []byte{tableTimer + 1}, false, &err) {
+		sequence := be64(k[9:])
+		webhook := be32(k[17:])
+		oldest, wanted := acceptedAfter[webhook]
+		if !wanted {
+			continue
+		}
+
+		row, _, err := LoadDeliveryRow(r, sequence, webhook)
+		if err != nil {
+			return nil, err
+		}
+		if row.Attempts > 0 && row.Accepted > oldest {
+			byWebhook[webhook] = append(byWebhook[webhook], sequence)
+		}
+	}
+
+	for _, sequences := range byWebhook {
+		slices.Sort(sequences)
+	}
+	return byWebhook, err
+}

@@ -1,0 +1,78 @@
+package deliver
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+// A delivery can come too fast this often before its event is the likely cause, and its attempts count. During the
+// search for a rate, good events are refused more often.
+const (
+	maxTooFast      = 5
+	maxTooFastPaced = 15
+)
+
+// tooFastCount counts the attempts of a delivery that came too fast. A new leader counts from zero.
+type tooFastCount struct {
+	first   time.Time // start of the first one
+	all     int
+	counted int // against maxTooFast
+}
+
+// retryTooFast reports whether an attempt that came too fast for its receiver is repeated without using up an attempt,
+// and sets the outcome if so.
+func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptResult) bool {
+	d := dl.lane.d
+	key := deliveryKey{dl.sequence, dl.lane.webhook}
+	pace := dl.lane.endpoint.limits.Pace()
+
+	w.engine.mu.Lock()
+	defer w.engine.mu.Unlock()
+
+	count := d.tooFast[key]
+	paced := pace.Rate.PerSecond > 0 && !result.MayBeAboutEvent()
+	most := maxTooFast
+	wait := time.Duration(max(count.all, 1)) * time.Second
+	if paced { // the rate spaces the retries, and a longer wait would stop the delivery's ordering key
+		most = maxTooFastPaced
+		wait = time.Duration(count.all) * time.Second / 4
+	}
+	if count.counted >= most || dl.lane.isExpired(dl) {
+		return false
+	}
+
+	// A receiver whose quota is used up refuses all events until the next period begins.
+	count.first = cmp.Or(count.first, dl.since)
+	hasQuota := result.SlowDown() == relay.SlowDownRateLimit || paced
+	if usedUp := hasQuota && pace.Latest.Accepted.Before(count.first); !usedUp {
+		count.counted++
+	}
+
+	// Without jitter, a retry could always come just after a new event.
+	wait += time.Duration(w.drawJitter(o, result.jitterSeed) * float64(wait/2))
+
+	count.all++
+	d.tooFast[key] = count
+	d.doubtful[key] = true
+	o.SetUncounted(relay.UncountedTooFast)
+	w.retryAfter(o, dl, result, wait)
+	return true
+}
+
+// cameTooFast reports whether a request has failed because a working receiver gets too many.
+func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
+	if !result.sent || result.SlowDown() == 0 {
+		return false
+	}
+
+	waitingSince := dl.acceptedAt
+	if dl.replayed {
+		waitingSince = dl.waitsSince
+	}
+
+	pace := dl.lane.endpoint.limits.Pace()
+	attempt := dl.describe(o, result)
+	return pace.TooFast(&attempt, time.UnixMilli(waitingSince))
+}

@@ -1,0 +1,69 @@
+package deliver
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+func guideSchedule(w *relay.Webhook) {
+	w.Batch = nil
+	w.MaxInFlight = relay.DefaultMaxInFlight
+	w.Retry = relay.Retry{InitialDelayMS: 1000, MaxDelayMS: 60_000, Multiplier: 2}
+}
+
+func TestReceiverThatRefusesEverythingGetsThreeAttempts(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int32{429, 503, timesOut} {
+		withBatches(t, relay.Batch{}, guideSchedule, func(t *testing.T, n *batchNode) {
+			n.outage(status)
+			ids := n.publish(100, n.webhook)
+
+			if requests := len(n.after(5 * time.Second)); requests != 3*len(ids) {
+				t.Errorf("with %d: %d requests", status, requests)
+			}
+			n.wantStates(relay.Dead, 3, ids...)
+		})
+	}
+}
+
+func TestFoundRateDoesNotRefillTheWebhooksBurst(t *testing.T) {
+	t.Parallel()
+	const rate, burst, seconds = 2, 200, 30
+	limited := func(w *relay.Webhook) {
+		guideSchedule(w)
+		w.RateLimit = &relay.RateLimit{PerSecond: rate, Burst: burst}
+	}
+	withBatches(t, relay.Batch{}, limited, func(t *testing.T, n *batchNode) {
+		var requests atomic.Int32
+		n.status = func([]string) int {
+			if i := requests.Add(1); i > burst-40 && i <= burst {
+				return 429
+			}
+			return 200
+		}
+		n.publish(600, n.webhook)
+
+		if sent := len(n.after(seconds * time.Second)); sent > burst+rate*seconds {
+			t.Errorf("%d requests", sent)
+		}
+	})
+}
+
+func TestEventThatAlwaysComesTooFastFailsWithoutItsBatch(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{429, 503} {
+		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
+			n.status = refuses("evt_2", status)
+			ids := n.publish(17, n.webhook)
+			n.after(5 * time.Minute)
+
+			n.wantState(ids[0], relay.Dead)
+			for _, id := range ids[1:] {
+				n.wantState(id, relay.Succeeded)
+			}
+		})
+	}
+}
