@@ -1,7 +1,7 @@
 .DEFAULT_GOAL := help
 .PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
 	slow-load slow-upgrade slow-interop slow-kubernetes slow-seeds slow-grown slow-race slow-browser race-all \
-	full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
+	slow-receivers full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
 # The commit of 0.5.0, from which make slow tests a rolling upgrade.
@@ -108,8 +108,8 @@ older = $(addprefix bin/edgerelay-,$(OLDER_RELEASES))
 
 # The parts run one after the other, because some need an idle machine. A failure doesn't stop the next part.
 slow: ## Run the checks that take long or need an idle machine; each part is also a target (needs Linux)
-	$(MAKE) --keep-going --jobs=1 slow-upgrade slow-load slow-interop slow-kubernetes slow-seeds slow-grown slow-race \
-		slow-browser full-size vet-systems vulncheck
+	$(MAKE) --keep-going --jobs=1 slow-upgrade slow-load slow-receivers slow-interop slow-kubernetes slow-seeds \
+		slow-grown slow-race slow-browser full-size vet-systems vulncheck
 
 slow-upgrade: bin/edgerelay-$(PREVIOUS_RELEASE) $(older)
 	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call suite,slow,Upgrade)
@@ -118,6 +118,11 @@ slow-load:
 	testdata/databases/install
 	$(call suite,slow,Load) -p 1
 	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
+
+# These tests mostly wait, so all run at once. -v shows their figures.
+slow-receivers:
+	testdata/webserver/install
+	$(call suite,slow,Receivers) -parallel 6 -v
 
 slow-interop:
 	testdata/databases/install

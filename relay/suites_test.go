@@ -13,7 +13,7 @@ import (
 // suites lists, by build tag, the names by which the Makefile selects tests.
 var suites = map[string][]string{
 	"e2e":  {"E2E", "Release", "Torture"},
-	"slow": {"Load", "Upgrade", "Interop", "Kubernetes"},
+	"slow": {"Load", "Receivers", "Upgrade", "Interop", "Kubernetes"},
 }
 
 func TestEveryTaggedTestBelongsToASuite(t *testing.T) {

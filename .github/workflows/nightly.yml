@@ -16,6 +16,7 @@ jobs:
         target: # the parts of make slow, and race-all
           - slow-upgrade
           - slow-load
+          - slow-receivers
           - slow-interop
           - slow-kubernetes
           - slow-seeds
