@@ -85,9 +85,10 @@ func (p *Pace) TooFast(a *Attempt, waitingSince time.Time) bool {
 		return last.Accepted.After(recent) && (p.Mixed || p.Rate.PerSecond > 0 || !last.Accepted.Before(waitingSince))
 	case relay.SlowDownBadGateway:
 		return last.Accepted.After(recent) && p.Mixed
-	case relay.SlowDownTimeout: // a queue delays all requests, and none overtakes another
+	case relay.SlowDownTimeout:
+		// In a queue, the last request to be answered has used about half of its time or more, and none overtakes another.
 		overtaken := last.Answered.Sub(a.Started) > a.Took/2
-		return last.Answered.After(recent) && last.Took > a.Took/4 && !overtaken
+		return last.Answered.After(recent) && last.Took > a.Took*2/5 && !overtaken
 	}
 	return false
 }

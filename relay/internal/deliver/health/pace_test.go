@@ -26,9 +26,9 @@ func TestWhichAttemptsCameTooFast(t *testing.T) {
 		"503 after one during the wait":  {relay.SlowDownUnavailable, Pace{Latest: success(at(-9), 0)}, true},
 		"503 now and then":               {relay.SlowDownUnavailable, Pace{Latest: success(at(-11), 0), Mixed: true}, true},
 		"502":                            {relay.SlowDownBadGateway, Pace{Latest: success(at(-1), 0)}, false},
-		"timeout beside quick answers":   {relay.SlowDownTimeout, Pace{Latest: success(at(0), time.Second)}, false},
+		"timeout beside usual answers":   {relay.SlowDownTimeout, Pace{Latest: success(at(0), timeout/3)}, false},
 		"timeout behind slow answers":    {relay.SlowDownTimeout, Pace{Latest: success(at(0), timeout/2)}, true},
-		"timeout that slow answers pass": {relay.SlowDownTimeout, Pace{Latest: success(at(20), timeout/3)}, false},
+		"timeout that slow answers pass": {relay.SlowDownTimeout, Pace{Latest: success(at(16), 13*time.Second)}, false},
 	} {
 		if got := c.pace.TooFast(&Attempt{Started: start, Took: timeout, SlowDown: c.answer}, at(-10)); got != c.want {
 			t.Errorf("%s: %v", name, got)
