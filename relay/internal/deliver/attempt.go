@@ -262,7 +262,6 @@ func (dl *delivery) describe(o *relay.Outcome, result *attemptResult) health.Att
 		Started: dl.since,
 		Took:    time.Duration(o.DurationUS) * time.Microsecond,
 		Retry:   dl.retried,
-		InHold:  dl.inHold,
 		Probe:   dl.probe,
 		Sent:    result.sent,
 	}
@@ -272,7 +271,6 @@ func (dl *delivery) describe(o *relay.Outcome, result *attemptResult) health.Att
 		a.MayBeAboutEvent = result.MayBeAboutEvent() && !o.AcceptedFault // each accepted fault loses an event
 		a.Answered = result.Answered() || result.HungUp()
 		a.SlowDown = result.SlowDown()
-		a.Waited = dl.since.Sub(time.UnixMilli(dl.waitsSince))
 		a.TooFast = result.tooFast
 	}
 	return a

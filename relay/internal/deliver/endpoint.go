@@ -313,6 +313,7 @@ func (ep *endpoint) finish(dl *delivery) {
 func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult) quota.Result {
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := dl.describe(o, result)
+	attempt.MayOverload = ep.mayOverload(dl)
 	r := ep.limits.Record(o, &attempt, !quiet)
 	ep.noteNodeRefusal(dl, o, result, r.Streak)
 

@@ -66,6 +66,19 @@ func isProbe(dl *delivery, hold health.Hold) bool {
 	return hold == health.HoldAll || hold == health.HoldRetries && (class == turn.Retry || class == turn.Resend)
 }
 
+// mayOverload reports whether an attempt has passed a hold, and such attempts may keep the receiver from recovering.
+// A backlog and the events of batches, which are sent alone, are more than its usual load. After longHold, even the
+// usual load is a likelier cause than bad events.
+func (ep *endpoint) mayOverload(dl *delivery) bool {
+	const longHold = 2 * time.Minute
+	if !dl.inHold || dl.probe || !ep.breaker.Open() {
+		return false
+	}
+
+	backlog := dl.since.Sub(time.UnixMilli(dl.waitsSince)) > ep.timeout
+	return backlog || dl.batch != nil || dl.since.Sub(ep.breaker.Opened) > longHold
+}
+
 // setBacklogAside lets newer events take turns with those that wait now, which may be a whole import of bad events.
 func (l *lane) setBacklogAside() {
 	if l.queuedNew > 0 || l.position.behind() || l.backlog.exists {

@@ -46,6 +46,16 @@ func (s *shop) check(nodes, partitions int) {
 		v.excused[1].to += retryAfter
 	}
 
+	// An outage lasts until the receiver has worked off the queue that it has left.
+	for _, r := range v.requests {
+		if s.Workers > 0 && s.Down != 0 && r.from >= s.Outage.to {
+			if !r.noRoom {
+				break
+			}
+			v.excused[1].to = max(v.excused[1].to, r.to)
+		}
+	}
+
 	keyFreeAt := map[string]time.Duration{}
 	for n, e := range s.events[:s.published] {
 		ready := max(e.at, keyFreeAt[e.key])

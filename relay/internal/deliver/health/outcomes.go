@@ -29,7 +29,7 @@ type Signs struct {
 	Cause         relay.SlowDown // of the same attempt
 	TimedOutAfter time.Duration  // of an attempt that has waited too long in the receiver's queue; 0: none has
 	OtherFailures int
-	Hung          bool // one of them has timed out during a hold, with a backlog
+	Hung          bool // one of them has timed out with Attempt.MayOverload
 
 	Refused      int // first attempts that came too fast
 	RefusedAgain int // retries that came too fast, and other attempts whose event may be the cause
@@ -50,7 +50,6 @@ type Attempt struct {
 	Started time.Time
 	Took    time.Duration
 	Retry   bool // the delivery has failed before
-	InHold  bool // it started while the breaker was open
 	Probe   bool // its delivery was held
 	Sent    bool // it sent a request
 
@@ -59,8 +58,8 @@ type Attempt struct {
 	Answered        bool // the receiver has responded or closed the connection
 	MayBeAboutEvent bool
 	SlowDown        relay.SlowDown
-	Waited          time.Duration // before it started
-	TooFast         bool          // the result of Pace.TooFast
+	MayOverload     bool // it has passed a hold, and such attempts may be too many
+	TooFast         bool // the result of Pace.TooFast
 }
 
 // Of returns the outcome of one attempt that has ended now.
@@ -131,7 +130,7 @@ func (a *Attempt) signs() Signs {
 	if a.SlowDown == 0 || timedOut && !a.TooFast {
 		s := a.passed(false)
 		s.OtherFailures = 1
-		s.Hung = timedOut && a.InHold && !a.Probe && a.Waited > a.Took
+		s.Hung = timedOut && a.MayOverload
 		return s
 	}
 

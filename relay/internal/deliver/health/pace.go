@@ -144,7 +144,7 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 	}
 	slots -= float64(s.Overloads)
 
-	// If all requests of a backlog hang, their number may be the cause. A receiver with a known queue may need fewer.
+	// If all requests hang, their number may be the cause. A receiver with a known queue may need fewer.
 	if s.Hung && (p.Patience == 0 || slots > slotsWhileHanging) {
 		slots = slotsWhileHanging
 	}
