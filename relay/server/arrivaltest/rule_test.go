@@ -500,7 +500,8 @@ func (v *verdict) countSkipped(gap period) (n int) {
 		case e.at > v.JobAt:
 			return n
 		case e.bad || first < 0 || e.requests[first].to > v.JobAt-time.Second:
-			if len(e.requests) == 0 || e.requests[0].from > v.JobAt {
+			triedInOutage := len(e.requests) > 0 && e.requests[0].inOutage
+			if len(e.requests) == 0 || e.requests[0].from > v.JobAt || triedInOutage {
 				n++
 			}
 		case first+1 == len(e.requests) || e.requests[first+1].from >= gap.to:
