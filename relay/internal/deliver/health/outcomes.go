@@ -29,7 +29,8 @@ type Signs struct {
 	Cause         relay.SlowDown // of the same attempt
 	TimedOutAfter time.Duration  // of an attempt that has waited too long in the receiver's queue; 0: none has
 	OtherFailures int
-	Hung          bool // one of them has timed out with Attempt.MayOverload
+	Hung          bool // an attempt has timed out, and no queue explains it
+	HungInHold    bool // the same, with Attempt.MayOverload
 
 	Refused      int // first attempts that came too fast
 	RefusedAgain int // retries that came too fast, and other attempts whose event may be the cause
@@ -127,10 +128,12 @@ func (a *Attempt) passed(succeeded bool) Signs {
 // signs returns the signs of a failed attempt.
 func (a *Attempt) signs() Signs {
 	timedOut := a.SlowDown == relay.SlowDownTimeout
-	if a.SlowDown == 0 || timedOut && !a.TooFast {
+	if timedOut && !a.TooFast {
+		return Signs{Hung: true, HungInHold: a.MayOverload}
+	}
+	if a.SlowDown == 0 {
 		s := a.passed(false)
 		s.OtherFailures = 1
-		s.Hung = timedOut && a.MayOverload
 		return s
 	}
 
@@ -176,6 +179,7 @@ func (s *Signs) add(newer *Signs) {
 	s.TimedOutAfter = max(s.TimedOutAfter, newer.TimedOutAfter)
 	s.OtherFailures += newer.OtherFailures
 	s.Hung = s.Hung || newer.Hung
+	s.HungInHold = s.HungInHold || newer.HungInHold
 
 	s.Refused += newer.Refused
 	s.RefusedAgain += newer.RefusedAgain

@@ -133,8 +133,9 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 	slots := cmp.Or(p.Slots, float64(load.MaxInFlight))
 
 	gain := 1.0
-	if p.Patience > 0 && p.Latest.Took > p.Patience/4 {
-		gain = 1 / (2 * slots) // the receiver's queue is long, and each timeout wastes its work
+	longQueue := p.Patience > 0 && p.Latest.Took > p.Patience/4
+	if longQueue {
+		gain = 1 / (2 * slots) // each timeout wastes the receiver's work
 	}
 	slots += gain * float64(answers)
 
@@ -144,9 +145,11 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 	}
 	slots -= float64(s.Overloads)
 
-	// If all requests hang, their number may be the cause. A receiver with a known queue may need fewer.
-	if s.Hung && (p.Patience == 0 || slots > slotsWhileHanging) {
-		slots = slotsWhileHanging
+	if s.Hung && !longQueue { // bad events must not keep the only slot
+		slots = max(slots, slotsWhileHanging)
+	}
+	if s.HungInHold { // if all requests hang, their number may be the cause
+		slots = min(slots, slotsWhileHanging)
 	}
 
 	p.Slots = max(slots, 1)

@@ -47,9 +47,11 @@ func TestOverloadsTakeSlotsAndAnswersReturnThem(t *testing.T) {
 	}{
 		{Outcomes{Signs: Signs{Overloads: 1}}, sixtyFourSlots, 63},
 		{Outcomes{Signs: Signs{Overloads: 100}}, sixtyFourSlots, 1},
-		{Outcomes{Succeeded: 100}, sixtyFourSlots, 64},
-		{Outcomes{Signs: Signs{OtherFailures: 1}}, sixtyFourSlots, 64},
 		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
+		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
+		{Outcomes{Succeeded: 100}, sixtyFourSlots, 64},
+		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, 64},
+		{Outcomes{Signs: Signs{Hung: true, HungInHold: true}}, sixtyFourSlots, slotsWhileHanging},
 		{Outcomes{Succeeded: 100}, sixtyFourSlots, 64},
 		{Outcomes{Signs: Signs{Overloads: 4, TimedOutAfter: time.Minute}}, Load{MaxInFlight: 64, InFlight: 24}, 20},
 		{Outcomes{Succeeded: 40, Signs: Signs{Latest: success(start, time.Minute/2)}}, sixtyFourSlots, 21},

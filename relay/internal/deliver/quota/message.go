@@ -81,7 +81,7 @@ type fields struct {
 }
 
 // numberOfFields is how many fields a report and a grant have at most.
-const numberOfFields = 52
+const numberOfFields = 53
 
 func (r *usageReport) visit(f *fields) {
 	o := &r.outcomes
@@ -189,6 +189,7 @@ func (f *fields) signs(s *health.Signs) {
 	f.duration(&s.TimedOutAfter)
 	f.int(&s.OtherFailures)
 	f.bool(&s.Hung)
+	f.bool(&s.HungInHold)
 	f.int(&s.Refused)
 	f.int(&s.RefusedAgain)
 	f.int(&s.Recovered)
