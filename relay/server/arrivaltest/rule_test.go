@@ -378,6 +378,9 @@ func (v *verdict) cost(took time.Duration) time.Duration {
 	if v.Down != 0 || v.Pause.to > 0 || len(v.holds) > 0 || v.Workers > 0 {
 		slots = min(slots, 2) // deliveries start slowly after these
 	}
+	if v.Workers > 0 && v.Bad == hangs {
+		slots = 1 // once the queue has overflowed, these timeouts count as its own
+	}
 
 	const handover = 20 * time.Millisecond // of a slot to another node
 	cost := (took + handover) / time.Duration(slots)
