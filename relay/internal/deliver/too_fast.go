@@ -32,6 +32,10 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 	defer w.engine.mu.Unlock()
 
 	count := d.tooFast[key]
+	if count.first.Before(dl.lane.holdsEnded[maxReleases-1]) { // the earlier answers were the start of an outage
+		count = tooFastCount{}
+	}
+
 	paced := pace.Rate.PerSecond > 0 && !result.MayBeAboutEvent()
 	most := maxTooFast
 	wait := time.Duration(max(count.all, 1)) * time.Second

@@ -67,3 +67,33 @@ func TestEventThatAlwaysComesTooFastFailsWithoutItsBatch(t *testing.T) {
 		})
 	}
 }
+
+func TestOutageDoesNotUseUpTheRetriesForComingTooFast(t *testing.T) {
+	t.Parallel()
+	withBatches(t, relay.Batch{}, retriesHourly, func(_ *testing.T, n *batchNode) {
+		answer := n.outage(503)
+		inOutage := n.status
+		var refuseOnce atomic.Bool
+		n.status = func(ids []string) int {
+			if ids[0] == "evt_4" && refuseOnce.Swap(false) {
+				return 429
+			}
+			return inOutage(ids)
+		}
+
+		// A success between refusals makes the next ones look like a limit.
+		var last string
+		for _, status := range []int32{503, 200, 503} {
+			answer.Store(status)
+			last = n.publish(1, n.webhook)[0]
+			n.after(time.Second)
+		}
+		n.after(2 * time.Minute)
+		n.publishUntilHeld()
+
+		refuseOnce.Store(true)
+		answer.Store(200)
+		n.after(time.Minute)
+		n.wantState(last, relay.Succeeded)
+	})
+}
