@@ -31,7 +31,7 @@ func (a *Attempt) Rule() string {
 	return rule
 }
 
-// ReceiverUp reports whether the attempt closes a circuit breaker.
+// ReceiverUp reports whether the receiver has accepted the event or blamed it.
 func (a *Attempt) ReceiverUp() bool {
 	if HTTPClass(a.StatusCode).Has(ClassUp) && ParseAttemptError(a.Error).Code != AttemptSMTP {
 		return true

@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -35,6 +36,37 @@ func TestOpenBreakerSurvivesARestartOfAllNodes(t *testing.T) {
 				}
 				rc.Repaired.Store(true)
 				servertest.Eventually(t, "the held deliveries", func() bool { events, _ := rc.Counts(); return events >= 100 })
+			})
+		})
+	}
+}
+
+func TestRejectionsDoNotDecideAboutAHoldAfterARestart(t *testing.T) {
+	for ordersGet, wantHold := range map[int]bool{500: true, 422: false} {
+		t.Run(fmt.Sprint(ordersGet), func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				rc := servertest.Receive(t, func(r *http.Request) int {
+					if r.Header.Get("X-Webhook-Event") == "order.updated" {
+						return 422
+					}
+					return ordersGet
+				})
+				path := "/api/webhooks/" + n.Subscribe(t, rc.URL, "").ID
+				for range 40 {
+					n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{}}`)
+					<-time.After(time.Second)
+				}
+
+				n.Must(t, 202, "POST", "/api/events", `{"event":"order.updated","data":{}}`)
+				<-time.After(10 * time.Millisecond)
+				n = n.Restart()
+				<-time.After(10 * time.Second)
+
+				status := n.Must(t, 200, "GET", path, "").Object(t)["status"]
+				if held := status == "breaker_open"; held != wantHold {
+					t.Errorf("the webhook is %v", status)
+				}
 			})
 		})
 	}

@@ -57,15 +57,7 @@ const (
 	refusalsApart = 15 * time.Second
 )
 
-// refusals has the deliveries of a partition that are retried after their last attempt, until their final outcome is
-// committed. A new leader counts from zero, which only causes more retries.
-type refusals map[deliveryKey]refusalCount
-
-type deliveryKey struct {
-	sequence uint64
-	webhook  uint32
-}
-
+// refusalCount counts the failures of a delivery that is retried after its last attempt.
 type refusalCount struct {
 	n         int
 	countedAt time.Time // end of the last failure that counted, or of the first failure
@@ -73,27 +65,23 @@ type refusalCount struct {
 
 // add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
 // streak has the webhook's failures before this one.
-func (r refusals) add(key deliveryKey, began, now time.Time, streak health.Streak) int {
-	c, known := r[key]
+func (c *refusalCount) add(began, now time.Time, streak health.Streak) int {
 	switch {
-	case !known:
+	case c.countedAt.IsZero():
 		c.countedAt = now
 	case began.Sub(c.countedAt) >= refusalsApart && streak.SucceededAfter(c.countedAt):
-		c.n, c.countedAt = c.n+1, now
+		c.n++
+		c.countedAt = now
 	}
-	r[key] = c
 	return c.n
 }
 
 // refusedRepeatedly records a failed attempt, and reports whether the receiver keeps failing this delivery while it
 // accepts others. Then the failure is about the event, which must not hold up its ordering key.
 func (dl *delivery) refusedRepeatedly(streak health.Streak) bool {
-	d := dl.lane.d
-	d.engine.mu.Lock()
-	defer d.engine.mu.Unlock()
+	e := dl.lane.d.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
-	if dl.lane.isExpired(dl) { // it has ended during the attempt, so nothing would remove its count
-		return false
-	}
-	return d.refusals.add(deliveryKey{dl.sequence, dl.lane.webhook}, dl.since, d.engine.opt.Now(), streak) >= maxRefusals
+	return dl.past().refusals.add(dl.since, e.opt.Now(), streak) >= maxRefusals
 }

@@ -162,7 +162,7 @@ func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
 
 // An attempt that began in an outage and times out after it is one refusal, however many others succeed meanwhile.
 func TestRefusalsNeedANewSuccessEach(t *testing.T) {
-	r := refusals{}
+	var r refusalCount
 	at := func(second int) time.Time { return time.Unix(1_700_000_000+int64(second), 0) }
 	for _, step := range []struct {
 		what                        string
@@ -177,7 +177,7 @@ func TestRefusalsNeedANewSuccessEach(t *testing.T) {
 		{"in the next outage", 300, 330, 169, 2},
 	} {
 		streak := health.Streak{Failures: 1, First: at(step.success)}
-		if got := r.add(deliveryKey{1, 1}, at(step.began), at(step.ended), streak); got != step.want {
+		if got := r.add(at(step.began), at(step.ended), streak); got != step.want {
 			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
 		}
 	}
@@ -203,7 +203,7 @@ func TestRefusalsAreForgottenWhenADeliveryIsGivenUp(t *testing.T) {
 			counted := func() int {
 				n.engine.mu.Lock()
 				defer n.engine.mu.Unlock()
-				return len(n.engine.endpoints[n.webhook.Ordinal].lanes[0].d.refusals)
+				return len(n.engine.endpoints[n.webhook.Ordinal].lanes[0].d.past)
 			}
 
 			n.publishOne(n.webhook, "order.created", "key")

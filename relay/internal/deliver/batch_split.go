@@ -39,16 +39,15 @@ func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult, 
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
 	l := dl.lane
-	key := deliveryKey{o.Sequence, o.Webhook}
 
 	cause := r.BatchCause()
-	if cause == sender.CauseReceiver && r.SlowDown() != 0 && l.d.tooFast[key].all >= maxTooFast {
+	if cause == sender.CauseReceiver && r.SlowDown() != 0 && dl.past().tooFast.all >= maxTooFast {
 		cause = sender.CauseUnknown // slowing down has not helped
 	}
 	if cause == sender.CauseReceiver || cause == sender.CauseItem {
 		return false
 	}
-	l.d.doubtful[key] = true
+	dl.past().doubtful = true
 
 	var wait time.Duration
 	if cause == sender.CauseSize {

@@ -121,7 +121,7 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		waitsSince:    max(e.AcceptedAt, row.Due),
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
-		retried:       row.State == relay.Retrying || row.Attempts > 0,
+		retried:       isRetry(row),
 		revision:      row.Revision,
 		orderingGroup: row.OrderingGroup,
 		reresolved:    row.Revision != 0,
@@ -143,4 +143,9 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 // isResent reports whether a row is that of a replay or a resend.
 func isResent(row partitionstate.DeliveryRow) bool {
 	return row.State == relay.Replaying || row.Failure != 0 || row.Job != 0
+}
+
+// isRetry reports whether the last attempt of a row's delivery has failed.
+func isRetry(row partitionstate.DeliveryRow) bool {
+	return row.State == relay.Retrying || row.Attempts > 0
 }

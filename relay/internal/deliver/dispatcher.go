@@ -47,15 +47,13 @@ type Dispatcher struct {
 	spillers        []*lane   // they have spills, whose rows run writes
 	spilling        int       // the spills of all lanes
 	erasures        erasures
-	refusals        refusals
-	tooFast         map[deliveryKey]tooFastCount
-	doubtful        map[deliveryKey]bool // their next retry has the class turn.Doubtful
-	queued          int                  // deliveries that wait in memory
-	queuedNew       int                  // those of them without a row, which hold the window
-	parkedBytes     int64                // of the deliveries in memory that have a row
-	inFlight        int                  // deliveries that workers have taken and not returned
-	stopped         bool                 // set by Stop; no attempt starts any more
-	empty           chan struct{}        // closed when stopped and nothing is in flight
+	past            map[deliveryKey]*pastAttempts
+	queued          int           // deliveries that wait in memory
+	queuedNew       int           // those of them without a row, which hold the window
+	parkedBytes     int64         // of the deliveries in memory that have a row
+	inFlight        int           // deliveries that workers have taken and not returned
+	stopped         bool          // set by Stop; no attempt starts any more
+	empty           chan struct{} // closed when stopped and nothing is in flight
 
 	// releases has the arguments for partitionstate.Leader.MakeDue. It is nil unless commitReleases runs.
 	releases     map[uint32]int64
@@ -90,9 +88,7 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 		window:          window{events: map[uint64]*windowEvent{}},
 		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
 		erasures:        erasures{recent: map[uint64]bool{}},
-		refusals:        refusals{},
-		tooFast:         map[deliveryKey]tooFastCount{},
-		doubtful:        map[deliveryKey]bool{},
+		past:            map[deliveryKey]*pastAttempts{},
 		kick:            make(chan struct{}, 1),
 		empty:           make(chan struct{}),
 		timers:          retryTimers{nextDue: math.MaxInt64},
@@ -219,10 +215,7 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		return
 	}
 	if o.State.Terminal() {
-		key := deliveryKey{o.Sequence, o.Webhook}
-		delete(d.refusals, key)
-		delete(d.tooFast, key)
-		delete(d.doubtful, key)
+		delete(d.past, deliveryKey{o.Sequence, o.Webhook})
 	}
 
 	l := d.lanes[o.Webhook]

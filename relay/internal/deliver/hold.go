@@ -32,7 +32,7 @@ func (ep *endpoint) setBreaker(b health.Breaker) {
 	ep.wakeAt(now)
 }
 
-// nextProbe returns when a retry or a resend may start. It is zero unless only these are held.
+// nextProbe returns when a retry may start. It is zero unless only retries are held.
 func (ep *endpoint) nextProbe() time.Time {
 	switch {
 	case ep.breaker.Hold != health.HoldRetries:
@@ -62,8 +62,7 @@ func (ep *endpoint) probeFailed(probe *delivery) {
 
 // isProbe reports whether a hold applies to a delivery, so that its attempt is a probe.
 func isProbe(dl *delivery, hold health.Hold) bool {
-	class := dl.source.Class()
-	return hold == health.HoldAll || hold == health.HoldRetries && (class == turn.Retry || class == turn.Resend)
+	return hold == health.HoldAll || hold == health.HoldRetries && dl.source.HasRetries()
 }
 
 // mayOverload reports whether an attempt has passed a hold, and such attempts may keep the receiver from recovering.

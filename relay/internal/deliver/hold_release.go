@@ -2,22 +2,20 @@ package deliver
 
 import "time"
 
-// Bad events can cause a hold every minute, and must not all be sent again each time. So if more than maxReleases holds
-// end within releasePeriod, an event is released only by the first maxReleases after its acceptance.
-const (
-	maxReleases   = 4
-	releasePeriod = time.Hour
-)
+// An event is released only by the first maxReleases holds that end after its acceptance. Bad events can cause a hold
+// every minute, and would otherwise start again each time and never fail.
+const maxReleases = 4
+
+// releasedSince reports whether the end of a hold has released a delivery since a time.
+func (l *lane) releasedSince(t time.Time, dl *delivery) bool {
+	return l.holdsEnded[maxReleases] > t.UnixMilli() && dl.acceptedAt > l.holdsEnded[0]
+}
 
 // releaseRetries makes the retries due that wait by their schedule, because a hold has ended. The caller holds
 // Engine.mu.
 func (l *lane) releaseRetries(now time.Time) {
-	var acceptedAfter int64
-	if oldest := l.holdsEnded[0]; now.Sub(oldest) < releasePeriod {
-		acceptedAfter = oldest.UnixMilli()
-	}
 	copy(l.holdsEnded[:], l.holdsEnded[1:])
-	l.holdsEnded[maxReleases-1] = now
+	l.holdsEnded[maxReleases] = now.UnixMilli()
 
 	d := l.d
 	if d.stopped {
@@ -29,7 +27,7 @@ func (l *lane) releaseRetries(now time.Time) {
 		d.wg.Go(d.commitReleases)
 	}
 	if _, waits := d.releases[l.webhook]; !waits {
-		d.releases[l.webhook] = acceptedAfter
+		d.releases[l.webhook] = l.holdsEnded[0]
 	}
 }
 

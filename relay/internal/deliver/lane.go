@@ -42,14 +42,14 @@ type lane struct {
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
 	// The sequences of the deliveries that are due and have not been read.
-	dueUnheld, dueDoubtful, dueRetries, dueResends queue.Numbers
+	dueUnheld, dueDoubtful, dueRetries, dueResends, dueResendRetries queue.Numbers
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool
 	ordering          *orderQueues // nil: the webhook is not ordered
 	pace              pace
 	batching          batching
-	holdsEnded        [maxReleases]time.Time // the last ones, the oldest first
+	holdsEnded        [maxReleases + 1]int64 // the last ones, the oldest first, unix ms
 
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker

@@ -30,7 +30,7 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 
 // hasBacklog reports whether some of the lane's deliveries wait on disk only.
 func (l *lane) hasBacklog() bool {
-	due := l.dueUnheld.Len() + l.dueDoubtful.Len() + l.dueRetries.Len() + l.dueResends.Len()
+	due := l.dueUnheld.Len() + l.dueDoubtful.Len() + l.dueRetries.Len() + l.dueResends.Len() + l.dueResendRetries.Len()
 	return l.backlog.exists || due > 0 || l.position.behind()
 }
 

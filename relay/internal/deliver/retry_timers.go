@@ -107,12 +107,14 @@ func (d *Dispatcher) listDue(t partitionstate.RetryTimer) error {
 	defer d.engine.mu.Unlock()
 
 	l := d.lane(t.Webhook)
-	key := deliveryKey{t.Sequence, t.Webhook}
+	p := d.past[deliveryKey{t.Sequence, t.Webhook}]
 	switch {
+	case isResent(row) && isRetry(row):
+		l.dueResendRetries.Push(t.Sequence)
 	case isResent(row):
 		l.dueResends.Push(t.Sequence)
-	case d.doubtful[key]:
-		delete(d.doubtful, key)
+	case p != nil && p.doubtful:
+		p.doubtful = false
 		l.dueDoubtful.Push(t.Sequence)
 	default:
 		l.dueRetries.Push(t.Sequence)

@@ -77,12 +77,10 @@ func (l *lane) hasRows(s turn.Source) bool {
 	switch s {
 	case turn.FromBacklog:
 		return l.backlog.exists
-	case turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend:
-		return l.due(s).Len() > 0
 	case turn.FromKey, turn.FromResentKey:
 		return l.ordering != nil && l.ordering.wanting(s).Len() > 0
 	}
-	return false
+	return l.due(s) != nil && l.due(s).Len() > 0
 }
 
 // due returns the list of a source's unread rows, or nil if the source has no such list.
@@ -96,12 +94,15 @@ func (l *lane) due(s turn.Source) *queue.Numbers {
 		return &l.dueRetries
 	case turn.FromResend:
 		return &l.dueResends
+	case turn.FromResendRetry:
+		return &l.dueResendRetries
 	}
 	return nil
 }
 
 var sourcesOfRows = []turn.Source{
-	turn.FromBacklog, turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend, turn.FromKey, turn.FromResentKey,
+	turn.FromBacklog, turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend, turn.FromResendRetry,
+	turn.FromKey, turn.FromResentKey,
 }
 
 func (l *lane) hasAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.hasRows) }

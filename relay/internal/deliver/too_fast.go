@@ -14,7 +14,7 @@ const (
 	maxTooFastPaced = 15
 )
 
-// tooFastCount counts the attempts of a delivery that came too fast. A new leader counts from zero.
+// tooFastCount counts the attempts of a delivery that came too fast.
 type tooFastCount struct {
 	first   time.Time // start of the first one
 	all     int
@@ -24,16 +24,15 @@ type tooFastCount struct {
 // retryTooFast reports whether an attempt that came too fast for its receiver is repeated without using up an attempt,
 // and sets the outcome if so.
 func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptResult) bool {
-	d := dl.lane.d
-	key := deliveryKey{dl.sequence, dl.lane.webhook}
 	pace := dl.lane.endpoint.limits.Pace()
 
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
 
-	count := d.tooFast[key]
-	if count.first.Before(dl.lane.holdsEnded[maxReleases-1]) { // the earlier answers were the start of an outage
-		count = tooFastCount{}
+	p := dl.past()
+	count := &p.tooFast
+	if dl.lane.releasedSince(count.first, dl) { // the earlier answers were the start of an outage
+		*count = tooFastCount{}
 	}
 
 	paced := pace.Rate.PerSecond > 0 && !result.MayBeAboutEvent()
@@ -43,7 +42,7 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 		most = maxTooFastPaced
 		wait = time.Duration(count.all) * time.Second / 4
 	}
-	if count.counted >= most || dl.lane.isExpired(dl) {
+	if count.counted >= most {
 		return false
 	}
 
@@ -58,8 +57,7 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 	wait += time.Duration(w.drawJitter(o, result.jitterSeed) * float64(wait/2))
 
 	count.all++
-	d.tooFast[key] = count
-	d.doubtful[key] = true
+	p.doubtful = true
 	o.SetUncounted(relay.UncountedTooFast)
 	w.retryAfter(o, dl, result, wait)
 	return true

@@ -97,3 +97,26 @@ func TestOutageDoesNotUseUpTheRetriesForComingTooFast(t *testing.T) {
 		n.wantState(last, relay.Succeeded)
 	})
 }
+
+func TestEventsThatAlwaysComeTooFastFailAlthoughTheyCauseHolds(t *testing.T) {
+	t.Parallel()
+	withBatches(t, relay.Batch{}, guideSchedule, func(_ *testing.T, n *batchNode) {
+		n.status = func(ids []string) int {
+			if failsImports(ids) != 200 {
+				return 429
+			}
+			return 200
+		}
+		n.publishOne(n.webhook, "order.paid", "")
+		n.after(time.Second)
+
+		bad := n.publish(3, n.webhook)
+		for range 8 {
+			n.after(45 * time.Second)
+			n.publishOne(n.webhook, "order.paid", "")
+		}
+		for _, id := range bad {
+			n.wantState(id, relay.Dead)
+		}
+	})
+}

@@ -25,13 +25,16 @@ func (l *lane) arrange() {
 		return
 	}
 
-	for _, s := range [...]turn.Source{turn.FromRetry, turn.FromResend, turn.FromResentKey} {
+	for _, s := range [...]turn.Source{turn.FromRetry, turn.FromResend, turn.FromResentKey, turn.FromResendRetry} {
 		if l.queue.LenOf(s) == 0 {
 			continue
 		}
 
-		first := l.queue.FirstOf(s)
-		until := health.Later(l.endpoint.nextProbe(), l.endpoint.nextResend(first))
+		until := l.endpoint.nextResend(l.queue.FirstOf(s))
+		if s.HasRetries() {
+			until = health.Later(until, l.endpoint.nextProbe())
+		}
+
 		held := !l.deleted && !until.IsZero() && l.d.engine.opt.Now().Before(until)
 		l.queue.Hold(s, held)
 		if held {

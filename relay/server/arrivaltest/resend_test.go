@@ -15,7 +15,7 @@ import (
 func TestE2E_ResendKeepsItsPaceAfterAnInterruption(t *testing.T) {
 	const events = 300
 
-	for _, cause := range []string{"pause", "Retry-After", "outage"} {
+	for _, cause := range []string{"pause", "Retry-After", "503", "500"} {
 		t.Run(cause, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				var interrupted atomic.Bool
@@ -23,6 +23,10 @@ func TestE2E_ResendKeepsItsPaceAfterAnInterruption(t *testing.T) {
 				rc := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					if !interrupted.Load() {
 						arrived.Add(1)
+						return
+					}
+					if cause == "500" {
+						w.WriteHeader(http.StatusInternalServerError)
 						return
 					}
 					if cause == "Retry-After" {
@@ -60,6 +64,51 @@ func TestE2E_ResendKeepsItsPaceAfterAnInterruption(t *testing.T) {
 				time.Sleep(events * time.Second)
 				if resent := arrived.Load() - events; resent != events {
 					t.Errorf("%d events were resent in all", resent)
+				}
+			})
+		})
+	}
+}
+
+// No new event comes, so only a resent one can end the hold.
+func TestE2E_ResendPassesARunOfBadEvents(t *testing.T) {
+	const bad, good = 100, 20
+
+	for name, c := range map[string]struct{ webhook, job string }{
+		"paced job":  {job: `,"per_second":1`},
+		"rate limit": {webhook: `,"rate_limit":{"per_second":2}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				var strict atomic.Bool
+				var arrived atomic.Int32
+				rc := servertest.Receive(t, func(r *http.Request) int {
+					if !strict.Load() {
+						return 200
+					}
+					if r.Header.Get("X-Webhook-Event") == "order.updated" {
+						return 404
+					}
+					arrived.Add(1)
+					return 200
+				})
+
+				n := servertest.Start(t)
+				path := "/api/webhooks/" + n.Subscribe(t, rc.URL, c.webhook).ID
+				since := time.Now().Format(time.RFC3339)
+				for range bad {
+					n.Must(t, 202, "POST", "/api/events", `{"event":"order.updated","data":{}}`)
+				}
+				for range good {
+					n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{}}`)
+				}
+				time.Sleep(2 * time.Minute)
+
+				strict.Store(true)
+				n.Must(t, 200, "POST", path+"/resend", fmt.Sprintf(`{"since":%q%s}`, since, c.job))
+				time.Sleep(4 * time.Minute)
+				if arrived.Load() != good {
+					t.Errorf("%d of %d good events have arrived", arrived.Load(), good)
 				}
 			})
 		})

@@ -7,21 +7,27 @@ type Source uint8
 
 // The values of Source.
 const (
-	FromLog       Source = iota // it is new, and has no row
-	FromBacklog                 // it is new, and has waited as a row
-	FromKey                     // it has waited as a row behind its ordering key
-	FromHold                    // it was held, and may go like a new one
-	FromDoubt                   // it has failed, but its event may not be the cause
-	FromRetry                   // it is the retry of a new event
-	FromResend                  // it is a replay or a resend, or the retry of one
-	FromResentKey               // the same, and it has waited behind its ordering key
+	FromLog         Source = iota // it is new, and has no row
+	FromBacklog                   // it is new, and has waited as a row
+	FromKey                       // it has waited as a row behind its ordering key
+	FromHold                      // it was held, and may go like a new one
+	FromDoubt                     // it has failed, but its event may not be the cause
+	FromRetry                     // it is the retry of a new event
+	FromResend                    // it is a replay or a resend
+	FromResentKey                 // the same, and it has waited behind its ordering key
+	FromResendRetry               // it is the retry of a replay or a resend
 	sources
 )
 
 // Class returns the class of a source's deliveries.
 func (s Source) Class() Class {
-	return [sources]Class{FromDoubt: Doubtful, FromRetry: Retry, FromResend: Resend, FromResentKey: Resend}[s]
+	return [sources]Class{
+		FromDoubt: Doubtful, FromRetry: Retry, FromResend: Resend, FromResentKey: Resend, FromResendRetry: Resend,
+	}[s]
 }
+
+// HasRetries reports whether a source's deliveries have had their attempt, so that a hold of retries applies to them.
+func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry }
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
 // its own, so that it can be refilled alone. Sources of the same class take turns. A batch starts with the source that

@@ -21,7 +21,7 @@ const (
 )
 
 // DownSince returns since when webhooks have been down by the metadata group, in unix ms. That learns of a recovery
-// some seconds late, so a webhook is left out if its last attempt has found the receiver up.
+// some seconds late, and also counts rejections. So the last attempts decide whether a webhook is left out.
 func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 	down := map[uint32]int64{}
 	err := metastate.OutageReports(w.p.meta.View(), func(row *metastate.OutageReport) {
@@ -37,22 +37,30 @@ func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 	parts := w.p.partitions.lastAttempts(webhooks)
 	for _, webhook := range webhooks {
 		last := lastAttempt{StartedAt: down[webhook]}
+		rejects := false
 		for _, part := range parts {
+			rejects = rejects || part[webhook].Rejections > 0
 			if part[webhook].StartedAt > last.StartedAt {
 				last = part[webhook]
 			}
 		}
-		if last.ReceiverUp {
+
+		onlyRejects := rejects && last.StartedAt == down[webhook]
+		if last.ReceiverUp || onlyRejects {
 			delete(down, webhook)
 		}
 	}
 	return down, nil
 }
 
+// lastAttempt is the last attempt that counts for the circuit breaker.
 type lastAttempt struct {
-	StartedAt  int64 // unix ms
+	StartedAt  int64 // unix ms; 0: there is none
 	ReceiverUp bool
+	Rejections int // that have followed it, up to maxRejectionsRead
 }
+
+const maxRejectionsRead = 100
 
 // lastAttempts returns the last attempts of webhooks in the local partitions, and in the others if all answer quickly.
 // If a success is missed, the first probe finds out.
@@ -80,17 +88,26 @@ var lastAttemptsQuery = query.Define("receiver.last_attempts",
 		return readLastAttempts(s, webhooks), nil
 	})
 
-// readLastAttempts leaves out failed tests, and webhooks whose attempts can't be read.
+// readLastAttempts ignores failed tests, and attempts that can't be read.
 func readLastAttempts(r state.Reader, webhooks []uint32) map[uint32]lastAttempt {
 	last := map[uint32]lastAttempt{}
 	for _, webhook := range webhooks {
+		var found lastAttempt
 		_ = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
-			if a.Test && a.State != relay.Succeeded {
+			failed := a.State != relay.Succeeded
+			if failed && a.Test {
 				return true
 			}
-			last[webhook] = lastAttempt{a.StartedAt, a.ReceiverUp()}
+			if failed && a.ReceiverUp() {
+				found.Rejections++
+				return found.Rejections < maxRejectionsRead
+			}
+
+			found.StartedAt = a.StartedAt
+			found.ReceiverUp = a.ReceiverUp()
 			return false
 		})
+		last[webhook] = found
 	}
 	return last
 }

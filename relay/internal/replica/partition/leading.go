@@ -95,7 +95,7 @@ func (l *leading) dispatcherStopped() bool {
 	return l.dispatcher == nil
 }
 
-// Stalled reports whether this node leads, and resent deliveries of a webhook are due and have not started.
+// Stalled reports whether this node leads, and resent deliveries of a webhook wait for their first attempt.
 func (p *Partition) Stalled(webhook uint32) bool {
 	p.leading.applying.Lock()
 	d := p.leading.dispatcher

@@ -52,6 +52,6 @@ type Dispatcher interface {
 	Stop()
 	// StopForTransfer is Stop for the case that another node leads next.
 	StopForTransfer()
-	// Stalled reports whether resent deliveries of a webhook are due and have not started.
+	// Stalled reports whether resent deliveries of a webhook wait for their first attempt.
 	Stalled(webhook uint32) bool
 }

@@ -1,0 +1,29 @@
+package deliver
+
+type deliveryKey struct {
+	sequence uint64
+	webhook  uint32
+}
+
+// pastAttempts is what a dispatcher remembers about the failed attempts of a delivery, until its final outcome is
+// committed. A new leader starts without it, which only costs requests. Guarded by Engine.mu.
+type pastAttempts struct {
+	tooFast  tooFastCount
+	refusals refusalCount
+	doubtful bool // its next retry has the class turn.Doubtful
+}
+
+// past returns the past attempts of a delivery whose attempt has failed.
+func (dl *delivery) past() *pastAttempts {
+	past := dl.lane.d.past
+	key := deliveryKey{dl.sequence, dl.lane.webhook}
+	if p := past[key]; p != nil {
+		return p
+	}
+
+	p := &pastAttempts{}
+	if !dl.lane.isExpired(dl) { // otherwise it has ended during the attempt, and nothing would remove the entry
+		past[key] = p
+	}
+	return p
+}
