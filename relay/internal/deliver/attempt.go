@@ -114,7 +114,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		e.disable(first.o, webhook.Webhook, result.GoneReason, now, now)
 	}
 	if result.RetryAfter != "" {
-		result.pause = first.dl.lane.endpoint.pause(webhook.Webhook, result.RetryAfter)
+		result.pause = first.dl.pause(webhook.Webhook, result.RetryAfter)
 	}
 	result.jitterSeed = first.dl.sequence
 	result.tooFast = first.dl.cameTooFast(first.o, &result)

@@ -24,8 +24,9 @@ import (
 // batchNode is a node in virtual time, with a webhook that has batches, and its receiver.
 type batchNode struct {
 	*testNode
-	webhook *relay.Webhook
-	status  func(ids []string) int // nil: 200; timesOut: no response
+	webhook    *relay.Webhook
+	status     func(ids []string) int // nil: 200; timesOut: no response
+	retryAfter string                 // with each status
 
 	mu       sync.Mutex
 	requests []batchRequest
@@ -72,6 +73,7 @@ func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *relay.AttemptErr
 	if *resp = (wire.Response{Status: 200, Body: []byte(r.body)}); n.status != nil {
 		resp.Status = n.status(r.ids)
 	}
+	resp.RetryAfter = n.retryAfter
 	if resp.Status == timesOut || resp.Status == dialTimesOut {
 		*resp = wire.Response{DialFailed: resp.Status == dialTimesOut}
 		return &relay.AttemptError{Code: relay.AttemptTimeout, Detail: "the time ran out"}

@@ -1,5 +1,7 @@
 package deliver
 
+import "time"
+
 type deliveryKey struct {
 	sequence uint64
 	webhook  uint32
@@ -8,9 +10,10 @@ type deliveryKey struct {
 // pastAttempts is what a dispatcher remembers about the failed attempts of a delivery, until its final outcome is
 // committed. A new leader starts without it, which only costs requests. Guarded by Engine.mu.
 type pastAttempts struct {
-	tooFast  tooFastCount
-	refusals refusalCount
-	doubtful bool // its next retry has the class turn.Doubtful
+	tooFast    tooFastCount
+	refusals   refusalCount
+	timedOutAt time.Time // start of the last attempt that has timed out
+	doubtful   bool      // its next retry has the class turn.Doubtful
 }
 
 // past returns the past attempts of a delivery whose attempt has failed.

@@ -76,13 +76,20 @@ func (w *worker) drawJitter(o *relay.Outcome, seed uint64) float64 {
 	return float64(w.jitter.Sum64()>>11) / (1 << 53)
 }
 
-// pause leaves the receiver alone for as long as its Retry-After asks, up to Options.MaxRetryAfter. It returns that
-// time, or 0 if there is no pause. The caller doesn't hold Engine.mu.
-func (ep *endpoint) pause(w *relay.Webhook, retryAfter string) time.Duration {
+// pause applies the Retry-After of a delivery's attempt, up to Options.MaxRetryAfter. It returns that time, or 0 if
+// there is no pause. The whole webhook waits, unless only this event gets such answers. The caller doesn't hold
+// Engine.mu.
+func (dl *delivery) pause(w *relay.Webhook, retryAfter string) time.Duration {
+	ep := dl.lane.endpoint
 	opt := &ep.engine.opt
 	wait, ok := retry.ParseRetryAfter(retryAfter, opt.Now())
-	if wait = min(wait, opt.MaxRetryAfter); !ok || wait == 0 || !ep.limits.Pause(w, opt.Now().Add(wait)) {
+	wait = min(wait, opt.MaxRetryAfter)
+	if !ok || wait == 0 {
 		return 0
 	}
-	return wait
+
+	if dl.isRefusedAlone() || ep.limits.Pause(w, opt.Now().Add(wait)) {
+		return wait
+	}
+	return 0
 }

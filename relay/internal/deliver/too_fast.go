@@ -49,7 +49,7 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 	// A receiver whose quota is used up refuses all events until the next period begins.
 	count.first = cmp.Or(count.first, dl.since)
 	hasQuota := result.SlowDown() == relay.SlowDownRateLimit || paced
-	if usedUp := hasQuota && pace.Latest.Accepted.Before(count.first); !usedUp {
+	if usedUp := hasQuota && pace.Latest.Answered.Before(count.first); !usedUp {
 		count.counted++
 	}
 
@@ -69,12 +69,41 @@ func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
 		return false
 	}
 
-	waitingSince := dl.acceptedAt
+	attempt := dl.describe(o, result)
+	attempt.Batch = o.Batch.Shared()
+	attempt.WaitingSince = time.UnixMilli(dl.acceptedAt)
 	if dl.replayed {
-		waitingSince = dl.waitsSince
+		attempt.WaitingSince = time.UnixMilli(dl.waitsSince)
+	}
+	if result.SlowDown() == relay.SlowDownTimeout {
+		attempt.TimedOutAt = dl.noteTimeout()
 	}
 
+	limits := dl.lane.endpoint.limits
+	pace := limits.Pace()
+	return pace.TooFast(&attempt, limits.Streak())
+}
+
+// isRefusedAlone reports whether a delivery has come too fast twice, while the receiver takes others at full speed.
+func (dl *delivery) isRefusedAlone() bool {
 	pace := dl.lane.endpoint.limits.Pace()
-	attempt := dl.describe(o, result)
-	return pace.TooFast(&attempt, time.UnixMilli(waitingSince))
+
+	e := dl.lane.d.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	count := dl.past().tooFast
+	return count.all >= 2 && pace.Latest.Answered.After(count.first) && pace.Rate.PerSecond == 0
+}
+
+// noteTimeout records that an attempt has timed out, and returns the start of the delivery's previous such attempt.
+func (dl *delivery) noteTimeout() (previous time.Time) {
+	e := dl.lane.d.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	p := dl.past()
+	previous = p.timedOutAt
+	p.timedOutAt = dl.since
+	return previous
 }

@@ -1,6 +1,9 @@
 package deliver
 
 import (
+	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -66,6 +69,64 @@ func TestEventThatAlwaysComesTooFastFailsWithoutItsBatch(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBatchesThatComeTooFastBeforeTheFirstSuccessUseNoAttempt(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{429, 503} {
+		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
+			var mu sync.Mutex
+			var last time.Time
+			n.status = func(ids []string) int {
+				mu.Lock()
+				defer mu.Unlock()
+				if time.Since(last) < time.Second/2 {
+					return status
+				}
+
+				last = time.Now()
+				if slices.ContainsFunc(ids, isBadInEachBatch) {
+					return 500
+				}
+				return 200
+			}
+			ids := n.publish(40, n.webhook)
+			n.after(5 * time.Minute)
+
+			for _, id := range slices.DeleteFunc(ids, isBadInEachBatch) {
+				n.wantState(id, relay.Succeeded)
+			}
+		})
+	}
+}
+
+func isBadInEachBatch(id string) bool {
+	return strings.HasSuffix(id, "2") || strings.HasSuffix(id, "9")
+}
+
+func TestRetryAfterForOneEventStopsTheOthersOnlyTwice(t *testing.T) {
+	t.Parallel()
+	withBatches(t, relay.Batch{}, guideSchedule, func(t *testing.T, n *batchNode) {
+		n.status = refuses("evt_3", 429)
+		n.retryAfter = "10"
+		n.publish(1, n.webhook)
+		n.after(time.Second)
+		bad := n.publish(1, n.webhook)[0]
+
+		late := 0
+		for range 120 {
+			id := n.publishOne(n.webhook, "order.paid", "")
+			n.after(time.Second)
+			if n.states(id)[0].State != relay.Succeeded {
+				late++
+			}
+		}
+
+		n.wantState(bad, relay.Dead)
+		if late > 20 {
+			t.Errorf("the other events have waited for %d seconds", late)
+		}
+	})
 }
 
 func TestOutageDoesNotUseUpTheRetriesForComingTooFast(t *testing.T) {

@@ -25,10 +25,12 @@ type paceCase struct {
 	retryAfter string // with that status
 	events     int
 	badEvery   int           // each such event always gets the status; 0: none does
+	bad        answer        // replaces the status for them
 	every      time.Duration // between two events; 0: all come at once
 	settings   object
 
 	within      int // seconds until all good events have arrived
+	longestWait int // seconds from the publishing of a good event to its arrival; 0: any
 	maxRequests int
 	state       string // a part of the reason of the webhook's state, at some time
 }
@@ -75,6 +77,12 @@ func paceCases() []paceCase {
 			within: 150, maxRequests: 250},
 		{name: "queue", capacity: workers(4, true, 500*time.Millisecond), events: 800, settings: object{"timeout_seconds": 3},
 			within: 120, maxRequests: 920, state: "at a time, because requests timed out"},
+		{name: "quota with 503", capacity: fixedWindow(30, 10*time.Second, quick), status: 503, events: 120,
+			every: time.Second / 5, within: 45, maxRequests: 350},
+		{name: "one slow connection", capacity: workers(1, false, 5*time.Second), status: 429, events: 20,
+			every: time.Second / 200, within: 110, maxRequests: 60},
+		{name: "slow answers and hanging events", capacity: unlimited(20 * time.Second), events: 13, badEvery: 7,
+			bad: hangs, every: 15 * time.Second, within: 185, longestWait: 1, maxRequests: 30},
 		{name: "restart", capacity: unlimited(time.Second).until(3*time.Second, down.until(13*time.Second, unlimited(quick))),
 			status: 503, events: 1000, within: 30, maxRequests: 1400},
 		{name: "random errors", capacity: everyThirdFails, status: 503, events: 500, settings: manyAttempts,
@@ -121,6 +129,7 @@ type pacedReceiver struct {
 	requests int
 	arrived  map[int]bool
 	lastAt   time.Duration
+	waited   time.Duration // the longest wait
 }
 
 func newPacedReceiver(t *testing.T, node servertest.API, channel string, c paceCase) *pacedReceiver {
@@ -136,7 +145,12 @@ func newPacedReceiver(t *testing.T, node servertest.API, channel string, c paceC
 }
 
 func (r *pacedReceiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	var body struct{ Data struct{ N int } }
+	var body struct {
+		Data struct {
+			N  int
+			At time.Time
+		}
+	}
 	if err := json.NewDecoder(request.Body).Decode(&body); err != nil {
 		r.t.Error(err)
 	}
@@ -144,24 +158,34 @@ func (r *pacedReceiver) ServeHTTP(w http.ResponseWriter, request *http.Request) 
 	r.mu.Lock()
 	r.requests++
 	accepted, took := r.capacity(time.Since(r.began))
-	accepted = accepted && (r.badEvery == 0 || (body.Data.N+1)%r.badEvery != 0)
+	status := answer(r.status)
+	if accepted && r.badEvery > 0 && (body.Data.N+1)%r.badEvery == 0 {
+		accepted = false
+		status = cmp.Or(r.bad, status)
+	}
 	if accepted {
 		r.arrived[body.Data.N] = true
 		r.lastAt = time.Since(r.began)
+		r.waited = max(r.waited, time.Since(body.Data.At))
 	}
 	r.mu.Unlock()
 
 	time.Sleep(took)
-	if !accepted {
+	switch {
+	case accepted:
+	case status == hangs:
+		<-request.Context().Done()
+	default:
 		w.Header().Set("Retry-After", r.retryAfter)
-		w.WriteHeader(r.status)
+		w.WriteHeader(int(status))
 	}
 }
 
 func (r *pacedReceiver) publish(nodes []servertest.API) {
 	var batch []object
 	for n := range r.events {
-		e := object{"event": "order.created", "channels": []string{r.channel}, "data": object{"n": n}}
+		e := object{"event": "order.created", "channels": []string{r.channel}}
+		e["data"] = object{"n": n, "at": time.Now()}
 		e["ordering_key"] = fmt.Sprint(n)
 		if r.settings["ordered"] == true {
 			e["ordering_key"] = "one"
@@ -206,6 +230,9 @@ func (r *pacedReceiver) check(node servertest.API) {
 	report("%s: %d of %d arrived in %.0f s (at most %d) with %d requests (at most %d); %d failed, %d wait", r.name,
 		len(r.arrived), r.events-bad, r.lastAt.Seconds(), r.within, r.requests, r.maxRequests, w.Failed, w.Pending)
 
+	if r.longestWait > 0 && r.waited > time.Duration(r.longestWait)*time.Second {
+		r.t.Errorf("%s: an event waited for %v", r.name, r.waited)
+	}
 	if !named {
 		r.t.Errorf("%s: the webhook's state never said %q", r.name, r.state)
 	}

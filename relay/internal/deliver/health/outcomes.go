@@ -61,6 +61,11 @@ type Attempt struct {
 	SlowDown        relay.SlowDown
 	MayOverload     bool // it has passed a hold, and such attempts may be too many
 	TooFast         bool // the result of Pace.TooFast
+
+	// Only Pace.TooFast needs these fields.
+	Batch        bool      // the request had several events
+	WaitingSince time.Time // the acceptance of its event, or the time of its resend
+	TimedOutAt   time.Time // start of the delivery's previous attempt that has timed out; zero: none has
 }
 
 // Of returns the outcome of one attempt that has ended now.

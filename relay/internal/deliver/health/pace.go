@@ -56,6 +56,10 @@ const (
 	forgetAfter = 45 * time.Second
 	// slotsWhileHanging are few enough for a small server that divides its time among all requests.
 	slotsWhileHanging = 4
+
+	// A quota runs out in the middle of traffic: many requests fail, and the first one right after a success.
+	cutOffFailures = 10
+	cutOffWithin   = 2 * time.Second
 )
 
 // InFlight returns how many attempts may be in flight.
@@ -72,25 +76,47 @@ func (p *Pace) Lowered() bool { return p.Slots > 0 || p.Rate.PerSecond > 0 }
 // StartSlowly begins again with one slot, so that deliveries that have waited don't arrive all at once.
 func (p *Pace) StartSlowly() { *p = Pace{Slots: 1, Latest: p.Latest, Patience: p.Patience} }
 
-// TooFast reports whether an attempt has failed because a working receiver gets too many requests. Its delivery has
-// been waiting since a time.
-func (p *Pace) TooFast(a *Attempt, waitingSince time.Time) bool {
+// TooFast reports whether an attempt has failed because a working receiver gets too many requests. streak has the
+// failures before it.
+func (p *Pace) TooFast(a *Attempt, streak Streak) bool {
 	last := p.Latest
 	recent := a.Started.Add(-acceptsFor - last.Took)
 
+	worked := last.Accepted
+	if a.Batch { // one bad event fails a whole batch, so a working receiver may have accepted none yet
+		worked = last.Answered
+	}
+	works := worked.After(recent)
+
 	switch a.SlowDown {
 	case relay.SlowDownRateLimit:
-		return last.Accepted.After(recent)
-	case relay.SlowDownUnavailable: // after a success from before the event, this may be the start of an outage
-		return last.Accepted.After(recent) && (p.Mixed || p.Rate.PerSecond > 0 || !last.Accepted.Before(waitingSince))
+		return works
+	case relay.SlowDownUnavailable: // it is also the answer in an outage, so a limit needs a further sign
+		overtaken := !worked.Before(a.WaitingSince)
+		cutOff := streak.Failures >= cutOffFailures && streak.First.Sub(worked) < last.Took+cutOffWithin
+		return works && (p.Mixed || p.Rate.PerSecond > 0 || overtaken || cutOff)
 	case relay.SlowDownBadGateway:
-		return last.Accepted.After(recent) && p.Mixed
+		return works && p.Mixed
 	case relay.SlowDownTimeout:
-		// In a queue, the last request to be answered has used about half of its time or more, and none overtakes another.
-		overtaken := last.Answered.Sub(a.Started) > a.Took/2
-		return last.Answered.After(recent) && last.Took > a.Took*2/5 && !overtaken
+		return last.Answered.After(recent) && p.wasQueued(a)
 	}
 	return false
+}
+
+// wasQueued reports whether a request that has timed out seems to have waited behind others. Otherwise its event may
+// make the receiver hang, and fewer slots would only hold up the good events.
+func (p *Pace) wasQueued(a *Attempt) bool {
+	last := p.Latest
+	if !a.TimedOutAt.IsZero() && last.Answered.After(a.TimedOutAt) {
+		return false // it times out again, although the receiver has got past its previous request
+	}
+	if last.Answered.After(a.Started) {
+		return last.Took > a.Took*3/4 // a later request has been in the same queue, and can't have been much quicker
+	}
+
+	// Requests that have timed out earlier may still be in the queue.
+	hadOthersAhead := last.Answered.Add(last.Took).After(a.Started) || p.Patience > 0
+	return hadOthersAhead && last.Took > a.Took*2/5
 }
 
 // Found returns the pace for users. It is zero unless a working receiver has lowered it.
@@ -141,6 +167,9 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 
 	if s.TimedOutAfter > 0 { // the receiver still works on these requests, so no others may replace them
 		p.Patience = s.TimedOutAfter
+		slots = min(slots, float64(max(load.InFlight, slotsWhileHanging)))
+	} else if s.Overloads > s.Refused+s.RefusedAgain {
+		// These refusals use up attempts. So the next requests wait for those that the receiver may be accepting.
 		slots = min(slots, float64(load.InFlight))
 	}
 	slots -= float64(s.Overloads)

@@ -28,9 +28,12 @@ func TestWhichAttemptsCameTooFast(t *testing.T) {
 		"502":                            {relay.SlowDownBadGateway, Pace{Latest: success(at(-1), 0)}, false},
 		"timeout beside usual answers":   {relay.SlowDownTimeout, Pace{Latest: success(at(0), timeout/3)}, false},
 		"timeout behind slow answers":    {relay.SlowDownTimeout, Pace{Latest: success(at(0), timeout/2)}, true},
-		"timeout that slow answers pass": {relay.SlowDownTimeout, Pace{Latest: success(at(16), 13*time.Second)}, false},
+		"timeout that slow answers pass": {relay.SlowDownTimeout, Pace{Latest: success(at(1), 20*time.Second)}, false},
+		"timeout beside a narrow miss":   {relay.SlowDownTimeout, Pace{Latest: success(at(1), 28*time.Second)}, true},
+		"timeout with nothing ahead":     {relay.SlowDownTimeout, Pace{Latest: success(at(-21), 20*time.Second)}, false},
 	} {
-		if got := c.pace.TooFast(&Attempt{Started: start, Took: timeout, SlowDown: c.answer}, at(-10)); got != c.want {
+		attempt := Attempt{Started: start, Took: timeout, SlowDown: c.answer, WaitingSince: at(-10)}
+		if got := c.pace.TooFast(&attempt, Streak{}); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -45,7 +48,8 @@ func TestOverloadsTakeSlotsAndAnswersReturnThem(t *testing.T) {
 		load Load
 		want int
 	}{
-		{Outcomes{Signs: Signs{Overloads: 1}}, sixtyFourSlots, 63},
+		{Outcomes{Signs: Signs{Overloads: 1, Refused: 1}}, sixtyFourSlots, 63},
+		{Outcomes{Signs: Signs{Overloads: 1}}, Load{MaxInFlight: 64, InFlight: 10}, 9},
 		{Outcomes{Signs: Signs{Overloads: 100}}, sixtyFourSlots, 1},
 		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
 		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
