@@ -143,10 +143,6 @@ type requestJSON struct {
 }
 
 func newRequestJSON(r inbound.Record) *requestJSON {
-	if r.EventID != "" {
-		r.Events = max(r.Events, 1) // nodes of version 0.4.0 don't count them
-	}
-
 	return &requestJSON{
 		At:       web.TimeOfMS(r.At / 1000),
 		Result:   r.Result,

@@ -721,7 +721,7 @@ components:
         state: {$ref: '#/components/schemas/WebhookState'}
         message: {type: string, description: The cause., examples: ['HTTP 401: Invalid signature']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release switched off."}
-        next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next attempt is made."}
+        next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next waiting delivery is tried."}
         pending: {type: integer, minimum: 0, description: The number of waiting deliveries.}
         oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest waiting event was published.}
         failed_deliveries: {type: integer, minimum: 0, description: Deliveries that have used up their attempts and were not resent.}
@@ -851,7 +851,7 @@ components:
       properties:
         window: {enum: [1h, 24h, 7d, null], description: "Null if the request has `since` or `until`."}
         status: {enum: [active, paused, disabled, failing, breaker_open], description: "The webhook's current status."}
-        next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `breaker_open`: when the next attempt is made."}
+        next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `breaker_open`: when the next waiting delivery is tried."}
         since: {$ref: '#/components/schemas/Milliseconds'}
         until: {$ref: '#/components/schemas/Milliseconds'}
         step_seconds: {type: integer, minimum: 300, multipleOf: 300, description: The length of a step in `series`.}

@@ -252,7 +252,7 @@ components:
         state: {$ref: '#/components/schemas/WebhookState'}
         status: {enum: [active, paused, disabled, failing, breaker_open], description: "Knows fewer cases than `state`: a webhook can be `active` while nothing arrives."}
         status_reason: {type: [string, 'null'], description: "Why the webhook is not `active`."}
-        next_attempt_at: {type: [string, 'null'], format: date-time, description: "With `breaker_open`: when the next attempt is made."}
+        next_attempt_at: {type: [string, 'null'], format: date-time, description: "With `breaker_open`: when the next waiting delivery is tried."}
         pending: {type: integer, minimum: 0, description: "The number of deliveries that wait or are retried."}
         failed_deliveries: {type: integer, minimum: 0, description: "Deliveries that have used up their attempts and were not resent."}
         secret_rotation_ends_at: {$ref: '#/components/schemas/Seconds', description: "Only during a secret rotation: the end of its grace period."}

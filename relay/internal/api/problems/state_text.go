@@ -244,10 +244,10 @@ func shownLimit(r *web.Request, limit relay.Limit) relay.Limit {
 
 // slowDowns completes "because".
 var slowDowns = map[relay.SlowDown]string{
-	relay.SlowDownRateLimit:   "the receiver answered 429 to more",
-	relay.SlowDownUnavailable: "the receiver answered 503 to more",
-	relay.SlowDownTimeout:     "requests timed out when there were more",
-	relay.SlowDownBadGateway:  "the receiver answered 502 to more",
+	relay.SlowDownRateLimit:   "the receiver answered 429 to a higher load",
+	relay.SlowDownUnavailable: "the receiver answered 503 to a higher load",
+	relay.SlowDownTimeout:     "requests timed out under a higher load",
+	relay.SlowDownBadGateway:  "the receiver answered 502 to a higher load",
 }
 
 func describePace(_ *web.Request, c *Condition) (reason, advice string) {
