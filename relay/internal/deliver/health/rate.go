@@ -40,8 +40,8 @@ func (r *retries) apply(s *Signs, accepted int) (refused int) {
 	return refused
 }
 
-// blameEvents reports whether several first attempts have passed, but no retry.
-func (r *retries) blameEvents() bool { return r.passed >= 3 }
+// blameEvents reports whether a round of first attempts has passed, but no retry. At a limit, a few do so by chance.
+func (r *retries) blameEvents() bool { return r.passed >= roundRequests }
 
 // round counts the answers at one rate. A request counts as accepted if it has passed the limit, whatever came of it.
 type round struct {
