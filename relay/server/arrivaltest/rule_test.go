@@ -294,7 +294,12 @@ func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
 	if v.AutoReplay {
 		schedules++
 	}
-	if counted > schedules*v.maxRequests()+len(v.holds) { // the end of a hold adds an attempt
+
+	earlyRetries := len(v.holds) // the end of a hold or a pause adds an attempt
+	if v.Pause.to > 0 {
+		earlyRetries++
+	}
+	if counted > schedules*v.maxRequests()+earlyRetries {
 		v.fail("bad event %d was sent %d times", n, counted)
 	}
 
