@@ -28,9 +28,10 @@ func (ep *endpoint) countResend(dl *delivery) {
 		return
 	}
 
-	// The job divides its rate among the nodes, but doesn't know of retries.
+	// The job divides its rate among the nodes, but doesn't know of retries, or of deliveries that a hold has kept.
 	cost := time.Second / time.Duration(dl.jobRate)
-	if peers := ep.engine.opt.Peers; peers != nil && dl.retried {
+	late := dl.retried || dl.waitsSince < dl.lane.holdsEnded[maxReleases]
+	if peers := ep.engine.opt.Peers; peers != nil && late {
 		cost *= time.Duration(1 + len(peers.OtherNodes()))
 	}
 	ep.resends.Charge(cost, time.Now()) // Options.Now may be set back

@@ -114,3 +114,42 @@ func TestE2E_ResendPassesARunOfBadEvents(t *testing.T) {
 		})
 	}
 }
+
+func TestE2E_OrderedResendKeepsItsPaceOnAClusterAfterAHold(t *testing.T) {
+	const events, perSecond = 600, 4
+
+	servertest.Run(t, func(t *testing.T) {
+		var down atomic.Bool
+		var arrived atomic.Int32
+		rc := servertest.Receive(t, func(*http.Request) int {
+			if down.Load() {
+				return 500
+			}
+			arrived.Add(1)
+			return 200
+		})
+
+		n := startNodes(t, 3)[0]
+		n.Settled(t, 3)
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"ordered":true,"max_retries":10`).ID
+		since := time.Now().Format(time.RFC3339)
+		for range events / 100 {
+			n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(100, func(i int) string {
+				return fmt.Sprintf(`,"ordering_key":"%d"`, i%20)
+			}))
+		}
+		time.Sleep(slack)
+
+		down.Store(true)
+		n.Must(t, 200, "POST", path+"/resend", encode(object{"since": since, "per_second": perSecond}))
+		time.Sleep(3 * time.Minute)
+		down.Store(false)
+
+		time.Sleep(probeEvery + slack)
+		before := arrived.Load()
+		time.Sleep(20 * time.Second)
+		if resent := arrived.Load() - before; resent == 0 || resent > 21*perSecond {
+			t.Errorf("%d events were resent in 20 seconds", resent)
+		}
+	})
+}

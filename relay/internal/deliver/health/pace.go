@@ -46,7 +46,8 @@ type Load struct {
 	// Reserved is the time for which starts have been handed out at the current rate.
 	Reserved time.Duration
 
-	pause time.Duration // the rest of a pause that the receiver has asked for
+	pause    time.Duration // the rest of a pause that the receiver has asked for
+	failures int           // in a row
 }
 
 const (
@@ -168,11 +169,14 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 	if s.TimedOutAfter > 0 { // the receiver still works on these requests, so no others may replace them
 		p.Patience = s.TimedOutAfter
 		slots = min(slots, float64(max(load.InFlight, slotsWhileHanging)))
-	} else if s.Overloads > s.Refused+s.RefusedAgain {
-		// These refusals use up attempts. So the next requests wait for those that the receiver may be accepting.
-		slots = min(slots, float64(load.InFlight))
 	}
 	slots -= float64(s.Overloads)
+
+	// If refusals keep using up attempts, the next requests wait for those that the receiver may be accepting.
+	usesAttempts := s.TimedOutAfter == 0 && s.Overloads > s.Refused+s.RefusedAgain
+	if usesAttempts && load.failures > 1 {
+		slots = min(slots, float64(load.InFlight-1))
+	}
 
 	if s.Hung && !longQueue { // bad events must not keep the only slot
 		slots = max(slots, slotsWhileHanging)

@@ -48,8 +48,9 @@ func TestOverloadsTakeSlotsAndAnswersReturnThem(t *testing.T) {
 		load Load
 		want int
 	}{
-		{Outcomes{Signs: Signs{Overloads: 1, Refused: 1}}, sixtyFourSlots, 63},
-		{Outcomes{Signs: Signs{Overloads: 1}}, Load{MaxInFlight: 64, InFlight: 10}, 9},
+		{Outcomes{Signs: Signs{Overloads: 1}}, Load{MaxInFlight: 64, InFlight: 10, failures: 1}, 63},
+		{Outcomes{Signs: Signs{Overloads: 1, Refused: 1}}, Load{MaxInFlight: 64, InFlight: 10, failures: 2}, 62},
+		{Outcomes{Signs: Signs{Overloads: 1}}, Load{MaxInFlight: 64, InFlight: 10, failures: 2}, 9},
 		{Outcomes{Signs: Signs{Overloads: 100}}, sixtyFourSlots, 1},
 		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
 		{Outcomes{Signs: Signs{Hung: true}}, sixtyFourSlots, slotsWhileHanging},
@@ -99,5 +100,17 @@ func TestRateIsDroppedDespiteAFewRefusals(t *testing.T) {
 
 	if p.Rate.PerSecond != 0 {
 		t.Errorf("the rate is %v", p.Rate.PerSecond)
+	}
+}
+
+func TestEventsAreBlamedOnlyAfterARoundOfFirstAttempts(t *testing.T) {
+	r := Rate{PerSecond: slowRate}
+	r.apply(&Signs{RefusedAgain: roundRequests}, 0, 0, sixtyFourSlots, start)
+
+	for passed := 1; passed <= roundRequests; passed++ {
+		r.apply(&Signs{}, 1, 0, sixtyFourSlots, start)
+		if dropped := r.PerSecond == 0; dropped != (passed == roundRequests) {
+			t.Fatalf("after %d first attempts, the rate is %v", passed, r.PerSecond)
+		}
 	}
 }

@@ -69,6 +69,7 @@ func (r *Receiver) Apply(o *Outcomes, load Load, now time.Time) {
 
 	r.Pause(o.Pause)
 	load.pause = max(0, r.PausedUntil.Sub(now))
+	load.failures = r.Streak.Failures
 	r.Pace.apply(o, load, now)
 }
 

@@ -39,7 +39,7 @@ func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 		last := lastAttempt{StartedAt: down[webhook]}
 		rejects := false
 		for _, part := range parts {
-			rejects = rejects || part[webhook].Rejections > 0
+			rejects = rejects || part[webhook].RejectedAt > down[webhook]
 			if part[webhook].StartedAt > last.StartedAt {
 				last = part[webhook]
 			}
@@ -57,7 +57,7 @@ func (w *outcomeWriter) DownSince() (map[uint32]int64, error) {
 type lastAttempt struct {
 	StartedAt  int64 // unix ms; 0: there is none
 	ReceiverUp bool
-	Rejections int // that have followed it, up to maxRejectionsRead
+	RejectedAt int64 // start of the last rejection after it, unix ms; 0: there is none
 }
 
 const maxRejectionsRead = 100
@@ -93,14 +93,16 @@ func readLastAttempts(r state.Reader, webhooks []uint32) map[uint32]lastAttempt 
 	last := map[uint32]lastAttempt{}
 	for _, webhook := range webhooks {
 		var found lastAttempt
+		rejections := 0
 		_ = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
 			failed := a.State != relay.Succeeded
 			if failed && a.Test {
 				return true
 			}
 			if failed && a.ReceiverUp() {
-				found.Rejections++
-				return found.Rejections < maxRejectionsRead
+				found.RejectedAt = max(found.RejectedAt, a.StartedAt)
+				rejections++
+				return rejections < maxRejectionsRead
 			}
 
 			found.StartedAt = a.StartedAt
