@@ -53,17 +53,21 @@ func (r remote) Scan(lower, upper []byte, reverse bool, fn func(key, value []byt
 	}
 }
 
-func (r remote) request(method uint8, here func(localReader, context.Context, []byte) ([]byte, error), request []byte) ([]byte, error) {
+func (r remote) request(
+	method uint8, here func(localReader, context.Context, []byte) ([]byte, error), request []byte,
+) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(r.p.ctx, peer.ReadTimeout)
 	defer cancel()
 
-	return peer.AtLeader(ctx, r.p.peers, r.p, func() ([]byte, error) {
+	local := func() ([]byte, error) {
 		if r.p.group == nil {
 			return nil, peer.ErrNoLeader // this node should have a replica, but has not opened it yet
 		}
 		return here(r.p.localReader(), ctx, request)
-	},
-		method, func() []byte { return append([]byte{byte(r.p.Index)}, request...) }, func(b []byte) ([]byte, error) { return b, nil })
+	}
+	encode := func() []byte { return append([]byte{byte(r.p.Index)}, request...) }
+	decode := func(b []byte) ([]byte, error) { return b, nil }
+	return peer.AtLeader(ctx, r.p.peers, r.p, local, method, encode, decode)
 }
 
 const (
