@@ -2069,7 +2069,7 @@ export interface Problem {
    * that an older release switched off.
    */
   since: string | null;
-  /** With `on_hold`: when the next attempt is made. */
+  /** With `on_hold`: when the next waiting delivery is tried. */
   next_attempt_at: string | null;
   /** The number of waiting deliveries. */
   pending: number;
@@ -2470,7 +2470,7 @@ export interface Stats {
   window: '1h' | '24h' | '7d' | null;
   /** The webhook's current status. */
   status: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open';
-  /** With `breaker_open`: when the next attempt is made. */
+  /** With `breaker_open`: when the next waiting delivery is tried. */
   next_attempt_at: string | null;
   since: string;
   until: string;
@@ -3083,7 +3083,7 @@ export interface Webhook {
   status: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open';
   /** Why the webhook is not `active`. */
   status_reason: string | null;
-  /** With `breaker_open`: when the next attempt is made. */
+  /** With `breaker_open`: when the next waiting delivery is tried. */
   next_attempt_at: string | null;
   /** The number of deliveries that wait or are retried. */
   pending?: number;
@@ -3405,7 +3405,7 @@ export interface WebhookWithSecret {
   status: 'active' | 'paused' | 'disabled' | 'failing' | 'breaker_open';
   /** Why the webhook is not `active`. */
   status_reason: string | null;
-  /** With `breaker_open`: when the next attempt is made. */
+  /** With `breaker_open`: when the next waiting delivery is tried. */
   next_attempt_at: string | null;
   /** The number of deliveries that wait or are retried. */
   pending?: number;

@@ -2046,7 +2046,7 @@ class Problem(TypedDict):
     that an older release switched off.
     """
     next_attempt_at: str | None
-    """With `on_hold`: when the next attempt is made."""
+    """With `on_hold`: when the next waiting delivery is tried."""
     pending: int
     """The number of waiting deliveries."""
     oldest_pending_at: str | None
@@ -2418,7 +2418,7 @@ class Stats(TypedDict):
     status: Literal["active", "paused", "disabled", "failing", "breaker_open"]
     """The webhook's current status."""
     next_attempt_at: str | None
-    """With `breaker_open`: when the next attempt is made."""
+    """With `breaker_open`: when the next waiting delivery is tried."""
     since: str
     until: str
     step_seconds: int
@@ -2984,7 +2984,7 @@ class Webhook(TypedDict):
     status_reason: str | None
     """Why the webhook is not `active`."""
     next_attempt_at: str | None
-    """With `breaker_open`: when the next attempt is made."""
+    """With `breaker_open`: when the next waiting delivery is tried."""
     pending: NotRequired[int]
     """The number of deliveries that wait or are retried."""
     failed_deliveries: NotRequired[int]
@@ -3265,7 +3265,7 @@ class WebhookWithSecret(TypedDict):
     status_reason: str | None
     """Why the webhook is not `active`."""
     next_attempt_at: str | None
-    """With `breaker_open`: when the next attempt is made."""
+    """With `breaker_open`: when the next waiting delivery is tried."""
     pending: NotRequired[int]
     """The number of deliveries that wait or are retried."""
     failed_deliveries: NotRequired[int]
