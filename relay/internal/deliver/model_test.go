@@ -188,6 +188,8 @@ func (m *model) committed(r *partitionstate.Result) {
 			*f = modelDelivery{state: f.state, resent: true, inFlight: f.inFlight, notes: f.notes}
 		case r.Erased != nil:
 			m.transition(p, relay.Retrying)
+		case r.TryNow != nil: // the end of a hold returns an attempt
+			m.deliveries[p].attempts = max(0, m.deliveries[p].attempts-1)
 		}
 		m.deliveries[p].due = t.Due
 	}
