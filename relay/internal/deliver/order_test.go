@@ -123,6 +123,65 @@ func TestModelAcceptsAttemptFromBeforeOrdering(t *testing.T) {
 	})
 }
 
+// slowBacklog takes half a second to write a backlog row.
+type slowBacklog struct{ partitionstate.Leader }
+
+func (s slowBacklog) RecordOutcome(o *relay.Outcome) {
+	if o.State != relay.Backlog {
+		s.Leader.RecordOutcome(o)
+		return
+	}
+	time.AfterFunc(500*time.Millisecond, func() { s.Leader.RecordOutcome(o) })
+}
+
+// An event waits while its webhook is paused. Its row is still being written when the webhook becomes ordered.
+func TestRowBeingWrittenWhenWebhookBecomesOrderedIsNotOvertaken(t *testing.T) {
+	t.Parallel()
+	overtakeAfter(t, 0, func(setOrdered func(bool)) { setOrdered(true) })
+}
+
+// The row is committed while the webhook is unordered again, and before the first search for rows has returned.
+func TestSearchForRowsFromAnEarlierOrderingIsIgnored(t *testing.T) {
+	t.Parallel()
+	overtakeAfter(t, time.Second, func(setOrdered func(bool)) {
+		setOrdered(true)
+		setOrdered(false)
+		time.Sleep(700 * time.Millisecond)
+		setOrdered(true)
+	})
+}
+
+// overtakeAfter publishes an event before the switches and one after them, and fails if the second is attempted first.
+func overtakeAfter(t *testing.T, searchTakes time.Duration, switches func(setOrdered func(bool))) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) {
+			w.Ordered = false
+			w.Paused = true
+		})
+		defer l.Close(t)
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader {
+			return slowRows{slowBacklog{p}, 'l', func(int) { time.Sleep(searchTakes) }}
+		}
+		l.stop()
+		l.receiver(w, "down")
+
+		l.keyed(w, 0, 1, "k")
+		synctest.Wait()
+		switches(func(ordered bool) {
+			l.change(w.Ordinal, func(w *relay.Webhook) { w.Ordered = ordered })
+			synctest.Wait()
+		})
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })
+		l.keyed(w, 1, 1, "k")
+
+		time.Sleep(10 * time.Second)
+		first, second := l.states("evt_1")[0], l.states("evt_2")[0]
+		if first.State != relay.Retrying || second.State == relay.Retrying {
+			t.Errorf("only the first event may have an attempt: %+v, %+v", first, second)
+		}
+	})
+}
+
 // A leader dies after it has written a row for the second event of a key. The next leader does not find the first event
 // in its first read, and must still send it first.
 func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {

@@ -65,12 +65,13 @@ func (l *lane) setOrdered(ordered bool) {
 		}
 		for _, dl := range l.spills {
 			if dl.orderingGroup != 0 {
-				l.ordering.markSpilling(dl)
+				l.ordering.markSpilling(dl.sequence, dl.orderingGroup)
 			}
 		}
 		for _, dl := range l.dequeue(func(dl *delivery) bool { return dl.orderingGroup != 0 }) {
 			l.spill(dl)
 		}
+		l.ordering.awaitRowsBeingWritten()
 		l.d.wake()
 	default:
 		for _, q := range l.ordering.byGroup {
@@ -84,6 +85,22 @@ func (l *lane) setOrdered(ordered bool) {
 		l.backlog.exists, l.d.timers.reread = true, true
 		l.backlog.restart = true
 		l.d.wake()
+	}
+}
+
+// awaitRowsBeingWritten finds the new deliveries that had left the lane's memory when it became ordered, and whose
+// outcome is not committed yet. A search for rows may miss them.
+func (o *orderQueues) awaitRowsBeingWritten() {
+	inFlight := map[uint64]bool{}
+	for _, dl := range o.lane.inFlight {
+		inFlight[dl.sequence] = true
+	}
+
+	for _, open := range o.lane.position.open {
+		_, known := o.groupOf[open.sequence]
+		if open.event != nil && open.event.orderingGroup != 0 && !known && !inFlight[open.sequence] {
+			o.markSpilling(open.sequence, open.event.orderingGroup)
+		}
 	}
 }
 
@@ -157,11 +174,11 @@ func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
 }
 
 // markSpilling records that a row is being written for a delivery.
-func (o *orderQueues) markSpilling(dl *delivery) {
-	q := o.queue(dl.orderingGroup)
+func (o *orderQueues) markSpilling(sequence, group uint64) {
+	q := o.queue(group)
 	q.hasRows = true
-	q.spilling = append(q.spilling, dl.sequence)
-	o.groupOf[dl.sequence] = q.group
+	q.spilling = append(q.spilling, sequence)
+	o.groupOf[sequence] = group
 }
 
 // spillWaiting gives rows to the deliveries that wait in memory.

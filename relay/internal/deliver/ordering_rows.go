@@ -50,16 +50,19 @@ func (l *lane) readKeys(n int, s turn.Source) error {
 // findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
 // get rows too, because they may belong before or behind the existing ones.
 func (l *lane) findOrderedRows() error {
-	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
-	if err != nil {
-		return err
-	}
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
 	o := l.ordering
-	if o == nil {
-		return nil
+
+	l.d.engine.mu.Unlock()
+	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
+	l.d.engine.mu.Lock()
+
+	// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
+	if err != nil || o == nil || o != l.ordering {
+		return err
 	}
+
 	o.rowsUnknown = false
 	for _, group := range groups {
 		o.queue(group).hasRows = true
@@ -95,10 +98,11 @@ type groupRows struct {
 
 // readNextOfGroup reads the next rows of an ordering group into memory. It releases Engine.mu meanwhile.
 func (l *lane) readNextOfGroup(group uint64) error {
-	if l.ordering.byGroup[group] == nil {
+	o := l.ordering
+	if o.byGroup[group] == nil {
 		return nil
 	}
-	written := l.ordering.byGroup[group].written
+	written := o.byGroup[group].written
 	l.settledDuringRead = map[uint64]bool{}
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
@@ -114,10 +118,10 @@ func (l *lane) readNextOfGroup(group uint64) error {
 
 	settled := l.settledDuringRead
 	l.settledDuringRead = nil
-	if l.ordering == nil || l.ordering.byGroup[group] == nil {
+	if l.ordering != o || o.byGroup[group] == nil {
 		return err
 	}
-	q := l.ordering.byGroup[group]
+	q := o.byGroup[group]
 	q.wantsRows = false
 	switch {
 	case q.head != 0:

@@ -114,7 +114,7 @@ func (l *lane) spillQueued(match func(*delivery) bool) {
 // spill lets Dispatcher.run write a row for a delivery that is in no queue.
 func (l *lane) spill(dl *delivery) {
 	if l.isOrdered(dl.orderingGroup) {
-		l.ordering.markSpilling(dl)
+		l.ordering.markSpilling(dl.sequence, dl.orderingGroup)
 	}
 	if len(l.spills) == 0 {
 		l.d.spillers = append(l.d.spillers, l)
