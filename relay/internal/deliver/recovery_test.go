@@ -143,7 +143,11 @@ func TestRecovery(t *testing.T) {
 			before := away(s, rc, w)
 			n := *recoveryEvents
 			s.publish(n, w)
-			s.eventually(func() bool { st := s.engine.Stats(); return st.WindowEvents == 0 && st.Backlog > 0 })
+			s.eventually(func() bool {
+				s.clockOffset.Add(int64(time.Second)) // deliveries get rows after holdLimit
+				st := s.engine.Stats()
+				return st.WindowEvents == 0 && st.Backlog > 0
+			})
 			waited := reads.take()
 			watch.mu.Lock()
 			watch.down = false
