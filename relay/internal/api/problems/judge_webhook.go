@@ -54,6 +54,15 @@ func (s *Service) isPaced(f *Facts, c Condition) bool {
 	return ok && f.now-at.(int64) < relay.LateAfter.Milliseconds()
 }
 
+// forgetPaced deletes the times of isPaced that no longer excuse anything, such as those of deleted webhooks.
+func (s *Service) forgetPaced(now int64) {
+	for ordinal, at := range s.pacedAt.Range {
+		if now-at.(int64) >= relay.LateAfter.Milliseconds() {
+			s.pacedAt.CompareAndDelete(ordinal, at)
+		}
+	}
+}
+
 // timeToSend returns the least time in which a webhook's rate limit lets a number of deliveries pass.
 func timeToSend(w *relay.Webhook, deliveries int) time.Duration {
 	if w.RateLimit == nil {

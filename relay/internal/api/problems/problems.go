@@ -188,6 +188,8 @@ func (s *Service) survey(tenant uint32, only ...uint32) survey {
 	}
 
 	f := s.GatherFacts(webhooks)
+	s.forgetPaced(f.now)
+
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.Counts))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
 	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 )
 
@@ -81,4 +82,19 @@ func newHandler(t testing.TB) Handler {
 		Now:        r.Node.Now,
 	}
 	return s.For(r)
+}
+
+func TestPacedWebhookIsForgottenWhenItsExcuseEnds(t *testing.T) {
+	r := newHandler(t)
+	now := r.Now()
+	r.pacedAt.Store(uint32(7), now.Add(-relay.LateAfter).UnixMilli())
+	r.pacedAt.Store(uint32(8), now.UnixMilli())
+
+	r.Find(1)
+
+	_, hasOld := r.pacedAt.Load(uint32(7))
+	_, hasRecent := r.pacedAt.Load(uint32(8))
+	if hasOld || !hasRecent {
+		t.Errorf("it remembers the old one: %t, the recent one: %t", hasOld, hasRecent)
+	}
 }
