@@ -9,6 +9,8 @@ import (
 // is one. The API derives the HTTP status from the code.
 type Error struct {
 	Code string // stable, for programs
+	// Reason tells errors of one code apart where a program must treat them differently. It is stable too.
+	Reason string `json:",omitempty"`
 	// Message is a sentence that is understood without Code and Field. It names
 	// the field at fault and says what to do.
 	Message string
@@ -48,6 +50,16 @@ const (
 	CodeMetaUnavailable = "meta_unavailable"
 	CodeOutcomeUnknown  = "outcome_unknown"
 	CodeInternal        = "internal"
+)
+
+// The reasons.
+const (
+	// ReasonNoRoute means that the path of a request is unknown, and not an object that the path names.
+	ReasonNoRoute = "no_route"
+	// ReasonBatchTooCostly means that earlier events of a batch have used up its time for schemas. The event may be valid.
+	ReasonBatchTooCostly = "batch_too_costly"
+	// ReasonOutdated means that a change was made from another version of its object than the stored one.
+	ReasonOutdated = "outdated"
 )
 
 // Invalid returns a 400 for a field. Its message is the field's name followed by

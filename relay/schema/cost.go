@@ -48,7 +48,9 @@ func (b *Budget) afford(s *Schema, v any, size int) *ValidationError {
 	case m.spent <= m.limit:
 		return nil
 	case extra < extraPerCheck:
-		return &ValidationError{Reason: "takes too long to check against the event type's schema; send fewer events in a batch or simplify the schema"}
+		// The readers of 0.5.0 and earlier know this error by the end of its sentence.
+		const advice = "send fewer events in a batch or simplify the schema"
+		return &ValidationError{Reason: "takes too long to check against the event type's schema; " + advice, BudgetSpent: true}
 	}
 	return &ValidationError{Reason: "takes too long to check against the event type's schema; send less data or simplify the schema"}
 }

@@ -41,6 +41,8 @@ type Schema struct {
 type ValidationError struct {
 	Path   string // such as items[0].price; "" for the value itself
 	Reason string // continues a sentence that starts with the path, such as "must be string"
+	// BudgetSpent means that the value was not checked, because earlier checks had used up their common Budget.
+	BudgetSpent bool
 }
 
 func (v *ValidationError) Error() string { return strings.TrimSpace(v.Path + " " + v.Reason) }

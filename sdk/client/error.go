@@ -20,6 +20,8 @@ type Error struct {
 	// unavailable, outcome_unknown, internal and others. It is unreachable if there was no whole response,
 	// and http_ with the status if the response is not from edgerelay.
 	Code string
+	// Reason tells some errors of one code apart, and is stable too: no_route, batch_too_costly, outdated, or "".
+	Reason string
 	// Message is a sentence that names the cause and the remedy.
 	Message string
 	// Field is the request field that caused the error, or "".
@@ -118,13 +120,14 @@ func unreachable(cause error) *Error {
 // errorJSON is an error in a response, or in an element of a batch response.
 type errorJSON struct {
 	Code    string `json:"code"`
+	Reason  string `json:"reason"`
 	Message string `json:"message"`
 	Field   string `json:"field"`
 	ID      string `json:"id"`
 }
 
 func (s *errorJSON) err() *Error {
-	return &Error{Code: s.Code, Message: s.Message, Field: s.Field, ID: s.ID}
+	return &Error{Code: s.Code, Reason: s.Reason, Message: s.Message, Field: s.Field, ID: s.ID}
 }
 
 // responseError returns the error of an unsuccessful response.

@@ -113,7 +113,8 @@ func (r *call) admit() error {
 	}
 	switch {
 	case r.methods == nil:
-		return relay.NotFound("no such route; see " + r.basePath + "/api/docs")
+		message := "no such route; see " + r.basePath + "/api/docs"
+		return &relay.Error{Code: relay.CodeNotFound, Reason: relay.ReasonNoRoute, Message: message}
 	case inPath.empty:
 		return relay.NotFound("the name or id in the path is empty; add it, or remove the slash")
 	case r.route == nil && method == fasthttp.MethodOptions:

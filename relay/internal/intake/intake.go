@@ -277,7 +277,11 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		defer turn.End()
 	}
 	if err := p.eventType.Check(e.Data, checks); err != nil {
-		return relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
+		refusal := relay.Invalid(canonical.JoinPath("data", err.Path), err.Reason)
+		if err.BudgetSpent {
+			refusal.Reason = relay.ReasonBatchTooCostly
+		}
+		return refusal
 	}
 	p.warnSize(bodySize(e), i.opt.MaxEventBytes)
 	p.Digest = partitionstate.Digest(e)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -119,26 +120,33 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 		config.mask.addRemovedTokens(plan.Steps)
 		err = config.limitDeletions(plan)
 	case !ok:
-	case e.Code == client.CodeNotFound && e.Message == "no such route; see /api/docs":
+	case cli.ReasonOf(e) == relay.ReasonNoRoute:
 		err = errors.New("the node has no route for apply; check the path of --server, or upgrade the node")
 	case e.Status == http.StatusRequestEntityTooLarge:
 		err = fmt.Errorf("%w. Upload large modules with `edgerelay plugins push` first", err)
-	case e.Field == "inbound" && strings.Contains(e.Message, "unknown field"):
+	case cli.IsNewerField(e, "inbound"):
 		err = errors.New("the node is too old for inbound endpoints; upgrade it, or remove inbound from the files")
 	case e.Code == "invalid":
 		message := config.mask.message(e.Field, cli.InCommands(e.Message))
-		if m := otherField.FindStringSubmatch(message); m != nil {
-			message = strings.Replace(message, m[1], config.places[m[1]].String(), 1)
-		}
-		err = errors.New(config.locate(e.Field) + message)
+		err = errors.New(config.locate(e.Field) + config.withPlaces(message, e.Field))
 	default:
 		e.Message = config.mask.text(e.Message)
 	}
 	return plan, err
 }
 
-// otherField matches the place of a name that is used twice.
-var otherField = regexp.MustCompile(`is also in (\w+\[\d+\])`)
+// itemInText matches an item of a list with the character after it, such as webhooks[2], but no field of the item.
+var itemInText = regexp.MustCompile(`\b(\w+\[\d+\])($|[^.\[])`)
+
+// withPlaces replaces the items that a message names with their places in the files, except the item at fault.
+func (c *configuration) withPlaces(message, field string) string {
+	for _, m := range itemInText.FindAllStringSubmatch(message, -1) {
+		if at, ok := c.places[m[1]]; ok && !strings.HasPrefix(field, m[1]) {
+			message = strings.Replace(message, m[0], at.String()+m[2], 1)
+		}
+	}
+	return message
+}
 
 func isUpload(step client.PlanStep) bool { return step.Kind == "plugin" && step.Action != "delete" }
 

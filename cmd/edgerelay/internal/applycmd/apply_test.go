@@ -384,3 +384,13 @@ func TestExampleOfTheManualApplies(t *testing.T) {
 		apply(t, servertest.Start(t), f).Want(t, 0, "Made 4 changes")
 	})
 }
+
+// The node's own message names the path of --public-url.
+func TestWrongPathOfServerIsExplained(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--public-url", "https://shop.example/hooks")
+		dir := files{"webhooks.yaml": "webhooks: []\n"}.write(t)
+
+		clitest.Local(t, "apply", "-f", dir, "--server", n.URL+"/api/v2").Want(t, 1, "check the path of --server")
+	})
+}

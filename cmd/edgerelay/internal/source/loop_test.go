@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"slices"
@@ -114,25 +115,52 @@ func TestRequestThatIsTooLargeIsSplitInOrder(t *testing.T) {
 	})
 }
 
-// Each check of this schema takes about a tenth of the time that the events of a batch share.
 func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n, definitions := servertest.Start(t), `"d0":{}`
-		for i := range 10 {
-			definitions += fmt.Sprintf(`,"d%d":{"allOf":[{"$ref":"#/$defs/d%d"},{"$ref":"#/$defs/d%[2]d"}]}`, i+1, i)
-		}
-		n.Must(t, 200, "PUT", "/api/event-types/order.slow",
-			`{"schema":{"properties":{"items":{"items":{"$ref":"#/$defs/d10"}}},"$defs":{`+definitions+`}}}`)
-		records := listOf(make([]int, 14)...)
-		for _, r := range records[:13] {
-			r.event.Event, r.event.Data = "order.slow", json.RawMessage(`{"items":[0`+strings.Repeat(",0", 31)+`]}`)
-		}
-		records[12].event.OrderingKey, records[13].event.OrderingKey = "overtaken", "overtaken"
-		if _, err := records.publish(t.Context(), readerFlags{Servers: []string{n.URL}}); err != nil {
-			t.Fatal(err)
-		}
-		records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
-	})
+	const sentence = "send fewer events in a batch or simplify the schema" // released readers depend on it
+	for name, change := range map[string][2]string{
+		"another message":     {sentence, "try less"},
+		"a node before 0.6.0": {`"reason":"batch_too_costly",`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				changed := 0
+				proxy := proxyTo(t, n, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+					response := httptest.NewRecorder()
+					node.ServeHTTP(response, r)
+					changed += strings.Count(response.Body.String(), change[0])
+					w.WriteHeader(response.Code)
+					fmt.Fprint(w, strings.ReplaceAll(response.Body.String(), change[0], change[1]))
+				})
+
+				records := costlyRecords(t, n)
+				if _, err := records.publish(t.Context(), readerFlags{Servers: []string{proxy}}); err != nil || changed == 0 {
+					t.Fatalf("%d changed errors: %v", changed, err)
+				}
+				records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
+			})
+		})
+	}
+}
+
+// costlyRecords returns 13 records whose checks each take about a tenth of the time that a batch has for schemas. A
+// cheap record follows, with the ordering key of the last of them.
+func costlyRecords(t *testing.T, n *servertest.Node) list {
+	definitions := `"d0":{}`
+	for i := range 10 {
+		definitions += fmt.Sprintf(`,"d%d":{"allOf":[{"$ref":"#/$defs/d%d"},{"$ref":"#/$defs/d%[2]d"}]}`, i+1, i)
+	}
+	n.Must(t, 200, "PUT", "/api/event-types/order.slow",
+		`{"schema":{"properties":{"items":{"items":{"$ref":"#/$defs/d10"}}},"$defs":{`+definitions+`}}}`)
+
+	records := listOf(make([]int, 14)...)
+	for _, r := range records[:13] {
+		r.event.Event = "order.slow"
+		r.event.Data = json.RawMessage(`{"items":[0` + strings.Repeat(",0", 31) + `]}`)
+	}
+	records[12].event.OrderingKey = "overtaken"
+	records[13].event.OrderingKey = "overtaken"
+	return records
 }
 
 func TestLargeBatchKeepsTheOrderOfEachKey(t *testing.T) {

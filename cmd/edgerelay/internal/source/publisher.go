@@ -153,10 +153,7 @@ func refusesBody(e *client.Error) bool {
 }
 
 // checksTooSlow reports whether an event was refused because the events before it used up the batch's time for schemas.
-// Only the message says so.
-func checksTooSlow(e *client.Error) bool {
-	return e.Code == relay.CodeInvalid && strings.HasSuffix(e.Message, "send fewer events in a batch or simplify the schema")
-}
+func checksTooSlow(e *client.Error) bool { return cli.ReasonOf(e) == relay.ReasonBatchTooCostly }
 
 // overtaken reports whether a later record with the ordering key of the first one was accepted.
 func overtaken(records []*record, answers []answer) bool {

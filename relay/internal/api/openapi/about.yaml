@@ -13,7 +13,7 @@ info:
 
     **Later releases** may add fields to responses, and values to fields such as `status` and `code`. `x-extensible-enum` lists the values of this release. Defaults (`x-default`) are applied by the server, so send only the fields that you want to set. The manual explains how to generate a client, at `/docs/clients#php-and-java`.
 
-    **Errors** are `{"success":false,"error":{"code","message","field"}}`. `code` never changes, so programs can rely on it. `message` says what is wrong and how to fix it. `field` names the field (`retry.jitter`, `data.items[2]`), parameter or header at fault.
+    **Errors** are `{"success":false,"error":{"code","message","field"}}`. `code` never changes, so programs can rely on it. The same holds for `reason`, which some errors have in addition. `message` says what is wrong and how to fix it. `field` names the field (`retry.jitter`, `data.items[2]`), parameter or header at fault.
     Unknown fields, unknown parameters and duplicate keys are rejected, so that typing errors don't go unnoticed.
 
     **Retries.** After 429, 503 or a lost connection, wait for the seconds in `Retry-After`, then send the same request again. This is always safe for events that have an `id`, and for any other POST that has an `Idempotency-Key`.

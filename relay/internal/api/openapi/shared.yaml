@@ -132,6 +132,10 @@ components:
           type: string
           description: "For programs; never changes."
           enum: [invalid, unauthorized, forbidden, not_found, method_not_allowed, request_timeout, conflict, id_conflict, precondition_failed, unconfirmed, trial_failed, too_large, unsupported_media_type, headers_too_large, overloaded, internal, unavailable, meta_unavailable, outcome_unknown]
+        reason:
+          type: string
+          description: "Tells some errors of one code apart; never changes. `no_route`: the API has no such path. `batch_too_costly`: earlier events of the batch have used up its time for schemas, so send this event again in a smaller batch. `outdated`: the object was changed at the same time."
+          enum: [no_route, batch_too_costly, outdated]
         message:
           type: string
           minLength: 1

@@ -33,6 +33,7 @@ const (
 // ErrorJSON is the JSON of an error.
 type ErrorJSON struct {
 	Code    string `json:"code"`
+	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message"`
 	Field   string `json:"field,omitempty"`
 	ID      string `json:"id,omitempty"` // with outcome_unknown
@@ -41,7 +42,7 @@ type ErrorJSON struct {
 // NewErrorJSON returns the JSON of an error. The message also says when to retry, because many clients show nothing
 // else.
 func NewErrorJSON(e *relay.Error) *ErrorJSON {
-	s := &ErrorJSON{Code: e.Code, Message: e.Message, Field: e.Field, ID: e.EventID}
+	s := &ErrorJSON{Code: e.Code, Reason: e.Reason, Message: e.Message, Field: e.Field, ID: e.EventID}
 	if e.RetryAfter > 0 {
 		s.Message += fmt.Sprintf("; retry in %d s", e.RetryAfter)
 	}

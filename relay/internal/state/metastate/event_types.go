@@ -50,7 +50,7 @@ func putEventType(w state.Batch, index uint64, e *relay.EventType) (*Result, err
 		}
 	}
 	if version != e.Version {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the event type at the same time; read it again, then repeat your change"}
+		return nil, outdated("someone else changed the event type at the same time; read it again, then repeat your change")
 	}
 	e.Version = index
 	return &Result{Type: e}, setJSON(w, key, e)

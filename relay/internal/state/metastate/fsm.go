@@ -323,7 +323,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 	case stored == nil:
 		return nil, relay.NotFound("no such webhook; it was deleted")
 	case stored.Version != webhook.Version:
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the webhook at the same time; read it again, then repeat your change"}
+		return nil, outdated("someone else changed the webhook at the same time; read it again, then repeat your change")
 	}
 	changed := !slices.EqualFunc(stored.Plugins, webhook.Plugins, SameChainEntry)
 	if changed {

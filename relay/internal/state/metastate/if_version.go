@@ -23,20 +23,27 @@ func IfVersion(ctx context.Context) uint64 {
 	return version
 }
 
-// outdatedPrefix starts the message of every conflict of versions, also from a leader of an older release.
-const outdatedPrefix = "someone else changed "
+// outdated returns the error for a command that was made from another version of its object.
+func outdated(message string) *relay.Error {
+	return &relay.Error{Code: relay.CodeConflict, Reason: relay.ReasonOutdated, Message: message}
+}
 
 // IsOutdated reports whether a command was refused because its object has another version.
 func IsOutdated(err error) bool {
 	e, ok := relay.AsError(err)
-	return ok && e.Code == relay.CodeConflict && strings.HasPrefix(e.Message, outdatedPrefix)
+	if !ok || e.Code != relay.CodeConflict {
+		return false
+	}
+
+	fromFormat10 := strings.HasPrefix(e.Message, "someone else changed ") // such a leader sends no reason
+	return e.Reason == relay.ReasonOutdated || fromFormat10
 }
 
 func checkVersion(ifVersion, stored uint64) error {
 	if ifVersion == 0 || ifVersion == stored {
 		return nil
 	}
-	return &relay.Error{Code: relay.CodeConflict, Message: outdatedPrefix + "the object at the same time"}
+	return outdated("someone else changed the object at the same time")
 }
 
 // checkNewestVersion is checkVersion for the newest version of a plugin.

@@ -54,8 +54,7 @@ func putInbound(w state.Batch, index uint64, in *relay.Inbound) (*Result, error)
 	case stored == nil:
 		err = relay.NotFound(inboundDeleted)
 	case stored.Version != in.Version:
-		const message = "someone else changed the inbound endpoint at the same time; repeat your change"
-		err = &relay.Error{Code: relay.CodeConflict, Message: message}
+		err = outdated("someone else changed the inbound endpoint at the same time; repeat your change")
 	}
 	if err != nil {
 		return nil, err

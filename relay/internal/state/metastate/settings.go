@@ -28,7 +28,7 @@ func putSettings(w state.Batch, index uint64, c *PutSettings) (*Result, error) {
 		return nil, err
 	}
 	if stored.Settings != nil && stored.Settings.Version != c.Settings.Version {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "someone else changed the settings at the same time; read them again, then repeat your change"}
+		return nil, outdated("someone else changed the settings at the same time; read them again, then repeat your change")
 	}
 	c.Settings.Version, stored.Settings = index, &c.Settings
 	return &Result{Tenant: stored}, setJSON(w, keyTenant(c.Tenant), stored)
