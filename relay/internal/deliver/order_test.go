@@ -151,7 +151,7 @@ func TestSearchForRowsFromAnEarlierOrderingIsIgnored(t *testing.T) {
 	})
 }
 
-// overtakeAfter publishes an event before the switches and one after them, and fails if the second is attempted first.
+// overtakeAfter publishes an event before the switches and one after them. Both must arrive, and in this order.
 func overtakeAfter(t *testing.T, searchTakes time.Duration, switches func(setOrdered func(bool))) {
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) {
@@ -179,6 +179,11 @@ func overtakeAfter(t *testing.T, searchTakes time.Duration, switches func(setOrd
 		if first.State != relay.Retrying || second.State == relay.Retrying {
 			t.Errorf("only the first event may have an attempt: %+v, %+v", first, second)
 		}
+
+		l.receiver(w, "well")
+		time.Sleep(time.Minute)
+		l.awaitState("evt_1", relay.Succeeded)
+		l.awaitState("evt_2", relay.Succeeded)
 	})
 }
 

@@ -88,8 +88,8 @@ func (l *lane) setOrdered(ordered bool) {
 	}
 }
 
-// awaitRowsBeingWritten finds the new deliveries that had left the lane's memory when it became ordered, and whose
-// outcome is not committed yet. A search for rows may miss them.
+// awaitRowsBeingWritten lets keys wait for the new deliveries that have left the lane's memory, but whose outcome is
+// not committed yet. A search for rows may miss them.
 func (o *orderQueues) awaitRowsBeingWritten() {
 	inFlight := map[uint64]bool{}
 	for _, dl := range o.lane.inFlight {
@@ -267,7 +267,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 			o.spillWaiting(q)
 		}
 	}
-	if out.State == relay.Backlog {
+	if !out.State.Terminal() {
 		q.hasRows = true
 		q.written++
 	}

@@ -51,16 +51,19 @@ func (l *lane) readKeys(n int, s turn.Source) error {
 // get rows too, because they may belong before or behind the existing ones.
 func (l *lane) findOrderedRows() error {
 	l.d.engine.mu.Lock()
-	defer l.d.engine.mu.Unlock()
 	o := l.ordering
-
 	l.d.engine.mu.Unlock()
-	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
-	l.d.engine.mu.Lock()
 
-	// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
-	if err != nil || o == nil || o != l.ordering {
+	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
+	if err != nil {
 		return err
+	}
+
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
+	if o == nil || o != l.ordering {
+		return nil
 	}
 
 	o.rowsUnknown = false
