@@ -56,7 +56,8 @@ const (
 const (
 	// ReasonNoRoute means that the path of a request is unknown, and not an object that the path names.
 	ReasonNoRoute = "no_route"
-	// ReasonBatchTooCostly means that earlier events of a batch have used up its time for schemas. The event may be valid.
+	// ReasonBatchTooCostly means that earlier events of a batch have used up its time for schemas. The event may be
+	// valid.
 	ReasonBatchTooCostly = "batch_too_costly"
 	// ReasonOutdated means that a change was made from another version of its object than the stored one.
 	ReasonOutdated = "outdated"

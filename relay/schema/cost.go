@@ -44,15 +44,17 @@ func (b *Budget) afford(s *Schema, v any, size int) *ValidationError {
 	m := meter{Schema: s, limit: own + extra}
 	m.visit(s.compiled, v, 0)
 	b.extra += min(max(m.spent-own, 0), extra)
+
+	const tooSlow = "takes too long to check against the event type's schema; "
 	switch {
 	case m.spent <= m.limit:
 		return nil
 	case extra < extraPerCheck:
 		// The readers of 0.5.0 and earlier know this error by the end of its sentence.
 		const advice = "send fewer events in a batch or simplify the schema"
-		return &ValidationError{Reason: "takes too long to check against the event type's schema; " + advice, BudgetSpent: true}
+		return &ValidationError{Reason: tooSlow + advice, BudgetSpent: true}
 	}
-	return &ValidationError{Reason: "takes too long to check against the event type's schema; send less data or simplify the schema"}
+	return &ValidationError{Reason: tooSlow + "send less data or simplify the schema"}
 }
 
 // meter adds up the cost of a check, until that exceeds the limit.

@@ -43,7 +43,7 @@ func TestCheck(t *testing.T) {
 		if f := s.Check([]byte(c.data)); f != nil {
 			got = *f
 		}
-		if got != (ValidationError{c.path, c.reason}) {
+		if got != (ValidationError{Path: c.path, Reason: c.reason}) {
 			t.Errorf("%s: %+v", c.data, got)
 		}
 	}

@@ -30,7 +30,7 @@ class Batches:
         self.seen[id] += 1
         codes = event["data"].get("fail", [])
         if tries < len(codes):
-            return {"id": id, "error": {"code": codes[tries], "message": "m", "field": "f"}}
+            return {"id": id, "error": {"code": codes[tries], "reason": "r", "message": "m", "field": "f"}}
         return {"id": id, "matched": tries}
 
 
@@ -96,6 +96,7 @@ class PublishTest(NodeTest):
         ]
         self.assertEqual(results, ["a 0", "b 2", "c id_conflict", "d invalid", "e 1", "f overloaded"])
         self.assertEqual(["".join(ids) for ids in batches.requests], ["abcef", "bef", "bf", "f", "f"])
+        self.assertEqual(getattr(caught.exception.results[2], "reason", None), "r")
         self.assertIn("3 of 6 events were not accepted, the first: id_conflict", str(caught.exception))
 
     def test_only_events_in_an_outage_get_more_than_four_retries(self) -> None:

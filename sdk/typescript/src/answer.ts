@@ -39,7 +39,12 @@ export function responseError(response: Response, text: string): EdgerelayError 
   const details = detailsOf(response);
   const body: ErrorBody | undefined = parsed(text)?.error;
   if (typeof body?.code === 'string') {
-    return new EdgerelayError(body.code, body.message, {...details, field: body.field, id: body.id});
+    return new EdgerelayError(body.code, body.message, {
+      ...details,
+      reason: body.reason,
+      field: body.field,
+      id: body.id,
+    });
   }
   if (response.status === 413) {
     const message = `the request is too large for a proxy in front of edgerelay; ${raiseProxyLimit}`;

@@ -161,6 +161,6 @@ function joined(items: Item[]): Uint8Array {
 
 function resultOf(answer: BatchElement, id: string): Receipt | EdgerelayError {
   if (!('error' in answer)) return answer;
-  const {code, message, field} = answer.error;
-  return new EdgerelayError(code, message, {field, id: answer.id ?? id});
+  const {code, reason, message, field} = answer.error;
+  return new EdgerelayError(code, message, {reason, field, id: answer.id ?? id});
 }

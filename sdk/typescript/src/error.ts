@@ -11,6 +11,8 @@ export class EdgerelayError extends Error {
    * `unreachable` if there was no response.
    */
   readonly code: string;
+  /** Tells some errors of one code apart, such as `batch_too_costly`. It never changes either. */
+  readonly reason: string | undefined;
   /** The request field that caused the error. */
   readonly field: string | undefined;
   /** The event's id. It is safe to publish the event again with this id. */
@@ -24,6 +26,7 @@ export class EdgerelayError extends Error {
     super(message, {cause: more.cause});
     this.code = code;
     this.status = more.status ?? 0;
+    this.reason = more.reason;
     this.field = more.field;
     this.id = more.id;
     this.retryAfter = more.retryAfter ?? 0;
@@ -46,6 +49,7 @@ export class EdgerelayError extends Error {
 
 export interface ErrorDetails {
   status?: number;
+  reason?: string | undefined;
   field?: string | undefined;
   id?: string | undefined;
   retryAfter?: number;
@@ -80,6 +84,7 @@ export class BatchError extends Error {
 export interface ErrorBody {
   code: string;
   message: string;
+  reason?: string;
   field?: string;
   id?: string;
 }

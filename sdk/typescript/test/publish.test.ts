@@ -17,7 +17,7 @@ function batches() {
       const tries = seen.get(id) ?? 0;
       seen.set(id, tries + 1);
       const code = data.fail?.[tries];
-      return code ? {id, error: {code, message: 'm', field: 'f'}} : {id, matched: tries};
+      return code ? {id, error: {code, reason: 'r', message: 'm', field: 'f'}} : {id, matched: tries};
     });
     return Response.json({success: true, data}, {status: 202});
   };
@@ -69,6 +69,7 @@ test('events that a busy node refused are sent again, and the results keep their
   await assert.rejects(client.publishBatch(events), (e: BatchError) => {
     const results = e.results.map(r => (r instanceof EdgerelayError ? `${r.id} ${r.code}` : `${r.id} ${r.matched}`));
     assert.deepEqual(results, ['a 0', 'b 2', 'c id_conflict', 'd invalid', 'e 1', 'f overloaded']);
+    assert.equal((e.results[2] as EdgerelayError).reason, 'r');
     assert.match(e.message, /^3 of 6 events were not accepted, the first: id_conflict/);
     return e instanceof BatchError;
   });

@@ -15,11 +15,10 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -135,17 +134,22 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 	return plan, err
 }
 
-// itemInText matches an item of a list with the character after it, such as webhooks[2], but no field of the item.
-var itemInText = regexp.MustCompile(`\b(\w+\[\d+\])($|[^.\[])`)
+// nameField matches the name of an item, such as webhooks[2].name. Its group is the list.
+var nameField = regexp.MustCompile(`^(\w+)\[\d+\]\.name$`)
 
-// withPlaces replaces the items that a message names with their places in the files, except the item at fault.
+// withPlaces adds places in the files to the error of a name, which may refer to another item with the same name.
 func (c *configuration) withPlaces(message, field string) string {
-	for _, m := range itemInText.FindAllStringSubmatch(message, -1) {
-		if at, ok := c.places[m[1]]; ok && !strings.HasPrefix(field, m[1]) {
-			message = strings.Replace(message, m[0], at.String()+m[2], 1)
-		}
+	m := nameField.FindStringSubmatch(field)
+	if m == nil {
+		return message
 	}
-	return message
+
+	return regexp.MustCompile(`\b`+m[1]+`\[\d+\]`).ReplaceAllStringFunc(message, func(item string) string {
+		if at, ok := c.places[item]; ok && item+".name" != field {
+			return at.String()
+		}
+		return item
+	})
 }
 
 func isUpload(step client.PlanStep) bool { return step.Kind == "plugin" && step.Action != "delete" }

@@ -126,16 +126,20 @@ func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
 				n := servertest.Start(t)
 				changed := 0
 				proxy := proxyTo(t, n, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+					r.Header.Del("Accept-Encoding")
 					response := httptest.NewRecorder()
 					node.ServeHTTP(response, r)
 					changed += strings.Count(response.Body.String(), change[0])
+					w.Header().Set("Content-Type", "application/json")
 					w.WriteHeader(response.Code)
 					fmt.Fprint(w, strings.ReplaceAll(response.Body.String(), change[0], change[1]))
 				})
 
 				records := costlyRecords(t, n)
-				if _, err := records.publish(t.Context(), readerFlags{Servers: []string{proxy}}); err != nil || changed == 0 {
-					t.Fatalf("%d changed errors: %v", changed, err)
+				ctx, cancel := context.WithTimeout(t.Context(), servertest.Timeout)
+				defer cancel()
+				if log, err := records.publish(ctx, readerFlags{Servers: []string{proxy}}); err != nil || changed == 0 {
+					t.Fatalf("%d changed errors: %v\n%s", changed, err, log)
 				}
 				records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
 			})

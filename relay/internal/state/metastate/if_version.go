@@ -35,8 +35,10 @@ func IsOutdated(err error) bool {
 		return false
 	}
 
-	fromFormat10 := strings.HasPrefix(e.Message, "someone else changed ") // such a leader sends no reason
-	return e.Reason == relay.ReasonOutdated || fromFormat10
+	if e.Reason == "" { // a leader of 0.5.0 sends none
+		return strings.HasPrefix(e.Message, "someone else changed ")
+	}
+	return e.Reason == relay.ReasonOutdated
 }
 
 func checkVersion(ifVersion, stored uint64) error {

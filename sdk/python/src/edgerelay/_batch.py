@@ -149,7 +149,9 @@ class Batch:
             item.result = answer
             if refusal := answer.get("error"):
                 id = answer.get("id", item.id)
-                item.result = EdgerelayError(refusal["code"], refusal["message"], field=refusal.get("field"), id=id)
+                item.result = EdgerelayError(
+                    refusal["code"], refusal["message"], reason=refusal.get("reason"), field=refusal.get("field"), id=id
+                )
                 item.refusals += refusal["code"] == "overloaded"
 
 

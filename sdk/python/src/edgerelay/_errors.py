@@ -25,6 +25,7 @@ class EdgerelayError(Exception):
         message: str,
         *,
         status: int = 0,
+        reason: str | None = None,
         field: str | None = None,
         id: str | None = None,
         retry_after: float = 0,
@@ -36,6 +37,8 @@ class EdgerelayError(Exception):
         `id_conflict`, `too_large`, `overloaded`, `unavailable`, `outcome_unknown`, `internal` and others. It is
         `unreachable` if there was no whole response.
         """
+        self.reason = reason
+        """Tells some errors of one code apart, such as `batch_too_costly`. It never changes either."""
         self.message = message
         """What is wrong and how to fix it."""
         self.status = status
@@ -79,6 +82,7 @@ class EdgerelayError(Exception):
             self.code,
             self.message,
             status=self.status,
+            reason=self.reason,
             field=self.field,
             id=id,
             retry_after=self.retry_after,

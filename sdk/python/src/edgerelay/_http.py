@@ -101,6 +101,7 @@ def response_error(response: Response) -> EdgerelayError:
         error["code"],
         error["message"],
         status=status,
+        reason=error.get("reason"),
         field=error.get("field"),
         id=error.get("id"),
         retry_after=_retry_after(response.headers.get("Retry-After", "")),
