@@ -150,11 +150,15 @@ func (h *host) memberVersion(p *partition.Partition) uint64 {
 }
 
 // reconcileMembers takes the partition's next membership step.
-func (r *Reconciler) reconcileMembers(ctx context.Context, p *partition.Partition) error {
+func (r *Reconciler) reconcileMembers(p *partition.Partition) {
 	if !p.Leads() || r.nextStep(p, 0).do == stepNone {
 		delete(r.readIndexes, p.ID)
-		return nil
+		return
 	}
+	r.attempt("change the members of a partition", func(ctx context.Context) error { return r.changeMembers(ctx, p) })
+}
+
+func (r *Reconciler) changeMembers(ctx context.Context, p *partition.Partition) error {
 	index, err := p.Raft().ReadIndex(ctx)
 	if err != nil {
 		return err

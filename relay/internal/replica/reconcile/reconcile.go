@@ -47,8 +47,8 @@ func (r *Reconciler) run() {
 		}
 		r.attempt("update the local replicas", r.syncReplicas)
 		for _, p := range r.Partitions.All() {
-			r.attempt("change the members of a partition", func(ctx context.Context) error { return r.reconcileMembers(ctx, p) })
-			r.attempt("close a partition", func(ctx context.Context) error { return r.closeIfOld(ctx, p) })
+			r.reconcileMembers(p)
+			r.closeIfOld(p)
 		}
 		switch {
 		case !r.Metadata.Leads():

@@ -28,12 +28,15 @@ const (
 )
 
 // closeIfOld closes a partition of an old set. It is still open only if it lost its majority and was created again.
-func (r *Reconciler) closeIfOld(ctx context.Context, p *partition.Partition) error {
+func (r *Reconciler) closeIfOld(p *partition.Partition) {
 	if !p.Leads() || p.IsClosed() || p.Set >= r.Metadata.Members.Placement().PartitionSet {
-		return nil
+		return
 	}
-	_, err := p.Propose(ctx, (&partitionstate.ClosePartition{Stamp: r.stamp()}).Encode())
-	return err
+
+	r.attempt("close a partition", func(ctx context.Context) error {
+		_, err := p.Propose(ctx, (&partitionstate.ClosePartition{Stamp: r.stamp()}).Encode())
+		return err
+	})
 }
 
 // Repartition sets the number of open partitions, and returns once that many accept all events. A repeated call waits
