@@ -94,9 +94,9 @@ func TestBackupContainsEverythingAcknowledged(t *testing.T) {
 					select {
 					case <-stop:
 						return
-					case <-time.After(5 * time.Millisecond):
+					case <-time.After(25 * time.Millisecond):
 					}
-					if k%20 == 0 {
+					if k%4 == 0 {
 						r.Put(n, fmt.Sprintf("w-%d-%d", i, k))
 					}
 					id := fmt.Sprintf("evt_%d_%d", i, k)

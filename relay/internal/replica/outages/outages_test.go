@@ -80,7 +80,7 @@ func TestFailuresOfAWindowCauseOneEvent(t *testing.T) {
 			r.Fatalf("raised before the end of the window: %v", got)
 		}
 		r.Kill(r.MetaLeader())
-		time.Sleep(time.Hour)
+		time.Sleep(15 * time.Minute) // three windows
 		got := raised(r, "webhook.deliveries_failed")
 		if len(got) != 1 || got[0]["webhook_id"] != w.ID || got[0]["failed_deliveries"] != float64(events) || len(got[0]["examples"].([]any)) != 3 {
 			r.Fatalf("raised %v", got)
