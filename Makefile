@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build install demo run quick test race reference offered plugins e2e browser screenshots slow vet-systems \
+.PHONY: help build install demo run quick test test-all race reference offered plugins e2e browser screenshots slow vet-systems \
 	slow-load slow-upgrade slow-interop slow-kubernetes slow-seeds slow-grown slow-race slow-browser race-all \
 	slow-receivers full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
@@ -16,7 +16,8 @@ VULNDB ?= https://vuln.go.dev
 export CGO_ENABLED = 0
 # With the same flags, builds and tests share their compiled packages, also between clones.
 # Both drop the data for debuggers when they link, so the compiler need not write it.
-shared-flags = -trimpath -gcflags=github.com/omnisales/edgerelay/...=-dwarf=false
+own-gcflags = -gcflags=github.com/omnisales/edgerelay/...=-dwarf=false
+shared-flags = -trimpath $(own-gcflags)
 export GOFLAGS := $(filter-out $(shared-flags),$(shell go env GOFLAGS)) $(shared-flags)
 BUILDFLAGS = -ldflags='-s -w'
 OUT = bin/edgerelay
@@ -29,14 +30,26 @@ test-files = go list -tags '$(1)' -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestG
 tagged = $(sort $(shell { $(call test-files,); $(call test-files,$(1)); } | sort | uniq -u | cut -d' ' -f1))
 suite = $(TEST) -tags $(1) -run '^Test$(2)_' $(call tagged,$(1))
 
+# $(call with-tests,PATTERNS) has the packages that have tests.
+with-tests = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1))
+# The tests of these packages start nodes: whole ones, or nodes without the API. They take most of the time.
+whole-nodes = $(call with-tests,./relay/internal/api/routetest ./relay/server/nodetest \
+	./cmd/edgerelay/internal/commandtest ./cmd/edgerelay)
+raft-nodes = $(filter-out %/clock %/counts %/placement,$(call with-tests,./relay/internal/deliver \
+	./relay/internal/replica/... ./relay/internal/api/stream ./cluster ./cluster/clustertest))
+other-packages = $(filter-out $(whole-nodes) $(raft-nodes),$(call with-tests,./...))
+
 # -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 # atexit_sleep_ms: by default, each process waits for a second before it ends.
-RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd
+# checkptr: -race also checks each use of an unsafe pointer, which we need only for our own packages.
+RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd \
+	-gcflags='all=-d=checkptr=0 -dwarf=false' $(own-gcflags)
 # The packages of a node and of the readers that use package sync, or whose tests do, and all that work with raft.
 uses-sync = {{range .$(1)}}{{if eq . "sync" "sync/atomic"}}{{$$.ImportPath}} {{end}}{{end}}
 concurrent = $(sort $(shell go list -f '$(foreach list,Imports TestImports XTestImports,$(call uses-sync,$(list)))' \
-	./cluster/... ./plugins/... ./relay/... ./sdk/... ./cmd/edgerelay/internal/source; go list ./relay/internal/replica/...))
+	./cluster/... ./plugins/... ./relay/... ./sdk/... ./cmd/edgerelay/internal/source; \
+	go list ./relay/internal/replica/... ./relay/server/journeytest))
 
 help: ## List the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -59,13 +72,19 @@ quick: ## Run the short tests of packages without I/O, in under a minute
 		state/... systemevent)
 
 # Compilers and simulations need less CPU with more memory.
-test: export GOGC ?= 300
-test: ## Run the unit and integration tests (needs only Go)
-	go test -vet=off -parallel $(PARALLEL) -timeout 30m ./...
+test test-all: export GOGC ?= 300
+test: ## Run the tests that need no node, and journeys through a cluster (needs only Go)
+	@go test -vet=off -parallel $(PARALLEL) -timeout 30m $(other-packages)
+	@echo 'Passed: the tests of $(words $(other-packages)) packages, with journeys through a cluster.' \
+		'make test-all adds raft groups, deliveries, routes and commands.'
+
+test-all: test ## Run make test, then all tests that start nodes (needs only Go)
+	@go test -vet=off -parallel $(PARALLEL) -timeout 30m $(raft-nodes) $(whole-nodes)
+	@echo 'Passed: all tests that need only Go.'
 
 # clustertest has only simulations of package cluster, which make race-all runs.
-race: ## Run the short tests of concurrent packages with the race detector (needs a C compiler)
-	$(RACE) -short $(filter-out %/clustertest,$(concurrent))
+race: ## Run the journeys and the short tests of concurrent packages with the race detector (needs a C compiler)
+	$(RACE) -short $(filter-out %/clustertest $(whole-nodes),$(concurrent))
 
 race-all: ## Run the long tests and those of the CLI with the race detector too (takes hours)
 	$(RACE) -timeout 3h $(sort $(concurrent) $(shell go list ./cmd/edgerelay/internal/...))
@@ -78,7 +97,7 @@ reference: ## Generate the manual's pages of commands and settings, the sample c
 	go generate ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay/internal/program
 
 offered: ## Record the routes, flags, metrics, Go names and stored formats of a release, which later releases must keep
-	$(TEST) ./cmd/edgerelay/internal/program ./relay/internal/api ./relay/server ./sdk \
+	$(TEST) ./cmd/edgerelay/internal/program ./relay/internal/api ./relay/server/nodetest ./sdk \
 		./relay/internal/state/metastate ./relay/internal/state/partitionstate -run Offered -add-release
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)
@@ -86,8 +105,8 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/install
 	testdata/plugins/build
 
-# In a parallel run with test, e2e waits for it, because both choose free ports.
-e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, receivers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
+# In a parallel run with tests, e2e waits for them, because both choose free ports.
+e2e: $(filter test test-all,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, receivers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
 	testdata/databases/install
 	testdata/receivers/install
 	testdata/schemathesis/install
@@ -98,7 +117,8 @@ e2e: $(filter test,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, recei
 	cluster/deploy/install
 	cluster/deploy/monitoring/install
 	$(call suite,e2e,E2E)
-	$(TEST) ./relay/internal/api ./relay/server -run 'List|Text|Stream|Dismiss|Preview|Reference|Concurrent|Login' -grown
+	$(TEST) ./relay/internal/api/routetest ./relay/server/nodetest -grown \
+		-run 'List|Text|Stream|Dismiss|Preview|Reference|Concurrent|Login'
 
 browser: ## Run the tests of the admin UI and the portal in Chromium (needs Node.js and apt)
 	testdata/browser/install
@@ -140,32 +160,33 @@ slow-seeds:
 	testdata/schemathesis/install
 	$(TEST) ./cluster/clustertest -run Simulation -sim.time 2m
 	$(TEST) ./relay/internal/deliver -run Simulation -sim.time 1m -parallel 1
-	$(TEST) ./relay/server -run Simulation -sim.time 1m
+	$(TEST) ./relay/server/nodetest -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
 	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
 
 slow-grown:
-	$(TEST) ./relay/internal/api ./relay/server -grown
+	$(TEST) ./relay/internal/api/routetest ./relay/server/nodetest -grown
 
 # The packages that mostly simulate clusters take too long, so only make race-all has all their tests.
 simulating = $(shell go list ./cluster/clustertest ./relay/internal/deliver ./relay/internal/replica/...)
 
+slow-race: export GOGC ?= 300
 slow-race:
-	$(RACE) $(filter-out $(simulating),$(concurrent))
+	$(RACE) -timeout 1h $(filter-out %/cmd/edgerelay $(simulating),$(sort $(concurrent) $(whole-nodes)))
 	$(RACE) ./relay/internal/deliver -run 'TestLife|TestSimulation' -life.runs 1
 
 slow-browser: screenshots
 	npm --prefix testdata/browser run slow
 
-# The tests of which make test and make e2e run a smaller size.
+# The tests of which make test-all and make e2e run a smaller size.
 full-size:
 	testdata/databases/install
 	testdata/schemathesis/install
 	$(TEST) ./relay/internal/deliver -run 'TestLife|TestDay|TestOrderHoldsAfterRepartitioning' \
 		-life.runs 7 -life.hours 24 -repartition.pause 20ms
 	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
-	$(TEST) ./relay/server -run TestWeek -week.whole
+	$(TEST) ./relay/server/nodetest -run TestWeek -week.whole
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'ClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'OutboxSurvivesFaults|Schemathesis' -outbox.rounds 6 -schemathesis.full
 

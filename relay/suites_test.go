@@ -16,25 +16,37 @@ var suites = map[string][]string{
 	"slow": {"Load", "Receivers", "Upgrade", "Interop", "Kubernetes"},
 }
 
-func TestEveryTaggedTestBelongsToASuite(t *testing.T) {
-	constraint := regexp.MustCompile(`(?m)^//go:build .*\b(e2e|slow)\b`)
-	function := regexp.MustCompile(`(?m)^func Test(\w+)\(\w+ \*testing\.T\)`)
-	found := 0
+var suiteTag = regexp.MustCompile(`(?m)^//go:build .*\b(e2e|slow)\b`)
 
+// testFiles returns the contents of all test files of the repository by their paths.
+func testFiles(t *testing.T) map[string][]byte {
+	t.Helper()
+	files := map[string][]byte{}
 	err := filepath.WalkDir("..", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
 		case d.IsDir() && slices.Contains([]string{"testdata", "node_modules", ".venv", ".git", "bin"}, d.Name()):
 			return fs.SkipDir
-		case !strings.HasSuffix(name, "_test.go"):
-			return nil
+		case strings.HasSuffix(name, "_test.go"):
+			files[name], err = os.ReadFile(name)
 		}
+		return err
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d test files: %v", len(files), err)
+	}
+	return files
+}
 
-		source, err := os.ReadFile(name)
-		tag := constraint.FindSubmatch(source)
+func TestEveryTaggedTestBelongsToASuite(t *testing.T) {
+	function := regexp.MustCompile(`(?m)^func Test(\w+)\(\w+ \*testing\.T\)`)
+	found := 0
+
+	for name, source := range testFiles(t) {
+		tag := suiteTag.FindSubmatch(source)
 		if tag == nil {
-			return err
+			continue
 		}
 
 		allowed := suites[string(tag[1])]
@@ -44,10 +56,9 @@ func TestEveryTaggedTestBelongsToASuite(t *testing.T) {
 				t.Errorf("%s: no target runs Test%s; name it TestX_%[2]s, where X is one of %v", name, test[1], allowed)
 			}
 		}
-		return nil
-	})
-	if err != nil || found == 0 {
-		t.Fatalf("found %d tagged tests: %v", found, err)
+	}
+	if found == 0 {
+		t.Fatal("no test has a tag")
 	}
 }
 
@@ -115,4 +126,20 @@ func testSources(t *testing.T, dir string) (all []byte) {
 		all = append(all, source...)
 	}
 	return all
+}
+
+// Each package that starts whole nodes takes seconds to link, and make test must stay short.
+func TestOnlyFewPackagesStartWholeNodes(t *testing.T) {
+	allowed := []string{
+		api + "/routetest", server + "/nodetest", program, program + "/internal/commandtest", // make test-all
+		server + "/journeytest", program + "/internal/source", // make test; the readers' loop needs a node's answers
+	}
+	starts := regexp.MustCompile(`servertest\.(Start|Grow)\w*\(`)
+
+	for name, source := range testFiles(t) {
+		dir := strings.TrimPrefix(filepath.ToSlash(filepath.Dir(name)), "../")
+		if starts.Match(source) && !suiteTag.Match(source) && !slices.Contains(allowed, dir) {
+			t.Errorf("%s starts a node; move the test to one of %v", name, allowed)
+		}
+	}
 }

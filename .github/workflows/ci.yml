@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [lint, test, browser, race, e2e] # as in .ci/run
+        target: [lint, test-all, browser, race, e2e] # as in .ci/run
     runs-on: ubuntu-latest
     container:
       image: buildpack-deps:bookworm
@@ -33,7 +33,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make build test
+      - run: make build test-all
 
   image:
     runs-on: ubuntu-latest

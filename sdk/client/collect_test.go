@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// The tests with a node are in relay/internal/api/collect_node_test.go.
+// The tests with a node are in relay/internal/api/routetest/collect_test.go.
 
 type respond = func(*http.Request) (*http.Response, error)
 

@@ -13,7 +13,6 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/server"
 )
 
@@ -73,7 +72,6 @@ func (n *Node) Restart(flags ...string) *Node {
 }
 
 func newNode(t testing.TB, dir string, disk *vfs.MemFS, flags []string) *Node {
-	longtest.Skip(t)
 	flags = append([]string{"--data-dir", dir, "--http-addr", "127.0.0.1:0", "--cluster-addr", FreeAddress(),
 		"--log-format", "json", "--log-level", "debug"}, flags...)
 	return &Node{Dir: dir, t: t, host: newHost(), disk: disk, flags: flags}

@@ -69,9 +69,10 @@ func Run(t *testing.T, test func(t *testing.T)) {
 // RunAlone does the same as Run for a test that changes the process, such as its environment.
 func RunAlone(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
-	now := time.Now()
+	// Events expire by whole hours, so every run starts at the same minute. It is not ahead of the real clock.
+	start := time.Now().Truncate(time.Hour).Add(-40 * time.Minute)
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(now))                   // virtual time begins in the year 2000
+		<-time.After(time.Until(start))                 // virtual time begins in the year 2000
 		t.Cleanup(func() { <-time.After(time.Minute) }) // fasthttp's idle workers end after some time
 		test(t)
 	})

@@ -22,6 +22,8 @@ import (
 // Terminal is the output of a command. In the one that Execute gives to a command, control characters are escaped.
 type Terminal struct {
 	Out, Err io.Writer
+	// Answers replaces the person at the terminal, and answers one question. Only tests set it.
+	Answers io.Reader
 	suggester
 }
 

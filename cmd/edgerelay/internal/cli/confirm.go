@@ -84,13 +84,17 @@ func RepeatIfOvertaken(readAndChange func() error) error {
 // Asker returns a function that asks the user a question and reports whether the answer is yes. It returns nil if
 // nobody is at the terminal, or if the output is JSON.
 func (s *Session) Asker(ctx context.Context) func(question string) bool {
-	if s.JSON || !IsTerminal(os.Stdin) || !IsTerminal(s.Err) {
+	answers := s.Answers
+	if answers == nil && IsTerminal(os.Stdin) && IsTerminal(s.Err) {
+		answers = os.Stdin
+	}
+	if s.JSON || answers == nil {
 		return nil
 	}
 
 	return func(question string) bool {
 		answer := make(chan bool, 1)
-		go func() { answer <- Confirm(os.Stdin, s.Err, question) }()
+		go func() { answer <- Confirm(answers, s.Err, question) }()
 
 		select {
 		case yes := <-answer:

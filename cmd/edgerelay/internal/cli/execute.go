@@ -31,7 +31,12 @@ func Execute(
 	locate func(error) error,
 ) error {
 	out := &escaper{to: t.Out}
-	t = &Terminal{Out: out, Err: &escaper{to: t.Err}, suggester: suggester{commands: sync.OnceValue(allCommands)}}
+	t = &Terminal{
+		Out:       out,
+		Err:       &escaper{to: t.Err},
+		Answers:   t.Answers,
+		suggester: suggester{commands: sync.OnceValue(allCommands)},
+	}
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),

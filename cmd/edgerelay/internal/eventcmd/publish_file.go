@@ -19,7 +19,7 @@ import (
 
 // Publishing stops early if too many events fail, for example because every event in the file has the same mistake.
 const (
-	maxFailuresInARow = 20
+	MaxFailuresInARow = 20
 	maxFailures       = 1000
 	maxFailedText     = 64 << 20 // bytes of failed events kept for -o json
 )
@@ -49,7 +49,7 @@ type failedLine struct {
 func (p *published) events() int { return p.Accepted + p.Duplicates + p.Failed }
 
 func (p *published) tooManyFailures() bool {
-	return p.inARow >= maxFailuresInARow || p.Failed >= maxFailures || p.failedText >= maxFailedText
+	return p.inARow >= MaxFailuresInARow || p.Failed >= maxFailures || p.failedText >= maxFailedText
 }
 
 func (p *published) count(l client.Line) {
@@ -74,7 +74,12 @@ func (p *published) fail(line int, id string, e *client.Error, text string) {
 	p.inARow++
 	p.byProxy = strings.HasPrefix(e.Code, "http_")
 	p.failedText += len(text)
-	shape, _ := json.Marshal(map[string]string{"code": e.Code, "message": e.Message, "field": e.Field})
+
+	fields := map[string]string{"code": e.Code, "message": e.Message, "field": e.Field}
+	if e.Reason != "" {
+		fields["reason"] = e.Reason
+	}
+	shape, _ := json.Marshal(fields)
 	p.Failures = append(p.Failures, failedLine{line, id, shape, text})
 }
 

@@ -4,11 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
-
-	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 type emptyPage struct{ Next string }
@@ -40,12 +39,14 @@ func readList[P page[outpostTenant]](s *Source) error {
 
 func TestAListEndsWhenACursorComesBack(t *testing.T) {
 	next, requests := map[string]string{"": "a", "a": "b", "b": "a"}, 0
-	server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if requests++; requests > 10 {
 			clear(next)
 		}
 		fmt.Fprintf(w, `{"next":%q}`, next[r.URL.Query().Get("cursor")])
 	}))
+	defer server.Close()
+
 	_, err := readPages[int, emptyPage](t.Context(), NewSource(server.URL, ""), "/list", url.Values{}, "cursor")
 	if err == nil || !strings.Contains(err.Error(), "same page") {
 		t.Errorf("got %v", err)

@@ -1,10 +1,15 @@
 package program
 
-import "github.com/alecthomas/kong"
+import (
+	"github.com/alecthomas/kong"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+)
 
 var (
 	FindCommand = findCommand
 	MainNames   = mainNames
+	OnlyCommand = cli.OnlyCommand[commands]
 )
 
 // CompleteFlags returns the candidates for a flag of a command.

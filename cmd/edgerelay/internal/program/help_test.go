@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/alecthomas/kong"
@@ -24,9 +25,19 @@ func withSubcommands(command *kong.Node) []*kong.Node {
 	return all
 }
 
+// helps has the results of helpOf by arguments, because several tests read the help of every command.
+var helps sync.Map
+
 func helpOf(t *testing.T, command *kong.Node, flag string) string {
 	t.Helper()
-	return clitest.Local(t, append(cli.CommandPath(command), flag)...).Want(t, 0).Out
+	args := append(cli.CommandPath(command), flag)
+	if help, ok := helps.Load(strings.Join(args, " ")); ok {
+		return help.(string)
+	}
+
+	help := clitest.Local(t, args...).Want(t, 0).Out
+	helps.Store(strings.Join(args, " "), help)
+	return help
 }
 
 var flagRow = regexp.MustCompile(`(?m)^  (?:-\w, |    )?--(?:\[no-\])?([\w-]+)`)
@@ -136,7 +147,7 @@ func TestExamplesParse(t *testing.T) {
 				args[i] = strings.Trim(args[i], "'")
 			}
 
-			if _, err := mustParser(t, kong.Bind(&cli.Terminal{})).Parse(args); err != nil {
+			if _, err := mustParser(t, kong.Bind(&cli.Terminal{}), program.OnlyCommand(args)).Parse(args); err != nil {
 				t.Errorf("%s: %v", example[0], err)
 			}
 		}

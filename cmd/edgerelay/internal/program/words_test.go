@@ -142,3 +142,16 @@ func TestVariablesWithDifferentTenantsAreRefused(t *testing.T) {
 
 	clitest.Local(t, "webhooks", "list").Want(t, 2, `EDGERELAY_TENANT is "a", but EDGERELAY_STORE is "b"`)
 }
+
+// Every command that replaces a route exists.
+func TestCommandsOfRoutes(t *testing.T) {
+	parser, err := program.NewParser()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range cli.RouteCommands {
+		if node, _ := program.FindCommand(parser.Model.Node, strings.Fields(r.Command)); !node.Leaf() {
+			t.Errorf("%s is not a command", r.Command)
+		}
+	}
+}

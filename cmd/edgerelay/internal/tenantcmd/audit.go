@@ -31,13 +31,13 @@ func (au *Audit) Run(ctx context.Context, s *cli.Session) error {
 	return cli.PrintList(s, entries, au.Limit, answer, columns, func(a *client.AuditEntry) []string {
 		return []string{
 			cli.LocalTime(a.At), a.Action, cli.OrDash(a.Target), cli.OrDash(a.TargetName), cli.OrDash(a.Store),
-			cli.StripControl(a.Actor), cli.OrDash(a.ActorName), cli.StripControl(changes(a.Changes)),
+			cli.StripControl(a.Actor), cli.OrDash(a.ActorName), cli.StripControl(Changes(a.Changes)),
 		}
 	})
 }
 
-// changes returns the changed fields in one line.
-func changes(all []client.Change) string {
+// Changes returns the changed fields in one line.
+func Changes(all []client.Change) string {
 	texts := make([]string, len(all))
 	for i, c := range all {
 		texts[i] = c.Field

@@ -3,6 +3,7 @@ package clitest
 
 import (
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,8 +36,20 @@ func Main(m *testing.M) int {
 // Run runs a command against the node at the URL server. Its requests are checked against the API description.
 func Run(t testing.TB, server string, args ...string) Result {
 	t.Helper()
+	return run(t, server, nil, args)
+}
+
+// RunAnswering does the same as Run at a terminal, where a person types the answer to a question.
+func RunAnswering(t testing.TB, server, answer string, args ...string) Result {
+	t.Helper()
+	return run(t, server, strings.NewReader(answer), args)
+}
+
+func run(t testing.TB, server string, answers io.Reader, args []string) Result {
+	t.Helper()
 	var out, errs strings.Builder
-	code := Execute(t.Context(), servertest.Checked(t, server), &cli.Terminal{Out: &out, Err: &errs}, args...)
+	terminal := &cli.Terminal{Out: &out, Err: &errs, Answers: answers}
+	code := Execute(t.Context(), servertest.Checked(t, server), terminal, args...)
 	return Result{Code: code, Out: out.String(), Err: errs.String()}
 }
 

@@ -1,0 +1,91 @@
+package commandtest_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+const requestProbe = "../../../../testdata/plugins/request_probe.wasm"
+
+func TestFileAndVersionShowTheSameRequest(t *testing.T) {
+	t.Parallel()
+	n := servertest.Start(t)
+	n.Pushed(t, "request_probe", "request_probe")
+	steps := func(steps string) []string {
+		return []string{"--plugin-config", `{"do":"request","code":1,"steps":[` + steps + `]}`}
+	}
+	w := n.Subscribe(t, "http://127.0.0.1:1/in?k=1", `,"method":"PATCH",
+		"plugins":[{"name":"request_probe@1","config":{"do":"request","steps":[["path_set","/a?b"]]}}]`)
+	for want, args := range map[string][]string{
+		"request  PUT https://receiver.example/webhook/a%20b?v=2\ntype     text/xml\noutput, raw, 12 bytes\n<a>\n\tü</a>\n\n": steps(
+			`["method_set","put"],["path_set","a b?v=2"],["output_raw","text/xml","<a>~0a~09ü</a>~0a"]`),
+		"raw, 0 bytes\n":                                 steps(`["output_raw","text/plain",""]`),
+		"raw, 2 bytes\n00000000  ff 00 ":                 steps(`["output_raw","image/png","~ff~00"]`),
+		"raw, 5 bytes\n\\u001b[2J\\u000d\n":              steps(`["output_raw","text/plain","~1b[2J~0d"]`),
+		"type     application/json\noutput\n\"a\"\n":     steps(`["output","~22a~22"]`),
+		"type     text/json\n":                           {"--plugin-config", `{"do":"header","name":"content-type","value":"text/json"}`},
+		"request  PATCH http://127.0.0.1:1/in/a?k=1&b\n": {"--webhook", w.ID},
+	} {
+		var runs [2]client.DryRun
+		for i, plugin := range []string{requestProbe, "request_probe"} {
+			command := append([]string{"plugins", "test", plugin}, args...)
+			clitest.Run(t, n.URL, command...).Want(t, 0, want)
+			clitest.Run(t, n.URL, append(command, "-o", "json")...).Want(t, 0).JSON(t, &runs[i])
+		}
+		file, version := runs[0], runs[1]
+		if file.OutputType != version.OutputType || file.OutputBase64 != version.OutputBase64 ||
+			file.Decision == "output" && file.Request.BodyBase64+file.Request.Body != version.Request.BodyBase64+version.Request.Body {
+			t.Errorf("%v: the file gives %+v, the version %+v", args, file.Request, version.Request)
+		}
+	}
+}
+
+func TestDroppedEventShowsNoRequest(t *testing.T) {
+	s := clitest.Run(t, clitest.NoNode, "plugins", "test", requestProbe, "--plugin-config", `{"do":"return","code":2}`).Want(t, 0, "drop")
+	if strings.Contains(s.Out, "receiver.example") {
+		t.Error(s.Out)
+	}
+}
+
+func TestCasesOfRequests(t *testing.T) {
+	check := func(cases string) clitest.Result {
+		return clitest.RunWithInput(t, clitest.NoNode, cases, "plugins", "test", requestProbe, "--cases", "-")
+	}
+	t.Run("the conformance kit passes", func(t *testing.T) {
+		clitest.Run(t, clitest.NoNode, "plugins", "test", requestProbe, "--cases", "../../../../plugins/tck/request_cases.json").Want(t, 0, "ok ")
+	})
+	t.Run("differences are named", func(t *testing.T) {
+		check(`[{"config":{"do":"request","code":1,"steps":[["output_raw","text/xml","<a/>"]]},
+			"expect":{"method":"PUT","output":"<a/>","raw":"<b/>"}}]`).
+			Want(t, 1, `method is "", expected "PUT"`, "expect it in raw or raw_base64", `raw is "<a/>", expected "<b/>"`)
+	})
+	t.Run("the attempt's time is not the event's", func(t *testing.T) {
+		check(`[{"config":{"do":"attempt"},"expect":{"output":{"returned":1737023400000}}}]`).Want(t, 1, `output is {"returned":`)
+	})
+	t.Run("a wrong time is refused", func(t *testing.T) {
+		check(`[{"attempt_at":"2025-01-16","expect":{"decision":"drop"}}]`).Want(t, 1, "attempt_at must be a time")
+	})
+}
+
+func TestWebhookFlagWorksWithNodesThatLackWebhookID(t *testing.T) {
+	const id = "5b0c3c3e-0a44-4d43-9d43-6a3a0a5e3a11"
+	node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case r.Method == "GET":
+			io.WriteString(w, `{"success":true,"data":{"id":"`+id+`","plugins":[{"name":"old"}]}}`)
+		case bytes.Contains(body, []byte("webhook_id")):
+			w.WriteHeader(400)
+			io.WriteString(w, `{"success":false,"error":{"code":"invalid","field":"webhook_id","message":"unknown field"}}`)
+		default:
+			io.WriteString(w, `{"success":true,"data":{"name":"old","version":1,"decision":"unchanged"}}`)
+		}
+	}))
+	clitest.Run(t, node.URL, "plugins", "test", "old", "--webhook", id).Want(t, 0, "old@1  unchanged")
+}

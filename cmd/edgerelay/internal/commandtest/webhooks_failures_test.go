@@ -1,0 +1,42 @@
+package commandtest_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+func TestFailuresOfAllWebhooks(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.ReceiveOnceRepaired(t)
+		n.Subscribe(t, rc.URL, `,"max_retries":1`)
+		n.Subscribe(t, servertest.Respond(t, 500, ""), `,"max_retries":1`)
+		off := n.Subscribe(t, rc.URL, `,"max_retries":1`)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order":4711}}`)
+		run := func(args ...string) clitest.Result {
+			return clitest.Run(t, n.URL, append([]string{"webhooks"}, args...)...)
+		}
+		servertest.Eventually(t, "the failures", func() bool { return strings.Count(run("failures").Want(t, 0).Out, "fail_") == 3 })
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+off.ID, `{"name":"Old shop","is_active":false}`)
+		out := run("failures", "--status", "failed").Want(t, 0, "WEBHOOK", "Old shop", " failed ", `{"order":4711}`).Out
+		if strings.Contains(out, " dead ") {
+			t.Errorf("the table has the API's word:\n%s", out)
+		}
+		run("failures", "--causes", "-o", "json").Want(t, 0, `"webhook_count":3`)
+
+		// A script whose variable is empty replays nothing, with or without quotes.
+		run("replay", "--all").Want(t, 2, "--all-webhooks")
+		run("replay", "", "--all").Want(t, 2, "is empty")
+		run("replay", off.ID, "--all", "--all-webhooks").Want(t, 2, "either")
+
+		rc.Repaired.Store(true)
+		const leftOut = "left out 1 delivery to a webhook that is off: Old shop"
+		run("replay", "--all-webhooks", "--since", "12h", "--dry-run").Want(t, 0, "2 deliveries would be replayed", leftOut)
+		const results = "1 delivered, 1 failed, 0 waiting"
+		run("replay", "--all-webhooks", "--since", "12h", "--wait").Want(t, 0, results, leftOut)
+		clitest.Run(t, n.URL, "jobs", "list").Want(t, 0, results)
+	})
+}

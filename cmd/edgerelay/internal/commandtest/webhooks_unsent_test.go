@@ -1,0 +1,30 @@
+package commandtest_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+func TestResendWithABrokenFilterLeadsToTheFirstUnsentEvent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		id := n.Subscribe(t, servertest.Respond(t, 200, ""), `,"filter":"data.sum > 1"`).ID
+		for _, event := range []string{"earlier", "later"} {
+			n.Must(t, 202, "POST", "/api/events", `{"id":"`+event+`","event":"order.created","data":{}}`)
+			<-time.After(2 * time.Second)
+		}
+
+		s := clitest.Run(t, n.URL, "webhooks", "unsent", id, "--resend")
+		s.Want(t, 0, "resent 0", "2 events have failed")
+		_, command, _ := strings.Cut(s.Err, "began, run edgerelay ")
+
+		s = clitest.Run(t, n.URL, strings.Fields(command)...).Want(t, 0, "earlier")
+		if strings.Contains(s.Out, "later") {
+			t.Errorf("%s lists other events:\n%s", command, s.Out)
+		}
+	})
+}

@@ -1,3 +1,0 @@
-package tenantcmd
-
-var Changes = changes

@@ -1,0 +1,82 @@
+package routetest_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
+)
+
+const askFirst = "Edgerelay-Ask-First: true"
+
+func TestOldEventsForAnOrderedWebhookAreAnnounced(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.Receive(t, func(*http.Request) int { return 422 })
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"max_retries":1`).ID
+		publishWithKey(t, n, "old")
+		waitForStatus(t, n, "old", "dead")
+		n.Subscribe(t, rc.URL, `,"ordered":true`) // without failures, it causes no warning
+
+		var failures []client.Failure
+		n.Must(t, 200, "GET", path+"/replay", "").Into(t, &failures)
+		requests := 1
+
+		for _, ordered := range []bool{false, true} {
+			n.Must(t, 200, "PATCH", path, fmt.Sprintf(`{"ordered":%t}`, ordered))
+			for _, c := range []struct{ path, body string }{
+				{path + "/replay", `{"all":true}`},
+				{path + "/replay", `{"failure_id":"` + failures[0].ID + `"}`},
+				{"/api/failures/replay", `{"all":true}`},
+				{path + "/resend", `{"event_id":"old"}`},
+				{path + "/resend", `{"since":1,"missing":true}`},
+			} {
+				if ordered {
+					n.Must(t, 428, "POST", c.path, c.body, askFirst)
+				}
+				if r := n.Must(t, 200, "POST", c.path, c.body); strings.Contains(r.Raw, "out_of_order") != ordered {
+					t.Errorf("ordered is %t, %v: %s", ordered, c, r.Raw)
+				}
+				requests++
+				<-time.After(3 * time.Second)
+			}
+
+			r := n.Must(t, 200, "POST", path+"/replay", `{"all":true,"dry_run":true}`, askFirst)
+			if strings.Contains(r.Raw, "out_of_order") != ordered {
+				t.Errorf("ordered is %t, dry run: %s", ordered, r.Raw)
+			}
+		}
+
+		n.Must(t, 428, "POST", path+"/unsent/resend", "{}", askFirst)
+		if got := rc.Wait(t, requests); len(got) != requests {
+			t.Errorf("%d requests, want %d", len(got), requests)
+		}
+	})
+}
+
+func TestMovedCredentialsAreAnnouncedAndAudited(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const moved = `{"url":"https://b.example/?key=s3cret"}`
+		n := servertest.Start(t)
+		w := n.Subscribe(t, "https://a.example/", `,"auth":{"type":"basic","username":"a","password":"s3cret"}`)
+		path := "/api/webhooks/" + w.ID
+
+		n.Must(t, 200, "PATCH", path, `{"url":"https://a.example/other"}`, askFirst)
+		n.Must(t, 400, "PATCH", path, moved, "Edgerelay-Ask-First: yes")
+		n.Must(t, 428, "PATCH", path, moved, askFirst)
+		preview := n.Must(t, 200, "POST", path+"/preview", moved).Raw
+		change := n.Must(t, 200, "PATCH", path, moved).Raw
+		if !strings.Contains(preview, "credentials_moved") || !strings.Contains(change, "credentials_moved") {
+			t.Errorf("the preview: %s\nthe change: %s", preview, change)
+		}
+
+		audit := n.Must(t, 200, "GET", "/api/audit", "").Raw
+		if strings.Count(audit, "auth to https://b.example") != 1 || strings.Contains(audit, "s3cret") {
+			t.Error(audit)
+		}
+	})
+}

@@ -1,0 +1,178 @@
+package nodetest_test
+
+import (
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/server/servertest"
+)
+
+const asOperator = "Authorization: Bearer " + servertest.AdminKey
+
+type attention struct {
+	relay.Attention
+	Needed bool
+}
+
+func attentionOf(t *testing.T, n *servertest.Node, headers ...string) attention {
+	t.Helper()
+	var stats struct{ Attention attention }
+	n.Must(t, 200, "GET", "/api/stats?window=1h", "", headers...).Into(t, &stats)
+	return stats.Attention
+}
+
+// wantAttention checks the figures after the nodes have had time to count them.
+func wantAttention(t *testing.T, n *servertest.Node, want relay.Attention, headers ...string) {
+	t.Helper()
+	<-time.After(6 * time.Second)
+	if got := attentionOf(t, n, headers...); got.Attention != want || got.Needed != (want != relay.Attention{}) {
+		t.Fatalf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestEventsThatAFilterFailedOnCountUntilTheyAreSent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.Receive(t, servertest.OK)
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"filter":"data.total > 100"`).ID
+		for _, total := range []string{`150`, `70`, `"150.00"`, `"160.00"`, `"5.00"`, `"free"`} {
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"total":`+total+`}}`)
+		}
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 4})
+
+		n.Must(t, 200, "PATCH", path, `{"filter":"double(data.total) > 50.0"}`)
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 3})
+		n = n.Restart()
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 3})
+		if !strings.Contains(n.Metrics(t), `edgerelay_attention{figure="unsent_events"} 3`) {
+			t.Error("the metrics disagree")
+		}
+
+		for range 2 {
+			n.Must(t, 200, "POST", path+"/unsent/resend", "")
+			wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+		}
+		if got := len(rc.Wait(t, 3)); got != 3 {
+			t.Errorf("%d events have arrived", got)
+		}
+
+		n.Must(t, 200, "DELETE", path+"/unsent", "")
+		n.Must(t, 200, "PATCH", path, `{"name":"renamed"}`)
+		wantAttention(t, n, relay.Attention{})
+	})
+}
+
+func TestOnlyDropsByAFailingPluginAreUnsent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "probe", "probe")
+		rc := servertest.Receive(t, servertest.OK)
+		const returns = `,"plugins":[{"name":"probe","on_error":"drop","config":{"do":"return","reason":"no","code":`
+		n.Subscribe(t, rc.URL, returns+`2}}]`)
+		broken := "/api/webhooks/" + n.Subscribe(t, rc.URL, returns+`3}}]`).ID
+		n.PublishOrder(t)
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+
+		n.Must(t, 200, "PATCH", broken, `{"plugins":[]}`)
+		n = n.Restart()
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+
+		n.Must(t, 200, "POST", broken+"/unsent/resend", "")
+		rc.Wait(t, 1)
+		wantAttention(t, n, relay.Attention{})
+	})
+}
+
+func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartCluster(t, 3)
+		n := c.Node(0)
+		rc := servertest.Receive(t, servertest.OK)
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"is_active":false`).ID
+		<-time.After(time.Second)
+		n.PublishOrder(t)
+		wantAttention(t, n, relay.Attention{})
+		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
+
+		n.Must(t, 202, "POST", "/api/events/batch", `[{"event":"a.b","data":{}},{"event":"order.created"}]`)
+		n.AddShop(t).At(c.Node(1).API).Send(t, 401, "{}", servertest.ShopifyHeaders("wrong", "orders/create", "1", "{}")...)
+		c.Node(1).Must(t, 400, "POST", "/api/events", "{")
+		want := relay.Attention{Webhooks: 1, Unsent: 1, Refused: 4}
+		wantAttention(t, c.Node(2), want)
+
+		n.Kill()
+		c.Restart(0)
+		wantAttention(t, c.Node(0), want)
+
+		c.Node(2).Must(t, 200, "DELETE", "/api/refused-events", "")
+		c.Node(2).Must(t, 200, "POST", path+"/unsent/resend", "")
+		rc.Wait(t, 1)
+		wantAttention(t, c.Node(1), relay.Attention{})
+	})
+}
+
+func TestOnlyOperatorsSeeStrangersAndNotForLong(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, mine, theirs := servertest.StartWithTenants(t)
+		var reader servertest.Key
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","store":"default"}`, asOperator).
+			Into(t, &reader)
+
+		n.Must(t, 401, "POST", "/api/events?tenant=mine", servertest.Order, "Authorization: Bearer erk_guess")
+		n.Must(t, 403, "POST", "/api/events?tenant=mine", servertest.Order, theirs)
+		n.Must(t, 200, "DELETE", "/api/refused-events", "", mine)
+		wantConcerns(t, n, "", mine)
+		wantConcerns(t, n, "", reader.Header())
+		wantConcerns(t, n, "notice refused_events", asOperator)
+
+		<-time.After(15 * time.Minute)
+		wantConcerns(t, n, "", asOperator)
+		wantAttention(t, n, relay.Attention{Refused: 1}, theirs)
+	})
+}
+
+func TestBacklogThatCannotArriveInTimeIsLateAtOnce(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		url := servertest.Respond(t, 200, "")
+		n.Subscribe(t, url, `,"paused":true`)
+		n.Subscribe(t, url, `,"rate_limit":{"per_second":0.001}`)
+		n.Subscribe(t, url, `,"rate_limit":{"per_second":1}`)
+
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(20, func(int) string { return "" }))
+		wantAttention(t, n, relay.Attention{Webhooks: 2, Late: 2})
+	})
+}
+
+func TestWebhooksWithFewAttemptsRaiseFailingOnce(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		alerts := servertest.Receive(t, servertest.OK)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Alerts","url":"`+alerts.URL+`","events":["webhook.*"]}`)
+
+		var status atomic.Int32
+		status.Store(503)
+		rc := servertest.Receive(t, func(*http.Request) int { return int(status.Load()) })
+		n.Subscribe(t, rc.URL, `,"retry":{"preset":"1d"}`)
+
+		provider := servertest.Respond(t, 400, `{"error":"invalid_grant"}`)
+		n.Subscribe(t, rc.URL, `,"auth":{"type":"oauth2","grant":"refresh_token","token_url":"`+provider+
+			`","client_id":"c","client_secret":"s3cret","refresh_token":"revoked"}`)
+
+		n.PublishOrder(t)
+		<-time.After(10 * time.Minute)
+		status.Store(200)
+		n.PublishOrder(t)
+
+		got := alerts.Wait(t, 3)
+		for i, want := range []string{"needs a new login", "deliveries are waiting", "webhook.recovered"} {
+			if !strings.Contains(string(got[i].Body), want) {
+				t.Errorf("alert %d is %s, want %q", i, got[i].Body, want)
+			}
+		}
+	})
+}
