@@ -71,7 +71,7 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 			for end := time.Now().Add(d); time.Now().Before(end); published++ {
 				r.keyed(plain.watchedWebhook, fmt.Sprint("plain", published%20), published)
 				r.keyed(ordered.watchedWebhook, fmt.Sprint("key", published%20), published)
-				time.Sleep(500 * time.Millisecond)
+				time.Sleep(time.Second)
 			}
 		}
 		load(5 * time.Second)

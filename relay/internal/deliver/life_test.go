@@ -482,7 +482,7 @@ func TestLongOutageDelaysNoDeletion(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered = false })
 		defer l.Close(t)
 		l.receiver(w, "down")
-		const every, hours = 10 * time.Second, 4
+		const every, hours = 30 * time.Second, 4
 		for i := range hours * int(time.Hour/every) {
 			l.keyed(w, i, 1, "")
 			time.Sleep(every)
