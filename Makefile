@@ -42,9 +42,7 @@ other-packages = $(filter-out $(whole-nodes) $(raft-nodes),$(call with-tests,./.
 # -cpu 1: if two timers of a synctest bubble fire in parallel, the race detector itself crashes (golang/go#78156). It
 # finds races by missing synchronization, so it doesn't need goroutines to run in parallel.
 # atexit_sleep_ms: by default, each process waits for a second before it ends.
-# checkptr: -race also checks each use of an unsafe pointer, which we need only for our own packages.
-RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd \
-	-gcflags='all=-d=checkptr=0 -dwarf=false' $(own-gcflags)
+RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(TEST) -race -cpu 1 -tags pebblegozstd -gcflags=all=-dwarf=false
 # The packages of a node and of the readers that use package sync, or whose tests do, and all that work with raft.
 uses-sync = {{range .$(1)}}{{if eq . "sync" "sync/atomic"}}{{$$.ImportPath}} {{end}}{{end}}
 concurrent = $(sort $(shell go list -f '$(foreach list,Imports TestImports XTestImports,$(call uses-sync,$(list)))' \
