@@ -16,8 +16,7 @@ VULNDB ?= https://vuln.go.dev
 export CGO_ENABLED = 0
 # With the same flags, builds and tests share their compiled packages, also between clones.
 # Both drop the data for debuggers when they link, so the compiler need not write it.
-own-gcflags = -gcflags=github.com/omnisales/edgerelay/...=-dwarf=false
-shared-flags = -trimpath $(own-gcflags)
+shared-flags = -trimpath -gcflags=github.com/omnisales/edgerelay/...=-dwarf=false
 export GOFLAGS := $(filter-out $(shared-flags),$(shell go env GOFLAGS)) $(shared-flags)
 BUILDFLAGS = -ldflags='-s -w'
 OUT = bin/edgerelay

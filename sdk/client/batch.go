@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -18,6 +19,9 @@ const (
 
 // limitGrowth is the factor by which each response raises a lowered size limit, because its cause may be a crash.
 const limitGrowth = 1.03
+
+// reasonBatchTooCostly means that earlier events of a request have used up its time for schemas.
+const reasonBatchTooCostly = "batch_too_costly"
 
 // Result is the result of one event of a batch.
 type Result struct {
@@ -42,9 +46,9 @@ func (e *BatchError) Error() string {
 func (e *BatchError) Unwrap() error { return e.First }
 
 // PublishBatch publishes events in requests of up to 1 MiB, one after the other. It returns one result per event,
-// in the same order, also if it returns an error, which is a *BatchError. Events that an overloaded node rejected are
-// sent again. They are then accepted after later events, even if those have the same ordering key. If no node responds
-// or the key is rejected, the remaining events are not sent. A request that is too large for a proxy is split.
+// in the same order, also if it returns an error, which is a *BatchError. Events that a node had no time or room for
+// are sent again. They are then accepted after later events, even if those have the same ordering key. If no node
+// responds or the key is rejected, the remaining events are not sent. A request that is too large for a proxy is split.
 func (c *Client) PublishBatch(ctx context.Context, events []NewEvent) ([]Result, error) {
 	results := make([]Result, 0, len(events))
 	b := batch{client: c, limit: maxBatchBytes, done: func(r Result) { results = append(results, r) }}
@@ -183,7 +187,8 @@ func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Resu
 		if err == nil {
 			b.limit = min(int(float64(b.limit)*limitGrowth), maxBatchBytes)
 			left = b.record(left, answers, results)
-			if len(left) > 0 && !r.again(ctx, results[left[0]].Err, maxRetryAfter) {
+			i := slices.IndexFunc(left, func(i int) bool { return mayPassLater(results[i].Err.Code) })
+			if i >= 0 && !r.again(ctx, results[left[i]].Err, maxRetryAfter) {
 				return
 			}
 			continue
@@ -224,10 +229,15 @@ func (b *batch) record(named []int, answers []batchAnswer, results []Result) (ag
 	for n, i := range named {
 		answers[n].into(&results[i])
 		e, it := results[i].Err, &b.items[i]
-		if e != nil && e.Code == CodeOverloaded {
+		if e == nil {
+			continue
+		}
+		if e.Code == CodeOverloaded {
 			it.refusals++
 		}
-		if e != nil && mayPassLater(e.Code) && !b.client.tooBusy(it.refusals) {
+
+		needsSmallerBatch := n > 0 && e.Reason == reasonBatchTooCostly
+		if needsSmallerBatch || mayPassLater(e.Code) && !b.client.tooBusy(it.refusals) {
 			again = append(again, i)
 		}
 	}

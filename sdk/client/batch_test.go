@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -91,6 +92,22 @@ func TestBatchRetriesRejectedEvents(t *testing.T) {
 			t.Errorf("b got %+v", results[1])
 		}
 	})
+}
+
+func TestEventsOfACostlyBatchAreSentAgainWithoutUsingUpRetries(t *testing.T) {
+	const refusal = `,{"error":{"code":"invalid","reason":"batch_too_costly","message":"m"}}`
+	requests := 0
+	acceptFirst := func(r *http.Request) (*http.Response, error) {
+		requests++
+		body, _ := io.ReadAll(r.Body)
+		rest := strings.Repeat(refusal, strings.Count(string(body), "\n")-1)
+		return answer(202, `{"success":true,"data":[{"matched":1}`+rest+`]}`)(r)
+	}
+
+	events := slices.Repeat([]NewEvent{{Event: "order.created", Data: struct{}{}}}, 10)
+	if _, err := batchClient(t, acceptFirst).PublishBatch(t.Context(), events); err != nil || requests != len(events) {
+		t.Errorf("%d requests, error %v", requests, err)
+	}
 }
 
 // If a whole batch is rejected permanently, each of its events gets the error.

@@ -99,6 +99,16 @@ class PublishTest(NodeTest):
         self.assertEqual(getattr(caught.exception.results[2], "reason", None), "r")
         self.assertIn("3 of 6 events were not accepted, the first: id_conflict", str(caught.exception))
 
+    def test_events_of_a_costly_batch_are_sent_again_without_using_up_retries(self) -> None:
+        refusal = {"error": {"code": "invalid", "reason": "batch_too_costly", "message": "m"}}
+
+        def accept_first(sent: Sent) -> Reply:
+            first, *rest = sent.body.splitlines()
+            return answer([{"id": json.loads(first)["id"]}, *len(rest) * [refusal]], 202)
+
+        receipts = self.node.client(accept_first, retries=0).publish_batch(event(id) for id in "abc")
+        self.assertEqual([r["id"] for r in receipts], ["a", "b", "c"])
+
     def test_only_events_in_an_outage_get_more_than_four_retries(self) -> None:
         batches = Batches()
         with self.assertRaisesRegex(BatchError, "1 of 2 .* overloaded"):

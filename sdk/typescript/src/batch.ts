@@ -88,12 +88,13 @@ export class Batch {
       }
 
       this.#limit = Math.min(this.#limit * limitGrowth, maxBytes);
-      left = left.filter(item => {
+      left = left.filter((item, i) => {
         if (!(item.result instanceof EdgerelayError)) return false;
+        if (i > 0 && item.result.reason === 'batch_too_costly') return true; // it needs a smaller batch, and no pause
         if (item.result.code === 'overloaded') item.refusals = (item.refusals ?? 0) + 1;
         return item.result.temporary && !tooBusy(this.#servers, item.refusals ?? 0);
       });
-      const errors = left.map(item => item.result as EdgerelayError);
+      const errors = left.map(item => item.result as EdgerelayError).filter(error => error.temporary);
       if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
     };
 
@@ -106,6 +107,7 @@ export class Batch {
       return;
     }
     if (mustSplit()) await this.#settleHalves(tries, left);
+    else if (left.length > 0) await this.#settle(tries, left);
   }
 
   async #settleHalves(tries: Tries, items: Item[]): Promise<void> {

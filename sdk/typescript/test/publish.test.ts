@@ -79,6 +79,19 @@ test('events that a busy node refused are sent again, and the results keep their
   );
 });
 
+test('events of a costly batch are sent again without using up retries', async t => {
+  const refusal = {error: {code: 'invalid', reason: 'batch_too_costly', message: 'm'}};
+  const acceptFirst = ({body}: Sent) => {
+    const lines = body.trimEnd().split('\n');
+    const data = lines.map((line, i) => (i === 0 ? {id: JSON.parse(line).id} : refusal));
+    return Response.json({success: true, data}, {status: 202});
+  };
+  const {client} = scripted(t, [acceptFirst], {retries: 0});
+
+  const receipts = await client.publishBatch([event('a'), event('b'), event('c')]);
+  assert.equal(receipts.map(r => r.id).join(''), 'abc');
+});
+
 test('a large batch is split by number and by size', async t => {
   for (const [events, bytes, sizes] of [
     [2_500, 10, [1_000, 1_000, 500]],

@@ -109,12 +109,12 @@ class Batch:
                 continue
 
             self._limit = min(int(self._limit * _LIMIT_GROWTH), MAX_BYTES)
-            left = [item for item in left if isinstance(item.result, EdgerelayError) and item.result.temporary]
+            left = [it for i, it in enumerate(left) if _may_pass_later(it) or (i > 0 and _needs_smaller_batch(it))]
             if self._retries is None:
                 left = [item for item in left if item.refusals <= RETRIES]
-            if left:
+            if first := next(filter(_may_pass_later, left), None):
                 try:
-                    yield tries.failed(cast("EdgerelayError", left[0].result))
+                    yield tries.failed(cast("EdgerelayError", first.result))
                 except EdgerelayError:
                     return
 
@@ -153,6 +153,14 @@ class Batch:
                     refusal["code"], refusal["message"], reason=refusal.get("reason"), field=refusal.get("field"), id=id
                 )
                 item.refusals += refusal["code"] == "overloaded"
+
+
+def _may_pass_later(item: _Item) -> bool:
+    return isinstance(item.result, EdgerelayError) and item.result.temporary
+
+
+def _needs_smaller_batch(item: _Item) -> bool:
+    return isinstance(item.result, EdgerelayError) and item.result.reason == "batch_too_costly"
 
 
 def _size(items: list[_Item]) -> int:
