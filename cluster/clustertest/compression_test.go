@@ -71,6 +71,11 @@ func (c *Cluster) commitAtN1(entry []byte) {
 // missEntries makes a node need a snapshot that has the entries.
 func (c *Cluster) missEntries(node string, entries ...[]byte) {
 	c.Crash(node, 100)
+
+	// A request for the node waits in the leader's transport until the node is back. It must not have the entries.
+	c.Propose(0, 3)
+	<-time.After(5 * time.Second)
+
 	for _, entry := range entries {
 		c.commitAtN1(entry)
 	}
