@@ -18,7 +18,7 @@ type AttemptError struct {
 	Detail string
 	// QuotesRule is true if Detail may have parts of a rule, which customers must not see.
 	QuotesRule bool
-	// Quote is the text of a plugin, a mail server or an item's result. It may have event data. nil: there is none.
+	// Quote is the text of a plugin, a filter, a mail server or an item's result. It may have event data. nil: none.
 	Quote *string
 	// Advice says how to start the nodes so that they allow the attempt. Only their operator can follow it.
 	Advice string
@@ -33,6 +33,7 @@ const (
 	AttemptSMTP   AttemptCode = "smtp"   // the mail server has refused the mail
 	AttemptRule   AttemptCode = "rule"   // a rule has refused the response, or has given the delivery up
 	AttemptPlugin AttemptCode = "plugin" // nothing was sent
+	AttemptFilter AttemptCode = "filter" // nothing was sent
 	AttemptToken  AttemptCode = "token"  // there is no access token
 
 	AttemptTimeout            AttemptCode = "timeout"
@@ -61,7 +62,7 @@ func (e AttemptError) HasKnownCode() bool {
 		return slices.Contains(ruleNames, e.Rule)
 	case AttemptPlugin, AttemptToken, AttemptTimeout, AttemptConnectionRefused, AttemptConnectionReset,
 		AttemptConnectionFailed, AttemptDNS, AttemptTLS, AttemptDestinationRefused, AttemptProtocol, AttemptProxy,
-		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired:
+		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptFilter:
 		return true
 	}
 	return false
@@ -107,6 +108,9 @@ func (e AttemptError) GaveUp() bool { return e.Rule == RuleGiveUp || e.Rule == R
 // InPlugin reports whether a plugin has failed, so that nothing was sent.
 func (e AttemptError) InPlugin() bool { return e.Code == AttemptPlugin }
 
+// AtSender reports whether a plugin or the filter has failed, so that nothing was sent.
+func (e AttemptError) AtSender() bool { return e.InPlugin() || e.Code == AttemptFilter }
+
 // ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
 func (e AttemptError) ByPolicy() bool {
 	forbidden := e.Reason == ProxyAnswered && e.Status == 403
@@ -132,10 +136,10 @@ func (e AttemptError) WithoutItemResult() AttemptError {
 	return e
 }
 
-// ForCustomer returns the error for the customer who owns the webhook: without the name and text of a plugin, without
+// ForCustomer returns the error for the customer who owns the webhook: without the text of a plugin or filter, without
 // parts of a rule, and without advice to the operator.
 func (e AttemptError) ForCustomer() AttemptError {
-	if e.InPlugin() || e.QuotesRule { // a code selects failures, but a part of an error would not
+	if e.AtSender() || e.QuotesRule { // a code selects failures, but a part of an error would not
 		return e.OnlyCode()
 	}
 

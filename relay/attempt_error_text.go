@@ -85,7 +85,7 @@ func (e AttemptError) beforeQuote() (separator string, ok bool) {
 	case AttemptRule:
 		return beforeItemResult, true
 	}
-	return "", e.Code == AttemptSMTP
+	return "", e.Code == AttemptSMTP || e.Code == AttemptFilter
 }
 
 // WithNote returns the error with a further detail at its end.

@@ -16,6 +16,7 @@ var failureTexts = map[AttemptCode]struct {
 	AttemptConnectionReset:    {"the receiver closed the connection", false},
 	AttemptDestinationRefused: {"the address is not allowed", true},
 	AttemptDNS:                {"the host name was not found", true},
+	AttemptFilter:             {"the filter failed", true},
 	AttemptGivenUp:            {"somebody stopped its retries", false},
 	AttemptExpired:            {"the retention ended before it was delivered", false},
 	AttemptInternal:           {"internal error", true},

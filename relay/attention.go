@@ -19,6 +19,8 @@ type Attention struct {
 	Silent    int   `json:"silent_flows"`
 	// Customers counts the customers' webhooks that have a problem of their own. They are in no other figure.
 	Customers int `json:"customer_webhooks"`
+	// Missed is a lower bound of the events that webhooks skip because they are off now. It raises no alarm.
+	Missed int `json:"-"`
 }
 
 // Add adds the figures of another webhook or tenant.
@@ -30,6 +32,7 @@ func (a *Attention) Add(o Attention) {
 	a.Late += o.Late
 	a.Silent += o.Silent
 	a.Customers += o.Customers
+	a.Missed += o.Missed
 	a.LateSince = earliest(a.LateSince, o.LateSince)
 }
 
@@ -37,9 +40,13 @@ func (a *Attention) Add(o Attention) {
 type Concern struct {
 	Attention // its part of the tenant's figures
 	ConcernKey
-	Severity     string
-	Count        int    // of events, deliveries or customers; 0: it has no size
-	Text, Remedy string // quote no event and no response
+	Severity Severity
+	Count    int // of events, deliveries or customers; 0: it has no size
+	// Text is one sentence, and Detail may add more. Remedy doesn't change while the concern lasts. None of them quotes
+	// an event or a response.
+	Text, Detail, Remedy string
+	Link                 string   // path of the admin UI's page with the events, the plugin or the setting concerned
+	Webhook              *Webhook // nil: it is not about one webhook
 	// Unowned is set for requests without a known tenant. They are shown with the default tenant, but may come from
 	// the publishers of any other.
 	Unowned bool
@@ -52,15 +59,8 @@ type ConcernKey struct {
 	Subject string // such as a webhook's id, an event type or the reason of refusals
 }
 
-// The severities of concerns.
-const (
-	ConcernProblem = "problem" // needs attention, and raises an alarm
-	ConcernWarning = "warning" // is probably not intended
-	ConcernNotice  = "notice"  // is ordinary, or somebody else's problem
-)
-
 // NeedsAttention reports whether the concern raises an alarm.
-func (c *Concern) NeedsAttention() bool { return c.Severity == ConcernProblem }
+func (c *Concern) NeedsAttention() bool { return c.Severity == SeverityProblem }
 
 // Stall is a webhook whose receiver gets nothing, with its failed attempts.
 type Stall struct {
@@ -68,30 +68,22 @@ type Stall struct {
 	Attempts Streak
 }
 
-// Unsent counts the events that a webhook should have got, but that have no waiting or failed delivery.
+// Unsent counts the events that a webhook has skipped while it was switched off.
 type Unsent struct {
-	FilterFailed int   `json:",omitempty"`
-	PluginFailed int   `json:",omitempty"` // with OnErrorDrop
-	SwitchedOff  int   `json:",omitempty"`
-	Since        int64 `json:",omitempty"` // when the first was accepted, unix ms
+	Count int   `json:"SwitchedOff,omitempty"`
+	Since int64 `json:",omitempty"` // when the first was accepted, unix ms
 }
-
-// Total returns the number of the events.
-func (u Unsent) Total() int { return u.FilterFailed + u.PluginFailed + u.SwitchedOff }
 
 // Plus returns the sum of two counts.
 func (u Unsent) Plus(o Unsent) Unsent {
-	u.FilterFailed += o.FilterFailed
-	u.PluginFailed += o.PluginFailed
-	u.SwitchedOff += o.SwitchedOff
-	u.Since = earliest(u.Since, o.Since)
-	return u
+	return Unsent{u.Count + o.Count, earliest(u.Since, o.Since)}
 }
 
 // Plus returns the sum of the counts of two partitions.
 func (d DeliveryCounts) Plus(o DeliveryCounts) DeliveryCounts {
 	d.Pending += o.Pending
 	d.Failed += o.Failed
+	d.FailedAtSender += o.FailedAtSender
 	d.Unsent = d.Unsent.Plus(o.Unsent)
 	d.LateSince = earliest(d.LateSince, o.LateSince)
 	return d

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
@@ -15,17 +16,19 @@ const TestEventPrefix = "evt_test_"
 // Event is an accepted event. It is immutable; Data may be shared.
 type Event struct {
 	// Sequence is the event's position in its partition's commit order, from 1.
-	Sequence     uint64
-	Store        uint32
-	ID           string // [A-Za-z0-9_-]{1,128}
-	Type         string // "order.created"
-	CreatedAt    int64  // unix seconds, as the publisher says
-	AcceptedAt   int64  // unix ms, by the partition's time
-	OrderingKey  string
-	Channels     []string
-	Customer     string   `json:",omitempty" since:"7"` // the event also goes to this customer's webhooks
-	Targets      []Target // ascending by Webhook
-	FilterErrors []uint32 `json:"Faulty"` // webhooks whose filter failed on the event; ascending
+	Sequence    uint64
+	Store       uint32
+	ID          string // [A-Za-z0-9_-]{1,128}
+	Type        string // "order.created"
+	CreatedAt   int64  // unix seconds, as the publisher says
+	AcceptedAt  int64  // unix ms, by the partition's time
+	OrderingKey string
+	Channels    []string
+	Customer    string   `json:",omitempty" since:"7"` // the event also goes to this customer's webhooks
+	Targets     []Target // ascending by Webhook
+	// FilterErrors has the webhooks whose filter failed on the event, ascending. Since command format 11 they are
+	// targets too, and each attempt runs their filter again.
+	FilterErrors []uint32 `json:"Faulty"`
 	ErasedAt     int64    // unix ms; 0: the data was not erased
 	Data         []byte   // canonical JSON object; nil if it was not loaded, or was erased or evicted
 	// Trace is the trace that the event belongs to, or nil. Receivers get it. It is not part of the event's digest.
@@ -46,6 +49,12 @@ type Target struct {
 func (e *Event) HasTarget(webhook uint32) bool {
 	_, ok := e.TargetIndex(webhook)
 	return ok
+}
+
+// FilterFailed reports whether a webhook is among FilterErrors.
+func (e *Event) FilterFailed(webhook uint32) bool {
+	_, found := slices.BinarySearch(e.FilterErrors, webhook)
+	return found
 }
 
 // TargetIndex returns a webhook's index in Targets, or the index at which it would be inserted.
@@ -71,6 +80,12 @@ func (e *Event) AppendBody(dst []byte) []byte {
 	dst = append(dst, `","data":`...)
 	dst = append(dst, e.Data...)
 	return append(dst, '}')
+}
+
+// DataOfBody returns the data in a result of AppendBody.
+func DataOfBody(body []byte) []byte {
+	_, rest, _ := bytes.Cut(body, []byte(`","data":`))
+	return bytes.TrimSuffix(rest, []byte("}"))
 }
 
 // Partition returns which of n partitions (0 to n-1) an event belongs to: by its ordering key, or else by its id. The

@@ -39,6 +39,8 @@ type ReplayJob struct {
 
 	// Delivered lets a resend select the events that the webhook has already got too.
 	Delivered bool `json:"delivered,omitempty" since:"9"`
+	// Waiting lets a resend select the waiting deliveries too. They become due at once, and are not queued again.
+	Waiting bool `json:"waiting,omitempty" since:"11,gateway"`
 	// Dismissed lets a replay select the dismissed failures instead of the open ones.
 	Dismissed bool `json:"dismissed,omitempty" since:"9"`
 	// Customer is set if a customer has started the job, which then leaves out the events that were kept from it.
@@ -100,6 +102,26 @@ type JobProgress struct {
 // Add adds the counts of another partition.
 func (p *JobProgress) Add(o JobProgress) {
 	p.Count, p.Done, p.Replayed = p.Count+o.Count, p.Done+o.Done, p.Replayed+o.Replayed
+}
+
+// ResendCounts counts the events of a resend by what has become of them so far.
+type ResendCounts struct {
+	Failed    int `json:"failed"`
+	Waiting   int `json:"waiting"`
+	Skipped   int `json:"skipped"`
+	Delivered int `json:"delivered"`
+}
+
+// Add adds the counts of another partition.
+func (c *ResendCounts) Add(o ResendCounts) {
+	*c = ResendCounts{c.Failed + o.Failed, c.Waiting + o.Waiting, c.Skipped + o.Skipped, c.Delivered + o.Delivered}
+}
+
+// JobCount is what a job would send.
+type JobCount struct {
+	Count    int
+	TimedOut bool         // there may be more
+	ByStatus ResendCounts `json:",omitzero"` // only of a resend
 }
 
 // Kinds of replay jobs.

@@ -11,6 +11,7 @@ type Streak struct {
 	StatusCode int    `json:",omitempty"`
 	Error      string `json:",omitempty"`
 	Dead       bool   `json:",omitempty"`
+	Retries    int    `json:",omitempty"` // how many of N were not the first attempt of their delivery
 	// Of a filter: the last event. Of a filter or a plugin: the webhook's version then.
 	EventID string `json:",omitempty"`
 	Version uint64 `json:",omitempty"`
@@ -23,18 +24,24 @@ func (s *Streak) Add(other Streak) {
 	case s.N == 0 || other.Version > s.Version:
 		*s = other
 	default:
-		n, first, dead := s.N+other.N, min(s.First, other.First), s.Dead || other.Dead
+		sum := *s
 		if other.Last >= s.Last {
-			*s = other
+			sum = other
 		}
-		s.N, s.First, s.Dead = n, first, dead
+
+		sum.N = s.N + other.N
+		sum.Retries = s.Retries + other.Retries
+		sum.First = min(s.First, other.First)
+		sum.Dead = s.Dead || other.Dead
+		*s = sum
 	}
 }
 
-// Lasts reports whether the streak shows a fault. One error is enough if nothing has worked before.
+// Lasts reports whether the streak shows a fault. One error is enough if nothing has worked before. Otherwise retries
+// don't count, because a few bad events fail every time.
 func (s Streak) Lasts(workedBefore bool) bool {
 	if workedBefore {
-		return s.N >= LastingStreak
+		return s.N-s.Retries >= LastingStreak
 	}
 	return s.N > 0
 }

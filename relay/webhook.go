@@ -203,7 +203,9 @@ func (w *Webhook) Status() (status, reason string) {
 // replayed.
 type DeliveryCounts struct {
 	Pending, Failed int
-	Unsent          Unsent `json:",omitzero"`
+	// FailedAtSender is the part of Failed with AttemptError.AtSender. Only a customer's webhook has it.
+	FailedAtSender int    `json:",omitempty"`
+	Unsent         Unsent `json:",omitzero"`
 	// LateSince is when the event of the oldest pending delivery was accepted (unix ms), if that is over LateAfter ago.
 	LateSince int64 `json:",omitempty"`
 }
@@ -214,6 +216,7 @@ type DeliveryHealth struct {
 	Since          int64 // of the first failure in a row, unix ms; 0 from nodes of older releases
 	NextAt         int64 // of the next attempt, unix ms; only with breaker_open or Asked
 	Asked          bool  `json:",omitempty"` // the receiver has asked to wait until NextAt; Status may be ""
+	OnlyRetries    bool  `json:",omitempty"` // with breaker_open: new events are still attempted
 }
 
 // Timeout returns the timeout of one attempt.

@@ -11,14 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// The severities of findings.
-const (
-	OK       = "ok"
-	Notice   = "notice"   // advice: doctor warns, and the overview leaves it out
-	Problem  = "problem"  // needs attention: doctor warns
-	Critical = "critical" // doctor fails
-)
-
 // MaxBackupAge suits daily backups. The alert EdgerelayBackupOld has the same limit.
 const MaxBackupAge = 26 * time.Hour
 
@@ -27,18 +19,18 @@ const RecoverAdvice = "start the missing nodes. If their disks are lost, see edg
 
 type findings []client.ClusterFinding
 
-func (f *findings) add(check, severity, message, remedy string) {
-	*f = append(*f, client.ClusterFinding{Check: check, Severity: severity, Message: message, Remedy: remedy})
+func (f *findings) add(check string, severity relay.Severity, message, remedy string) {
+	*f = append(*f, client.ClusterFinding{Check: check, Severity: string(severity), Message: message, Remedy: remedy})
 }
 
 // Findings returns the results of all checks.
 func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	var f findings
 	if c.MetaLeader == "" {
-		f.add("cluster", Critical, "no metadata leader, so nothing is accepted", RecoverAdvice)
+		f.add("cluster", relay.SeverityCritical, "no metadata leader, so nothing is accepted", RecoverAdvice)
 	}
 	if c.PausedSince != nil {
-		f.add("deliveries", Notice, "all deliveries have been paused since "+timeText(*c.PausedSince),
+		f.add("deliveries", relay.SeverityNotice, "all deliveries have been paused since "+timeText(*c.PausedSince),
 			"To resume them, run edgerelay cluster resume")
 	}
 	f.deletedFailures(c.DeletedFailures)
@@ -49,7 +41,7 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	f.settings(c.Nodes)
 	f.versions(c.Nodes)
 	if len(c.Nodes) == 2 {
-		f.add("cluster", Problem, "with two nodes, the cluster stops when one of them fails", "add a third")
+		f.add("cluster", relay.SeverityProblem, "with two nodes, the cluster stops when one of them fails", "add a third")
 	}
 
 	for i := range c.Partitions {
@@ -68,12 +60,12 @@ func (f *findings) backup(c *client.Cluster, now time.Time) {
 	switch at := c.LastBackupAt; {
 	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
 	case at == nil:
-		f.add("backup", Notice, "no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
+		f.add("backup", relay.SeverityNotice, "no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
 	case now.Sub(*at) > MaxBackupAge:
-		f.add("backup", Notice, fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
+		f.add("backup", relay.SeverityNotice, fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
 			"check the timer or CronJob that makes backups")
 	default:
-		f.add("backup", OK, "the last good backup is from "+timeText(*at), "")
+		f.add("backup", relay.SeverityOK, "the last good backup is from "+timeText(*at), "")
 	}
 }
 
@@ -97,6 +89,6 @@ func (f *findings) deletedFailures(deleted []client.DeletedFailures) {
 		why := whyDeleted[d.Reason]
 		message := fmt.Sprintf("%d failed or skipped %s deleted from %s to %s without being resent: %s",
 			d.Count, subject, timeText(d.Since), timeText(d.Until), why.text)
-		f.add("retention", Notice, message, why.remedy)
+		f.add("retention", relay.SeverityNotice, message, why.remedy)
 	}
 }

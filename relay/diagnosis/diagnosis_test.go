@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -58,7 +59,7 @@ func TestEachFaultHasOneFindingWithARemedy(t *testing.T) {
 
 		got := ""
 		for _, f := range diagnosis.Findings(c, now) {
-			if f.Severity == diagnosis.OK {
+			if f.Severity == string(relay.SeverityOK) {
 				continue
 			}
 			got += f.Severity + "/" + f.Check + "/" + f.Node

@@ -25,7 +25,7 @@ func nodeFindings(c *client.Cluster, n *client.Node, now time.Time) (f findings)
 	}
 
 	if n.WithoutJoin && len(c.Nodes) > 1 {
-		f.add(n.ID, Notice, "was started without --join",
+		f.add(n.ID, relay.SeverityNotice, "was started without --join",
 			"add it with the addresses of the other nodes, so that it finds them after the loss of its disk")
 	}
 	f.certificates(n, now)
@@ -39,16 +39,16 @@ func nodeFindings(c *client.Cluster, n *client.Node, now time.Time) (f findings)
 func (f *findings) clock(c *client.Cluster, n *client.Node) {
 	check := "clock of " + n.ID
 	if off := ClockSkew(n); off != "" {
-		f.add(check, Critical, "is "+off+" the other nodes",
+		f.add(check, relay.SeverityCritical, "is "+off+" the other nodes",
 			"synchronize it with NTP. Until then other nodes take over its partitions")
 	}
 
 	switch {
 	case n.Clock == "disputed" && c.MetaLeader != "": // without a majority, nodes can't compare their clocks
-		f.add(check, Critical, "no majority of the nodes has the same time",
+		f.add(check, relay.SeverityCritical, "no majority of the nodes has the same time",
 			"synchronize their clocks with NTP. Until then nothing is deleted by age")
 	case n.Clock == "unconfirmed":
-		f.add(check, Notice, "has jumped, so data is kept longer",
+		f.add(check, relay.SeverityNotice, "has jumped, so data is kept longer",
 			"If its time is correct now, run edgerelay cluster confirm-clock")
 	}
 }
@@ -76,19 +76,19 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 
 	switch {
 	case n.Status == "unreachable" && isCertificateError(n.ConnectionError):
-		f.add(n.ID, Critical, "has no connection because of a certificate: "+n.ConnectionError, "")
+		f.add(n.ID, relay.SeverityCritical, "has no connection because of a certificate: "+n.ConnectionError, "")
 	case n.Status == "unreachable":
-		f.add(n.ID, Critical, "does not respond at "+n.Address, downAdvice(c, n.ID))
+		f.add(n.ID, relay.SeverityCritical, "does not respond at "+n.Address, downAdvice(c, n.ID))
 	case n.DiskShort:
-		f.add(n.ID, Critical, "has only "+free+" of free disk space and will soon reject events",
+		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
 	case n.Status != "ready":
-		f.add(n.ID, Critical, "is not ready", n.APIAddress+"/readyz says why")
+		f.add(n.ID, relay.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")
 	case len(cutOff) > 0:
-		f.add(n.ID, Critical, "cannot reach "+strings.Join(cutOff, ", "),
+		f.add(n.ID, relay.SeverityCritical, "cannot reach "+strings.Join(cutOff, ", "),
 			"check the network between them and --advertise-addr")
 	case len(n.Problems) == 0:
-		f.add(n.ID, OK, "ready, edgerelay "+n.Version+", "+free+" free", "")
+		f.add(n.ID, relay.SeverityOK, "ready, edgerelay "+n.Version+", "+free+" free", "")
 	}
 }
 
@@ -123,12 +123,12 @@ func OfProblem(node string, p client.NodeProblem) client.ClusterFinding {
 	}
 
 	// A detour loses nothing, and a tenant can cause it.
-	severity := Critical
+	severity := relay.SeverityCritical
 	switch relay.NodeProblemKind(p.Kind) {
 	case relay.ProblemDrained, relay.ProblemDetour, relay.ProblemUnchecked, relay.ProblemShortRetention:
-		severity = Problem
+		severity = relay.SeverityProblem
 	}
-	return client.ClusterFinding{Check: node, Severity: severity, Message: message, Remedy: p.Advice}
+	return client.ClusterFinding{Check: node, Severity: string(severity), Message: message, Remedy: p.Advice}
 }
 
 // MakesUnfit reports whether a problem keeps a node from leading although no operator has asked for that.
@@ -140,17 +140,17 @@ func (f *findings) certificates(n *client.Node, now time.Time) {
 	for _, c := range n.Certificates {
 		check := "certificate " + c.Name + " of " + n.ID
 		if at := c.ExpiresAt.UTC().Format(time.DateOnly); !now.Before(c.ExpiresAt) {
-			f.add(check, Critical, "expired on "+at+", so new connections fail", "replace its files")
+			f.add(check, relay.SeverityCritical, "expired on "+at+", so new connections fail", "replace its files")
 		} else if !now.Before(c.RenewBy) {
-			f.add(check, Problem, "expires on "+at, "replace its files")
+			f.add(check, relay.SeverityProblem, "expires on "+at, "replace its files")
 		}
 		if c.Error != "" {
-			f.add(check, Critical, "has new files that cannot be used: "+c.Error, "Correct them before the node restarts")
+			f.add(check, relay.SeverityCritical, "has new files that cannot be used: "+c.Error, "Correct them before the node restarts")
 		}
 	}
 
 	if len(n.Distrusts) > 0 {
-		f.add("certificates", Critical, n.ID+" would reject the certificate of "+strings.Join(n.Distrusts, ", "),
+		f.add("certificates", relay.SeverityCritical, n.ID+" would reject the certificate of "+strings.Join(n.Distrusts, ", "),
 			"add its CA to the file of --cluster-ca")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -14,18 +15,18 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 
 	switch {
 	case p.MajorityLost != nil:
-		f.add(check, Critical, "has lost its majority", LostAdvice(c, p.MajorityLost))
+		f.add(check, relay.SeverityCritical, "has lost its majority", LostAdvice(c, p.MajorityLost))
 	case p.Leader == "" && p.State == "coming" && len(down) == 0: // it takes no events yet
-		f.add(check, Notice, "is new and has no leader yet", "if this lasts, check the network between "+replicas)
+		f.add(check, relay.SeverityNotice, "is new and has no leader yet", "if this lasts, check the network between "+replicas)
 	case p.Leader == "" && len(down) == 0:
-		f.add(check, Critical, "has no leader, although its nodes run", "check the network between "+replicas)
+		f.add(check, relay.SeverityCritical, "has no leader, although its nodes run", "check the network between "+replicas)
 	case p.Leader == "":
-		f.add(check, Critical, "has no leader", "start "+strings.Join(down, ", "))
+		f.add(check, relay.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
 	case p.Moving:
-		f.add(check, Notice, "is being copied to one of "+replicas,
+		f.add(check, relay.SeverityNotice, "is being copied to one of "+replicas,
 			"do not replace another node's disk until this has finished")
 	case len(p.Replicas) < min(c.Replicas, len(c.Nodes)):
-		f.add(check, Notice, fmt.Sprintf("has only %d of %d replicas", len(p.Replicas), c.Replicas),
+		f.add(check, relay.SeverityNotice, fmt.Sprintf("has only %d of %d replicas", len(p.Replicas), c.Replicas),
 			"start the nodes that are down, or add others")
 	}
 }

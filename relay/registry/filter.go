@@ -52,6 +52,21 @@ func (r *Registry) ApplyFilters(targets []relay.Target, eventType string, data [
 	return left, failed, cost
 }
 
+// FiltersOut reports whether the current filter of a webhook returns false for an event, and not true or an error.
+func (r *Registry) FiltersOut(webhook uint32, eventType string, data []byte) bool {
+	passed, failed, _ := r.ApplyFilters([]relay.Target{{Webhook: webhook}}, eventType, data)
+	return len(passed)+len(failed) == 0
+}
+
+// PassesFilter runs the current filter of one webhook. Without a filter, every event passes.
+func (r *Registry) PassesFilter(webhook uint32, e *filter.Event) (bool, error) {
+	filters := r.filtersOf([]relay.Target{{Webhook: webhook}})
+	if filters == nil {
+		return true, nil
+	}
+	return filters[0].passes(e)
+}
+
 // HasFilter reports whether one of the targets has a filter.
 func (r *Registry) HasFilter(targets []relay.Target) bool { return r.filtersOf(targets) != nil }
 

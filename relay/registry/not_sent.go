@@ -48,7 +48,7 @@ func (r *Registry) Explain(e *relay.Event) *Explainer { return &Explainer{regist
 func (x *Explainer) WhyNotSent(w *relay.Webhook) (Reason, relay.Subscription) {
 	e := x.event
 	near := subscriptionsNear(w, e.AcceptedAt)
-	if _, failed := slices.BinarySearch(e.FilterErrors, w.Ordinal); failed {
+	if e.FilterFailed(w.Ordinal) {
 		return FilterFailed, near[0]
 	}
 	// Two reasons leave no record: a system event loses the targets that have too many pending deliveries, and a type

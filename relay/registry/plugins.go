@@ -141,6 +141,16 @@ func (r *Registry) Revision(ordinal uint32) uint32 {
 	return r.revision
 }
 
+// ChainChangedAt returns when the list of a webhook's plugins was last edited, in unix ms, or 0.
+func (r *Registry) ChainChangedAt(ordinal uint32) int64 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if h := r.chains.get(ordinal); h != nil && len(h.Chains) > 0 {
+		return h.Chains[len(h.Chains)-1].At
+	}
+	return 0
+}
+
 // ReplayRevision returns the revision for a replay that starts now. 0 means that of the event.
 func (r *Registry) ReplayRevision(ordinal uint32, asAccepted bool) uint32 {
 	if !asAccepted {

@@ -45,6 +45,7 @@ const followsNewest = math.MaxUint32
 // tenantData has the webhooks and plugins of one tenant.
 type tenantData struct {
 	ordinals []uint32           // of its webhooks, ascending
+	off      []uint32           // of its own that somebody has switched off, ascending
 	stopped  []uint32           // of those that the gateway has stopped, ascending
 	plugins  map[string]*plugin // by name
 
@@ -132,6 +133,9 @@ func (r *Registry) add(w *relay.Webhook) {
 	s.updateUsers(w, insertSorted)
 	s.addCertificates(w)
 	s.ordinals = insertSorted(s.ordinals, w.Ordinal)
+	if w.HeldBy() == relay.WaitSwitchedOff && w.Customer == "" {
+		s.off = insertSorted(s.off, w.Ordinal)
+	}
 	if w.Stopped() {
 		s.stopped = insertSorted(s.stopped, w.Ordinal)
 	}
@@ -150,6 +154,7 @@ func (r *Registry) remove(ordinal uint32) {
 	delete(r.filters, ordinal)
 	s := r.tenants[w.Store]
 	s.ordinals = removeSorted(s.ordinals, ordinal)
+	s.off = removeSorted(s.off, ordinal)
 	s.stopped = removeSorted(s.stopped, ordinal)
 	s.updateUsers(w, removeSorted)
 	delete(s.certificates, ordinal)
@@ -297,6 +302,16 @@ func (r *Registry) Stopped(tenant uint32) []uint32 {
 	defer r.mu.RUnlock()
 	if s := r.tenants[tenant]; s != nil {
 		return slices.Clone(s.stopped)
+	}
+	return nil
+}
+
+// SwitchedOff returns the tenant's own webhooks that somebody has switched off, ascending.
+func (r *Registry) SwitchedOff(tenant uint32) []uint32 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if s := r.tenants[tenant]; s != nil {
+		return slices.Clone(s.off)
 	}
 	return nil
 }

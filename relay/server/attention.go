@@ -11,14 +11,33 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
+
+// newJudge connects the judge of what needs attention to the parts that it asks.
+func (n *Node) newJudge(context.Context) error {
+	meta := n.replicas.Metadata
+	n.judge = &attention.Judge{
+		Partitions: n.replicas.Events,
+		Queries:    n.replicas.Events,
+		Receivers:  n.replicas.Health,
+		Cluster:    n.replicas.Cluster,
+		Refused:    n.replicas.Outages.Refused,
+		Flows:      n.replicas.Flows,
+		Inbound:    attention.Inbound{Endpoints: meta.Inbound, Requests: meta.InboundRequests, Types: n.types},
+		Registry:   n.webhooks,
+		KeyStore:   n.keys,
+		Now:        n.clock.Now,
+	}
+	return nil
+}
 
 // announceAttention starts to publish system events about what needs attention, and to count it for the metrics.
 func (n *Node) announceAttention(context.Context) error {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var running sync.WaitGroup
-	running.Go(func() { n.replicas.Outages.Announce(ctx, n.api.Problems()) })
+	running.Go(func() { n.replicas.Outages.Announce(ctx, n.judge) })
 	running.Go(func() { n.refreshConcerns(ctx) })
 
 	n.onStop(func() {
@@ -49,7 +68,7 @@ func (n *Node) refreshConcerns(ctx context.Context) {
 func (n *Node) isAlone() bool { return len(n.replicas.Metadata.OtherNodes()) == 0 }
 
 func (n *Node) findConcerns(tenant uint32) []relay.Concern {
-	concerns, _, err := n.api.Problems().Concerns(tenant)
+	concerns, _, err := n.judge.Concerns(tenant)
 	if err != nil {
 		n.log.Warn("failed to read all that needs attention", "error", err)
 	}
@@ -72,7 +91,7 @@ var (
 		"What needs attention, as in GET /api/stats. Every node reports the whole cluster.", "figure")
 	descAlarm = desc("attention_alarm",
 		"1 for each problem of GET /api/attention, and each power of ten that its size has reached.",
-		"store", "kind", "subject", "size", "remedy")
+		"store", "kind", "subject", "size", "remedy", "webhook", "link")
 )
 
 // collectAttention sends the figures and alarms of a tenant, or of all tenants if only is nil.
@@ -85,7 +104,7 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 	var sum relay.Attention
 	var alarms []relay.Concern
 	for _, c := range n.knownConcerns(tenant) {
-		if only != nil && (c.Tenant != tenant || !n.api.Problems().Visible(&c, false)) {
+		if only != nil && (c.Tenant != tenant || !n.judge.Visible(&c, false)) {
 			continue
 		}
 
@@ -103,6 +122,7 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 	send(float64(sum.Webhooks), "webhooks")
 	send(float64(sum.Silent), "silent_flows")
 	send(float64(sum.Customers), "customer_webhooks")
+	send(float64(sum.Missed), "missed_while_off")
 	n.collectAlarms(ch, alarms)
 }
 
@@ -111,16 +131,20 @@ const maxSubjects = 500
 
 // collectAlarms keeps the series of the smaller sizes, so that a problem that shrinks starts no new alert.
 func (n *Node) collectAlarms(ch chan<- prometheus.Metric, alarms []relay.Concern) {
-	type labels struct{ tenant, kind, subject, remedy string }
+	type labels struct{ tenant, kind, subject, remedy, webhook, link string }
 	sizes := map[labels]int{}
 	subjects := map[labels]int{}
 
 	slices.SortFunc(alarms, func(a, b relay.Concern) int { return strings.Compare(a.Subject, b.Subject) })
 	for _, c := range alarms {
-		l := labels{n.keys.TenantName(c.Tenant), c.Kind, "others", c.Remedy}
+		l := labels{tenant: n.keys.TenantName(c.Tenant), kind: c.Kind, subject: "others", remedy: c.Remedy}
 		subjects[l]++
 		if subjects[l] <= maxSubjects {
 			l.subject = c.Subject
+			l.link = attention.LinkIn(l.tenant, &c)
+			if c.Webhook != nil {
+				l.webhook = c.Webhook.Name
+			}
 		}
 		sizes[l] += max(1, c.Count)
 	}
@@ -128,7 +152,7 @@ func (n *Node) collectAlarms(ch chan<- prometheus.Metric, alarms []relay.Concern
 	send := newSender(ch, prometheus.GaugeValue, descAlarm)
 	for l, size := range sizes {
 		for reached := 1; reached <= size; reached *= 10 {
-			send(1, l.tenant, l.kind, l.subject, strconv.Itoa(reached), l.remedy)
+			send(1, l.tenant, l.kind, l.subject, strconv.Itoa(reached), l.remedy, l.webhook, l.link)
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
@@ -96,6 +97,7 @@ type Node struct {
 	tracer   tracer // nil without a collector
 	engine   *deliver.Engine
 	streams  *stream.Hub
+	judge    *attention.Judge
 	api      *api.Server
 
 	concerns atomic.Pointer[[]relay.Concern] // refreshConcerns writes it, and the metrics read it
@@ -128,6 +130,7 @@ func Start(ctx context.Context, config Config, machine Machine) (*Node, error) {
 		n.watchStrangers,
 		n.watchDamage,
 		n.serveAbsence,
+		n.newJudge,
 		n.serveAPI,
 		n.serveInbound,
 		n.announceAttention,

@@ -49,6 +49,8 @@ type Concern struct {
 	Kind      string `json:"kind"`     // such as receiver_down, late or silence
 	Severity  string `json:"severity"` // problem, warning or notice; only a problem needs attention
 	Message   string `json:"message"`
+	Detail    string `json:"detail"` // further sentences, or ""
+	Link      string `json:"link"`   // path of the page in the admin UI, or ""
 	Remedy    string `json:"remedy"`
 	Command   string `json:"command"` // a sentence that ends with a command line
 	WebhookID string `json:"webhook_id"`

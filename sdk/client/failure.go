@@ -156,9 +156,19 @@ type Replayed struct {
 	JobID    string `json:"job_id"` // set if the rest continues in the background; see GetJob
 	Count    int    `json:"count"`  // with DryRun: the number of failures or events
 	AtLeast  bool   `json:"at_least"`
+	// ByStatus divides the Count of a resend. It is nil for a replay, and from nodes before 0.6.0.
+	ByStatus *ResendCounts `json:"by_status"`
 
 	Job     *Job      `json:"job"` // also if it has ended; nil if none was started
 	LeftOut []LeftOut `json:"left_out"`
+}
+
+// ResendCounts counts the events of a resend by what has become of them so far.
+type ResendCounts struct {
+	Failed    int `json:"failed"`
+	Waiting   int `json:"waiting"`
+	Skipped   int `json:"skipped"`
+	Delivered int `json:"delivered"`
 }
 
 // Replay sends failures from the dead-letter queue again. If the only id is not in the queue, it returns an error. If
@@ -234,6 +244,9 @@ type ResendRequest struct {
 	// WhileSwitchedOff limits Missing to the events that the webhook missed because it was switched off. Since is
 	// optional then.
 	WhileSwitchedOff bool `json:"while_switched_off,omitzero"`
+	// Waiting, with a range, also attempts the waiting deliveries now. With the role manage, it moves all waiting
+	// deliveries of the webhook to its current plugins.
+	Waiting bool `json:"waiting,omitzero"`
 }
 
 // Resend delivers events again. By default the webhook's current settings decide how. If the delivery of a single event

@@ -17,6 +17,7 @@ type Job struct {
 	Status    string `json:"status"`     // running finished cancelled
 	Delivered bool   `json:"delivered"`  // a resend includes the events that the webhook already got
 	Dismissed bool   `json:"dismissed"`  // a replay selects dismissed failures
+	Waiting   bool   `json:"waiting"`    // a resend includes waiting deliveries, which count in Done but not in Replayed
 	Count     *int   `json:"count"`      // number of deliveries at the start; nil until they are counted
 	Done      int    `json:"done"`       // how many of them the job has processed
 	Replayed  int    `json:"replayed"`   // how many of them it has sent again

@@ -71,7 +71,7 @@ test('the portal offers a customer its skipped events', async ({page, node, rece
   await node.waitForAttempts(hook, 1);
 });
 
-test('the offer for a customer leaves out what an earlier filter withheld', async ({
+test('resending the failures of a customer leaves out what an earlier filter withheld', async ({
   page,
   node,
   receiver,
@@ -79,15 +79,16 @@ test('the offer for a customer leaves out what an earlier filter withheld', asyn
   const hook = await node.addWebhook({url: receiver.url, customer: 'green', filter: 'data.total > 100'});
   for (const total of ['150.00', 5])
     await node.must(202, 'POST', '/api/events', {event: 'order.created', customer: 'green', data: {total}});
+  await node.waitForFailures(hook, 1);
   await node.must(200, 'PATCH', '/api/webhooks/' + hook, {filter: null});
 
-  await page.goto('/webhooks/' + hook);
-  await page.getByRole('region', {name: 'Events to resend'}).getByRole('button', {name: 'Resend …'}).click();
+  await page.goto(`/webhooks/${hook}/failures`);
+  await page.getByRole('button', {name: 'Resend all 1'}).click();
   await confirmResend(page, '1 event');
-  await node.waitForAttempts(hook, 1);
+  await node.waitForAttempts(hook, 2);
 });
 
-test('the overview is green only when refused and unsent events are settled', async ({
+test('the overview is green only when refused and failed events are settled', async ({
   page,
   node,
   receiver,
@@ -99,9 +100,9 @@ test('the overview is green only when refused and unsent events are settled', as
 
   await page.goto('/webhooks/overview');
   const refused = page.getByRole('region', {name: 'Needs attention'});
-  await expect(refused).toContainText('The event type is missing or unknown.');
+  await expect(refused).toContainText('the event type is missing or unknown.');
   await expect(page.getByRole('region', {name: 'Problems'})).toContainText(
-    /1 to resend.*resend or dismiss.*2 waiting.*resumed/s,
+    /1 failed.*resend or dismiss.*2 waiting.*resumed/s,
   );
   await look(page, 'attention');
 
@@ -109,9 +110,9 @@ test('the overview is green only when refused and unsent events are settled', as
   await node.must(200, 'PATCH', '/api/webhooks/' + paused, {paused: false});
   await node.must(200, 'PATCH', '/api/webhooks/' + hook, {filter: 'double(data.total) > 100.0'});
   await page.getByRole('link', {name: 'Big orders'}).click();
-  await page.getByRole('region', {name: 'Events to resend'}).getByRole('button', {name: 'Resend …'}).click();
+  await page.getByRole('button', {name: 'Resend …'}).click();
   await page.getByRole('button', {name: 'Resend 1 event'}).click();
-  await node.waitForAttempts(hook, 2);
+  await node.waitForAttempts(hook, 3);
 
   await page.goto('/webhooks/overview');
   await expect(page.getByText('Everything is all right.')).toBeVisible();
@@ -156,7 +157,7 @@ test('a corrected filter offers the skipped events, and not the delivered ones',
   await page.getByLabel('Filter').fill('data.total > 10');
   await saveSettings(page);
   await look(page, 'corrected');
-  await page.getByRole('region', {name: 'Earlier events'}).getByRole('button').click();
+  await page.getByRole('region', {name: 'Earlier events'}).getByRole('button', {name: 'Choose events'}).click();
 
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('2 events will be sent');
@@ -178,7 +179,7 @@ test('the reason of an active webhook is shown, and hides no problem', async ({p
   await page.route('/api/webhooks/' + w.id, route => route.fulfill({json: {success: true, data: w}}));
 
   await page.goto('/webhooks');
-  await expect(page.getByRole('row', {name: /Orders/})).toContainText(/no ordering key.*1 event .*filter/);
+  await expect(page.getByRole('row', {name: /Orders/})).toContainText(/no ordering key.*filter failed/);
   await page.getByRole('link', {name: 'Orders'}).click();
   await expect(page.getByRole('region', {name: 'Status'})).toContainText(w.state.reason);
 });

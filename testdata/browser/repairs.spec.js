@@ -47,7 +47,7 @@ test('failures are dismissed, and can still be resent', async ({page, node, rece
   await expect(page.getByRole('dialog').getByText('3 delivered')).toBeVisible();
 });
 
-test('a customer tries now, and resends a day and one event', async ({page, node, receiver}) => {
+test('a customer resends a waiting event, a day and one event', async ({page, node, receiver}) => {
   await node.addKey({name: 'Me', role: 'admin'});
   const hook = await node.addWebhook({url: receiver.url, customer: 'green'});
   receiver.respond = () => ({status: 503, headers: {'Retry-After': '1800'}});
@@ -58,9 +58,10 @@ test('a customer tries now, and resends a day and one event', async ({page, node
 
   await page.goto((await node.must(201, 'POST', '/api/portal-links', {customer: 'green'})).data.url);
   await page.getByRole('link', {name: 'Orders'}).click();
-  await expect(button('Try now')).toBeVisible();
+  await expect(page.locator('tbody .badge')).toHaveText(['Unsuccessful']);
   await expectToFit(page, 'repairs-try');
-  await button('Try now').click();
+  await button('Resend now …').click();
+  await confirmResend(page, '1 event');
   await node.waitForAttempts(hook, 2);
 
   await button('Resend …').click();

@@ -139,103 +139,113 @@ groups:
       # The nodes decide which problems of tenants are alarms. Each subject and each tenfold size is a new alert.
       - alert: EdgerelayReceiverDown
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="receiver_down"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The receiver of the webhook {{ $labels.subject }} is down"
+          summary: "The receiver of the webhook {{ or $labels.webhook $labels.subject }} is down"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayreceiverdown'
       - alert: EdgerelayInboundRefuses
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="inbound_refused"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The inbound endpoint {{ $labels.subject }} refuses all requests"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayinboundrefuses'
       - alert: EdgerelayEventsRefused
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="refused_events"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.size }} or more events were refused: {{ $labels.subject }}"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayeventsrefused'
       - alert: EdgerelayEventsUnsent
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="unsent_events"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The webhook {{ $labels.subject }} has {{ $labels.size }} or more failed or skipped events"
+          summary: "The webhook {{ or $labels.webhook $labels.subject }} has {{ $labels.size }} or more events that it skipped while it was off"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayeventsunsent'
       - alert: EdgerelayDeliveriesLate
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="late"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The webhook {{ $labels.subject }} has {{ $labels.size }} or more events that wait too long"
+          summary: "The webhook {{ or $labels.webhook $labels.subject }} has {{ $labels.size }} or more events that wait too long"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelaydeliverieslate'
       - alert: EdgerelayDeliveriesFailed
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="failed_deliveries"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The webhook {{ $labels.subject }} has {{ $labels.size }} or more failed deliveries"
+          summary: "The webhook {{ or $labels.webhook $labels.subject }} has {{ $labels.size }} or more failed deliveries"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelaydeliveriesfailed'
       - alert: EdgerelayWebhooksNeedAttention
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="state"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A webhook needs attention: {{ $labels.subject }}"
+          summary: "The webhook {{ or $labels.webhook $labels.subject }} needs attention"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelaywebhooksneedattention'
       - alert: EdgerelayEventsStopped
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="silence"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A steady flow has stopped: {{ $labels.subject }}"
+          summary: "A steady flow {{ with $labels.webhook }}to {{ . }} {{ end }}has stopped: {{ reReplaceAll \"^.* \" \"\" $labels.subject }}"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayeventsstopped'
       - alert: EdgerelayEventsReachNobody
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="no_webhook"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Events of {{ $labels.subject }} reach no webhook"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayeventsreachnobody'
       - alert: EdgerelayCustomersFail
         expr: >-
-          max by (job, cluster, namespace, service, store, subject, size, remedy)
+          max by (job, cluster, namespace, service, store, subject, size, remedy, webhook, link)
           (edgerelay_attention_alarm{kind="customers"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The webhooks of many customers fail together"
           description: "{{ $labels.remedy }}"
+          link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelaycustomersfail'
       - alert: EdgerelayRetentionWontFit
         expr: 'edgerelay_node_problem{kind="short_retention"} == 1'

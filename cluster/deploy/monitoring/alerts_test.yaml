@@ -268,6 +268,24 @@ tests:
           - {labels: '{alertname="EdgerelayEventsReachNobody"}', value: 1}
           - {labels: '{alertname="EdgerelayCustomersFail"}', value: 1}
 
+  # A page names the webhook, and links to its events.
+  - interval: 1m
+    external_labels: {edgerelay_url: 'https://hooks.example'}
+    input_series:
+      - {series: 'up{job="edgerelay"}', values: '1x10'}
+      - series: 'edgerelay_attention_alarm{kind="silence", subject="4a7c order.created", webhook="ERP", link="/a"}'
+        values: '1x10'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: EdgerelayEventsStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: 4a7c order.created, webhook: ERP, link: /a}
+            exp_annotations:
+              summary: 'A steady flow to ERP has stopped: order.created'
+              description: ''
+              link: https://hooks.example/a
+              runbook_url: https://hooks.example/docs/alerts#edgerelayeventsstopped
+
   # An old problem hides no other webhook, no silence, and not its own growth. When it shrinks, no alert begins.
   - interval: 1m
     input_series:

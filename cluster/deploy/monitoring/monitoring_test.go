@@ -208,3 +208,27 @@ func TestE2E_DashboardCountsVanishedNodesAsZero(t *testing.T) {
 	}
 	run(t, []scenario{s})
 }
+
+// Alertmanager sends one page for each combination of the labels in group_by.
+func TestE2E_AlertsOfOneWebhookShareAPage(t *testing.T) {
+	var config struct {
+		Route struct {
+			Routes []struct {
+				GroupBy []string `yaml:"group_by"`
+			}
+		}
+	}
+	load(t, "alertmanager.yaml", &config)
+
+	s := scenario{Interval: "1m", Series: []series{{`up{job="edgerelay"}`, "1x10"}}}
+	for _, labels := range []string{
+		`kind="receiver_down",subject="1",webhook="ERP",size="1"`, `kind="late",subject="1",webhook="ERP",size="1"`,
+		`kind="late",subject="1",webhook="ERP",size="10"`, `kind="late",subject="2",webhook="CRM",size="1"`,
+	} {
+		s.Series = append(s.Series, series{`edgerelay_attention_alarm{store="shop",` + labels + "}", "1x10"})
+	}
+
+	groups := "count by (" + strings.Join(config.Route.Routes[0].GroupBy, ",") + `) (ALERTS{store="shop"})`
+	s.Checks = []check{{groups, "9m", []sample{{`{store="shop",webhook="ERP"}`, 3}, {`{store="shop",webhook="CRM"}`, 1}}}}
+	run(t, []scenario{s})
+}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // starting is the health of a node that has not finished its start.
@@ -54,7 +54,7 @@ func TestLogHasTheNameOfTheTenant(t *testing.T) {
 }
 
 // noRefusals forgets refused events.
-type noRefusals struct{ problems.RefusedStore }
+type noRefusals struct{ attention.RefusedStore }
 
 func (noRefusals) Add(relay.RefusedEvents)                         {}
 func (noRefusals) List(_, _ uint32) ([]relay.RefusedEvents, error) { return nil, nil }
@@ -64,7 +64,7 @@ func bareOptions() Options {
 	keys := access.NewKeyStore()
 	return Options{
 		KeyStore:      keys,
-		Refused:       noRefusals{},
+		Judge:         &attention.Judge{Refused: noRefusals{}, KeyStore: keys, Now: time.Now},
 		Authenticator: access.NewAuthenticator(keys, "", true, nil),
 		UIFiles:       noPages{},
 		Logger:        slog.New(slog.DiscardHandler),

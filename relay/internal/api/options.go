@@ -25,7 +25,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/plugins"
 	"github.com/omnisales/edgerelay/relay/internal/api/probes"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 	"github.com/omnisales/edgerelay/relay/internal/api/sessions"
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
@@ -33,6 +32,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
@@ -52,9 +52,7 @@ type Options struct {
 	Backups       cluster.Backups
 	Tester        webhooks.Tester
 	Plugins       dryrun.PluginHost
-	Receivers     problems.Receivers
-	Refused       problems.RefusedStore
-	Flows         problems.Flows
+	Judge         *attention.Judge
 	Deliveries    dryrun.Deliveries
 	Registry      *registry.Registry
 	Types         *catalogue.Types
@@ -115,7 +113,6 @@ type EventStore interface {
 	query.Cluster
 	events.Store
 	failures.Replayer
-	problems.Counters
 	waits.Ender
 }
 

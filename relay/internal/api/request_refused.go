@@ -2,12 +2,7 @@ package api
 
 import (
 	"strings"
-
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 )
-
-// Problems returns what decides whether something needs attention.
-func (s *Server) Problems() *problems.Service { return s.resources.problems }
 
 // refuse responds with an error, and counts the request if it was meant to publish. The request may have ended before
 // its route or its sender was known.
@@ -25,5 +20,5 @@ func (r *call) refuse(err error) {
 			r.Tenant = sender.Tenant.Ordinal
 		}
 	}
-	r.Problems().For(r.Request).CountRefused(err)
+	r.opt.Judge.CountRefused(r.Tenant, r.opt.KeyStore.KeyIn(r.Access().Authorization), err)
 }

@@ -87,19 +87,8 @@ func newResources(opt *Options) *resources {
 
 	// Other resources build on these four.
 	s.jobs = &jobs.Service{Jobs: opt.Jobs}
-	s.problems = &problems.Service{
-		Partitions: opt.Partitions,
-		Queries:    opt.Partitions,
-		Receivers:  opt.Receivers,
-		Refused:    opt.Refused,
-		Flows:      opt.Flows,
-		Inbound:    problems.Inbound{Endpoints: opt.Inbound.Endpoints, Requests: opt.Inbound.Requests, Types: opt.Types},
-		Cluster:    opt.Cluster,
-		Registry:   opt.Registry,
-		KeyStore:   opt.KeyStore,
-		Now:        opt.Now,
-	}
-	s.waits = &waits.Service{Partitions: opt.Partitions, Problems: s.problems}
+	s.problems = &problems.Service{Judge: opt.Judge}
+	s.waits = &waits.Service{Partitions: opt.Partitions, Judge: opt.Judge}
 	dryRuns := &dryrun.Service{
 		Plugins:       opt.Plugins,
 		Deliveries:    opt.Deliveries,
@@ -112,13 +101,13 @@ func newResources(opt *Options) *resources {
 	// Events and their deliveries.
 	s.publishing = &publishing.Service{
 		Intake:    opt.Intake,
-		Problems:  s.problems,
+		Judge:     opt.Judge,
 		Publishes: opt.Publishes,
 		Tracer:    opt.Tracer,
 	}
 	s.inbounds = &inbounds.Service{
 		Options:       opt.Inbound,
-		CountRefused:  s.problems.CountRefusedInbound,
+		CountRefused:  opt.Judge.CountRefusedInbound,
 		Meta:          opt.Meta,
 		Intake:        opt.Intake,
 		Publishes:     opt.Publishes,
@@ -129,12 +118,12 @@ func newResources(opt *Options) *resources {
 		DryRuns:       opt.Plugins,
 	}
 	s.events = &events.Service{
-		Partitions: opt.Partitions, Meta: opt.Meta, Jobs: s.jobs, Problems: s.problems, Waits: s.waits,
+		Partitions: opt.Partitions, Meta: opt.Meta, Jobs: s.jobs, Judge: opt.Judge, Waits: s.waits,
 	}
 	s.attempts = &attempts.Service{Chains: dryRuns}
 	s.failures = &failures.Service{Partitions: opt.Partitions, Jobs: s.jobs}
 	s.live = &live.Service{Streams: opt.Streams, Health: opt.Health, Authenticator: opt.Authenticator}
-	s.stats = &stats.Service{Problems: s.problems}
+	s.stats = &stats.Service{Judge: opt.Judge}
 
 	// The configuration of a tenant.
 	s.webhooks = &webhooks.Service{
@@ -142,17 +131,18 @@ func newResources(opt *Options) *resources {
 		Tester:       opt.Tester,
 		Waits:        s.waits,
 		DryRuns:      dryRuns,
-		Problems:     s.problems,
+		Judge:        opt.Judge,
 		Policy:       opt.Policy,
 		RequireHTTPS: opt.RequireHTTPS,
 		Mail:         opt.Mail,
 		DefaultRetry: opt.DefaultRetry,
 	}
+	s.events.Chains = s.webhooks
 	s.eventTypes = &eventtypes.Service{
 		Meta:         opt.Meta,
 		EnterPreview: func(r *web.Request) (func(), error) { return dryRuns.For(r).EnterPreview() },
 	}
-	s.plugins = &plugins.Service{Meta: opt.Meta, Plugins: opt.Plugins, DryRuns: dryRuns, Problems: s.problems}
+	s.plugins = &plugins.Service{Meta: opt.Meta, Plugins: opt.Plugins, DryRuns: dryRuns, Judge: opt.Judge}
 	s.settings = &settings.Service{Meta: opt.Keys, DefaultRetry: opt.DefaultRetry}
 	s.plan = &plan.Service{Plugins: opt.Plugins, DryRuns: dryRuns, Webhooks: s.webhooks, Settings: s.settings}
 
@@ -160,7 +150,7 @@ func newResources(opt *Options) *resources {
 	s.tenants = &tenants.Service{Meta: opt.Keys}
 	s.keys = &keys.Service{Keys: opt.Keys, Policy: opt.Policy}
 	s.portal = &portal.Service{Keys: opt.Keys}
-	s.customers = &customers.Service{Problems: s.problems}
+	s.customers = &customers.Service{Judge: opt.Judge}
 	s.sessions = &sessions.Service{
 		Authenticator: opt.Authenticator,
 		Provider:      opt.OpenID,

@@ -61,7 +61,12 @@ func BenchmarkStats(b *testing.B) {
 		opt.Registry = n.Registry
 		opt.KeyStore = tenants
 		opt.Partitions = n.Service.Events
-		opt.Receivers = n.Service.Health
+		opt.Judge.Partitions = n.Service.Events
+		opt.Judge.Receivers = n.Service.Health
+		opt.Judge.Flows = n.Service.Flows
+		opt.Judge.Cluster = notPaused{}
+		opt.Judge.Registry = n.Registry
+		opt.Judge.KeyStore = tenants
 		opt.Cluster = notPaused{}
 		s := New(opt)
 

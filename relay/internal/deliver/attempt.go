@@ -38,8 +38,8 @@ var errNotLoaded = relay.AttemptError{
 	Detail: "the node could not load the webhook; the node's log says why",
 }
 
-// prepare runs a delivery's plugins, if the current version of the webhook allows an attempt. If it returns a webhook,
-// the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
+// prepare runs a delivery's filter and plugins, if the current version of the webhook allows an attempt. If it returns a
+// webhook, the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
 func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	e := w.engine
 	o := &relay.Outcome{
@@ -62,6 +62,9 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 		nothingSent := &attemptResult{Result: egress.Result{Uncounted: relay.UncountedNodeFault}}
 		w.setNextState(o, webhook, dl, nothingSent)
 		w.onFailure(o, webhook, dl, nothingSent)
+		return o, nil
+	}
+	if w.stoppedByFilter(a, ready) {
 		return o, nil
 	}
 	if !w.runChain(dl, ready) {
@@ -124,6 +127,12 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		}
 
 		dl, o := a.dl, a.o
+		if droppedByError(dl) {
+			w.keepDetails(o, dl, webhook, &result)
+			w.failAtSender(a, webhook.Webhook, "a plugin with on_error drop failed")
+			continue
+		}
+
 		if dl.inHold && result.sent && o.Error != "" && !result.Class.Has(relay.ClassUp) {
 			o.SetUncounted(relay.UncountedProbe)
 		}
@@ -235,12 +244,12 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 
 // stoppedByChain reports whether the result of the plugin chain prevents the request. If so, it records why in o.
 func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) bool {
-	switch dl.chain.Verdict {
-	case relay.ChainDrop:
+	switch {
+	case dl.chain.Verdict == relay.ChainFail, droppedByError(dl):
+		o.Error = pluginError(dl.chain.StoppedBy, w.engine.maskerOf(dl, webhook).PluginText(dl.chain.StopReason))
+	case dl.chain.Verdict == relay.ChainDrop:
 		o.State = relay.Filtered
 		w.engine.stats.filtered.Add(1)
-	case relay.ChainFail:
-		o.Error = pluginError(dl.chain.StoppedBy, w.engine.maskerOf(dl, webhook).PluginText(dl.chain.StopReason))
 	default:
 		err := render.Check(webhook.Webhook, dl.chain.ChainResult)
 		if err == nil {
@@ -250,6 +259,13 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 		o.Error = pluginError(fmt.Sprintf("%s@%d", last.Name, last.Version), err.Error())
 	}
 	return true
+}
+
+// droppedByError reports whether a plugin with relay.OnErrorDrop has failed in the delivery's chain.
+func droppedByError(dl *delivery) bool {
+	chain := dl.chain.ChainResult
+	return chain != nil && chain.Verdict == relay.ChainDrop && len(chain.Steps) > 0 &&
+		chain.Steps[len(chain.Steps)-1].Decision == relay.DecisionError
 }
 
 func pluginError(ref, reason string) string {

@@ -15,8 +15,7 @@ import (
 )
 
 // keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
-// revision than the event (reresolved), it keeps at least that revision, because only the details record it. The same
-// holds for the error of a plugin that drops the event, which then counts as unsent.
+// revision than the event (reresolved), it keeps at least that revision, because only the details record it.
 //
 // The response to several events is not kept. It may quote any of them, and erasing one event would not find it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
@@ -40,22 +39,13 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 	}
 
 	// An erasure finds attempts by their details, so an error that may quote the event needs some.
-	if kept || dl.reresolved || o.MayQuoteEvent() || droppedByError(o, dl) {
+	if kept || dl.reresolved || o.MayQuoteEvent() {
 		details := w.details(dl, webhook, r, kept && !shared)
 		if !kept {
 			details.Plugins = withoutLogs(details.Plugins)
 		}
 		o.Details = encodeDetails(details)
 	}
-}
-
-func droppedByError(o *relay.Outcome, dl *delivery) bool {
-	if o.State != relay.Filtered || dl.chain.ChainResult == nil {
-		return false
-	}
-
-	steps := dl.chain.Steps
-	return len(steps) > 0 && steps[len(steps)-1].Decision == relay.DecisionError
 }
 
 // detailBytesPerMinute is how many bytes of details a node stores per minute, unless Options.DetailBytesPerSecond needs

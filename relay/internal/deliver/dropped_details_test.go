@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"bytes"
 	"testing"
 	"time"
 
@@ -30,19 +29,6 @@ func TestErrorWithAQuoteHasDetailsForAnErasureToFind(t *testing.T) {
 
 		if (o.Details != nil) != want {
 			t.Errorf("the error %q has the details %q", text, o.Details)
-		}
-	}
-}
-
-func TestDropAfterAnErrorIsRecordedBeyondTheShareOfDetails(t *testing.T) {
-	w, dl := beyondTheShareOfDetails()
-	for _, step := range []relay.PluginStep{{Decision: relay.DecisionError}, {Decision: relay.DecisionDrop}} {
-		dl.chain.ChainResult = &relay.ChainResult{Steps: []relay.PluginStep{step}}
-		o := relay.Outcome{State: relay.Filtered}
-		w.keepDetails(&o, dl, &sender.Webhook{Webhook: &relay.Webhook{}}, &attemptResult{})
-
-		if bytes.Contains(o.Details, []byte(step.Decision)) != (step.Decision == relay.DecisionError) {
-			t.Errorf("the decision %s has the details %q", step.Decision, o.Details)
 		}
 	}
 }

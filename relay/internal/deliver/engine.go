@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
@@ -44,6 +45,8 @@ type Registry interface {
 		eventType string,
 		data []byte,
 	) (left []relay.Target, faulty []uint32, cost uint64)
+	// PassesFilter runs the current filter of one webhook.
+	PassesFilter(webhook uint32, e *filter.Event) (bool, error)
 	// Watch calls fn after each change of a webhook, or with 0 if many changed.
 	Watch(fn func(ordinal uint32)) (stop func())
 }

@@ -62,7 +62,7 @@ func TestEraseAndResendUnderLoad(t *testing.T) {
 			}
 			changing.Go(func() {
 				for _, webhook := range []*relay.Webhook{webhooks[0], late} {
-					if _, err := s.Service.Events.Resend(ctx, webhook, 0, sequence, false); err != nil {
+					if _, err := s.Service.Events.Resend(ctx, webhook, 0, sequence, partitionstate.ResendOptions{}); err != nil {
 						t.Error(err)
 					}
 				}

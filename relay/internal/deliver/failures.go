@@ -33,13 +33,35 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 		e.noteDown(webhook, s.First)
 	}
 	if o.State == relay.Dead {
-		of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
 		if result.Class.Has(relay.ClassFinal) {
 			reason = result.FinalReason()
 		}
-		addSystemEvent(o, systemevent.Dead(e.opt.Registry, webhook, o, of, reason, now))
+		w.announceDead(attempt{dl, o}, webhook, reason)
 	}
+}
+
+// failAtSender makes a failure of an attempt that the filter or a plugin has ended with an error. Like a dropped event,
+// it says nothing about the receiver, so any number of them delay no other event.
+func (w *worker) failAtSender(a attempt, webhook *relay.Webhook, reason string) {
+	e := w.engine
+	a.o.State = relay.Dead
+	a.o.UncountedForReceiver = true
+	e.stats.failed.Add(1)
+	e.stats.dead.Add(1)
+
+	e.mu.Lock()
+	a.dl.lane.endpoint.record(a.dl, &relay.Outcome{State: relay.Filtered}, &attemptResult{})
+	e.mu.Unlock()
+
+	w.announceDead(a, webhook, reason)
+}
+
+// announceDead adds delivery.dead to the outcome.
+func (w *worker) announceDead(a attempt, webhook *relay.Webhook, reason string) {
+	opt, dl := &w.engine.opt, a.dl
+	of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
+	addSystemEvent(a.o, systemevent.Dead(opt.Registry, webhook, a.o, of, reason, opt.Now()))
 }
 
 // restoreBreakers opens the circuit breakers of webhooks that are down. Their state is in memory, and every node that

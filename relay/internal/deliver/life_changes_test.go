@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func (l *life) subscribeOne() {
@@ -124,7 +125,7 @@ func (l *life) resendSome() {
 			Until:   time.Now().UnixMilli(),
 		})
 	} else if l.sent > 0 {
-		_, err = l.Service.Events.Resend(context.Background(), w, 0, 1+l.rng.Uint64N(uint64(l.sent)), l.rng.IntN(2) == 0)
+		_, err = l.Service.Events.Resend(context.Background(), w, 0, 1+l.rng.Uint64N(uint64(l.sent)), partitionstate.ResendOptions{AsAccepted: l.rng.IntN(2) == 0})
 	}
 	if err != nil {
 		l.t.Error(err)

@@ -319,7 +319,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 		l.model.mu.Lock()
 		l.model.node++
 		l.model.mu.Unlock()
-		if n, err := l.Service.Events.Resend(context.Background(), w, 0, 2, false); n != 1 || err != nil {
+		if n, err := l.Service.Events.Resend(context.Background(), w, 0, 2, partitionstate.ResendOptions{}); n != 1 || err != nil {
 			t.Fatal(n, err)
 		}
 		l.crash()

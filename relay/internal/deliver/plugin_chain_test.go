@@ -380,8 +380,12 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 	}{
 		{`"new"`, func(as bool) (int, error) { return s.Service.Events.Replay(t.Context(), webhook, failure, as) }},
 		{`"old"`, func(as bool) (int, error) { return s.Service.Events.Replay(t.Context(), webhook, failure, as) }},
-		{`"new"`, func(as bool) (int, error) { return s.Service.Events.Resend(t.Context(), webhook, 0, 1, as) }},
-		{`"old"`, func(as bool) (int, error) { return s.Service.Events.Resend(t.Context(), webhook, 0, 1, as) }},
+		{`"new"`, func(as bool) (int, error) {
+			return s.Service.Events.Resend(t.Context(), webhook, 0, 1, partitionstate.ResendOptions{AsAccepted: as})
+		}},
+		{`"old"`, func(as bool) (int, error) {
+			return s.Service.Events.Resend(t.Context(), webhook, 0, 1, partitionstate.ResendOptions{AsAccepted: as})
+		}},
 	} {
 		if n, err := c.send(c.body == `"old"`); n != 1 || err != nil {
 			t.Fatalf("sent %d: %v", n, err)

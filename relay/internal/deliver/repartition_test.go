@@ -151,8 +151,8 @@ func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
 				r.keyed(h, fmt.Sprint("key", key), set)
 			}
 			r.WaitFor("all are dead letters", func() bool {
-				n, _, err := r.Nodes["n1"].Service.Jobs.CountJob(r.Context(), job)
-				return err == nil && n == 8*(set+1)
+				n, err := r.Nodes["n1"].Service.Jobs.CountJob(r.Context(), job)
+				return err == nil && n.Count == 8*(set+1)
 			})
 		}
 		r.mu.Lock()

@@ -24,6 +24,7 @@ type windowEvent struct {
 	createdAt       int64
 	acceptedAt      int64
 	trace           *relay.TraceContext // nil: the event belongs to no trace
+	failedFilters   *failedFilters      // nil: there are none
 	shared          bool                // it was read for several lanes
 	body            []byte              // what is sent; nil when no longer needed
 	remaining       int                 // lanes in which its delivery is open
@@ -45,6 +46,9 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 		trace:         e.Trace,
 		shared:        len(e.Targets) > 1,
 		erased:        e.ErasedAt != 0,
+	}
+	if len(e.FilterErrors) > 0 {
+		ev.failedFilters = &failedFilters{webhooks: e.FilterErrors}
 	}
 	if !ev.erased {
 		ev.body = e.AppendBody(make([]byte, 0, len(e.Data)+len(e.ID)+len(e.Type)+64))

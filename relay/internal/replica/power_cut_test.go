@@ -125,7 +125,7 @@ func change(t *testing.T, s *replicatest.Instance, i int, sequence uint64) chang
 		}
 		return changedErased
 	case i%10 == 3:
-		if n, err := s.Service.Events.Resend(context.Background(), &relay.Webhook{Ordinal: 3, Revision: 1}, 0, sequence, false); err != nil || n != 1 {
+		if n, err := s.Service.Events.Resend(context.Background(), &relay.Webhook{Ordinal: 3, Revision: 1}, 0, sequence, partitionstate.ResendOptions{}); err != nil || n != 1 {
 			t.Errorf("resend %d: %d, %v", sequence, n, err)
 		}
 		return changedResent

@@ -23,7 +23,7 @@ import "github.com/omnisales/edgerelay/relay"
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
-const Format = Format10
+const Format = Format11
 
 // NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
 // to this program. Their data directories and backups still open.
@@ -54,6 +54,8 @@ const (
 	// checks by id in closed sets, the causes of drops, plugins of inbound endpoints, and compressed backups and
 	// traffic. Traffic is compressed for each node that knows this format, even before it is active.
 	Format10 = 10
+	// Format11 introduced deliveries for events on which a filter has failed, and resends of waiting deliveries.
+	Format11 = 11
 )
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

@@ -8,6 +8,7 @@
 package systemevent
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -114,13 +115,14 @@ func failing(to Matcher, w *relay.Webhook, reason string, s relay.Streak, at tim
 // maxNews is how many concerns a delivery.needs_attention event describes.
 const maxNews = 5
 
-// NeedsAttention returns a delivery.needs_attention event with a tenant's figures and a line for each new concern. It
-// goes only to the tenant's own webhooks without channels.
+// NeedsAttention returns a delivery.needs_attention event with a tenant's figures and a line for each new concern. The
+// line ends with the concern's Link, which must be a URL or empty, or else with its remedy. The event goes only to the
+// tenant's own webhooks without channels.
 func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay.Concern, at time.Time) *relay.Event {
 	return newEvent(to, &relay.Webhook{Store: tenant}, "delivery.needs_attention", at, func() any {
 		var lines []string
 		for _, c := range news[:min(len(news), maxNews)] {
-			lines = append(lines, c.Text+" "+c.Remedy)
+			lines = append(lines, c.Text+" "+cmp.Or(c.Link, c.Remedy))
 		}
 		if len(news) > maxNews {
 			lines = append(lines, fmt.Sprintf("The overview has %d more.", len(news)-maxNews))

@@ -73,7 +73,7 @@ func (t *Tracer) StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext,
 
 		failure := relay.ParseAttemptError(o.Error)
 		to, err := destination.ParseURL(a.Webhook.URL, false)
-		if err == nil && !failure.InPlugin() {
+		if err == nil && !failure.AtSender() {
 			port, _ := strconv.Atoi(to.Port) // is a number
 			span.SetAttributes(
 				attribute.String("http.request.method", a.Method),

@@ -34,59 +34,6 @@ func wantAttention(t *testing.T, n *servertest.Node, want relay.Attention, heade
 	}
 }
 
-func TestEventsThatAFilterFailedOnCountUntilTheyAreSent(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		rc := servertest.Receive(t, servertest.OK)
-		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"filter":"data.total > 100"`).ID
-		for _, total := range []string{`150`, `70`, `"150.00"`, `"160.00"`, `"5.00"`, `"free"`} {
-			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"total":`+total+`}}`)
-		}
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 4})
-
-		n.Must(t, 200, "PATCH", path, `{"filter":"double(data.total) > 50.0"}`)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 3})
-		n = n.Restart()
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 3})
-		if !strings.Contains(n.Metrics(t), `edgerelay_attention{figure="unsent_events"} 3`) {
-			t.Error("the metrics disagree")
-		}
-
-		for range 2 {
-			n.Must(t, 200, "POST", path+"/unsent/resend", "")
-			wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
-		}
-		if got := len(rc.Wait(t, 3)); got != 3 {
-			t.Errorf("%d events have arrived", got)
-		}
-
-		n.Must(t, 200, "DELETE", path+"/unsent", "")
-		n.Must(t, 200, "PATCH", path, `{"name":"renamed"}`)
-		wantAttention(t, n, relay.Attention{})
-	})
-}
-
-func TestOnlyDropsByAFailingPluginAreUnsent(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Pushed(t, "probe", "probe")
-		rc := servertest.Receive(t, servertest.OK)
-		const returns = `,"plugins":[{"name":"probe","on_error":"drop","config":{"do":"return","reason":"no","code":`
-		n.Subscribe(t, rc.URL, returns+`2}}]`)
-		broken := "/api/webhooks/" + n.Subscribe(t, rc.URL, returns+`3}}]`).ID
-		n.PublishOrder(t)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
-
-		n.Must(t, 200, "PATCH", broken, `{"plugins":[]}`)
-		n = n.Restart()
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
-
-		n.Must(t, 200, "POST", broken+"/unsent/resend", "")
-		rc.Wait(t, 1)
-		wantAttention(t, n, relay.Attention{})
-	})
-}
-
 func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 3)

@@ -38,9 +38,9 @@ func newUnsentRig(t *testing.T, n *servertest.Node, settings ...string) *unsentR
 	return r
 }
 
-// withUnsentOrder returns a webhook for each way in which an order can be unsent, and the id of that order.
+// withUnsentOrder returns three webhooks that have skipped an order, and its id.
 func withUnsentOrder(t *testing.T, n *servertest.Node) (*unsentRig, string) {
-	r := newUnsentRig(t, n, withFailingFilter, withFailingPlugin, withSwitchOff)
+	r := newUnsentRig(t, n, withSwitchOff, withSwitchOff, withSwitchOff)
 	id := n.PublishOrder(t)
 	r.each("PATCH", "", `{"is_active":true}`)
 	r.wantUnsent(1)
@@ -179,34 +179,13 @@ func TestUnsentEventsThatWereDealtWithAreNotReported(t *testing.T) {
 
 func TestDismissalDoesNotCoverEventsThatBecomeUnsentLater(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		r := newUnsentRig(t, servertest.Start(t), withFailingPlugin+`,"paused":true`, withSwitchOff)
+		r := newUnsentRig(t, servertest.Start(t), withSwitchOff)
 		r.PublishOrder(t)
 		r.each("DELETE", "/unsent", "")
 		r.each("PATCH", "", `{"paused":false,"is_active":true}`)
 		r.wantUnsent(1)
 
 		r.Node = r.Restart()
-		r.wantSendable(1)
-	})
-}
-
-func TestUnsentEventMayBeOlderThanItsWebhook(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		id := n.PublishOrder(t)
-		<-time.After(time.Minute)
-
-		r := newUnsentRig(t, n, withFailingPlugin)
-		r.each("POST", "/resend", `{"event_id":"`+id+`"}`)
-		r.wantSendable(1)
-	})
-}
-
-func TestEventThatIsDroppedAgainCountsOnce(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		r := newUnsentRig(t, servertest.Start(t), withFailingPlugin)
-		r.PublishOrder(t)
-		r.each("POST", "/unsent/resend", "")
 		r.wantSendable(1)
 	})
 }
@@ -252,33 +231,52 @@ func TestListHasUnsentEventsUntilTheyAreResent(t *testing.T) {
 			}
 		}
 
-		wantSummaries("failed", "failed", "skipped")
+		wantSummaries("skipped", "skipped", "skipped")
 		r.wantSendable(1)
 		wantSummaries("delivered", "delivered", "delivered")
 	})
 }
 
-func TestListHasErrorsThatAreNotCountedAsUnsent(t *testing.T) {
-	for name, settings := range map[string]string{"filter": withFailingFilter, "plugin": withFailingPlugin} {
-		t.Run(name, func(t *testing.T) {
-			servertest.Run(t, func(t *testing.T) {
-				r := newUnsentRig(t, servertest.Start(t), settings)
-				id := r.PublishOrder(t)
-				r.wantUnsent(1)
-				wantListed := func(path string) {
-					t.Helper()
-					if got := r.Must(t, 200, "GET", path, "").IDs(t); !slices.Equal(got, []string{id}) {
-						t.Errorf("%s lists %v, want %s", path, got, id)
-					}
-				}
+func TestSwitchedOffWebhookHasANoticeOfWhatItSkips(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		r := newUnsentRig(t, servertest.Start(t), "")
+		r.PublishOrder(t)
+		r.each("PATCH", "", `{"is_active":false}`)
 
-				r.each("PATCH", "", `{"filter":"has(data.absent)","plugins":[]}`)
-				r.wantUnsent(0)
-				wantListed("/api/events?summary=failed&webhook_id=" + r.webhooks[0])
+		var concerns []struct {
+			Kind, Message string
+			DismissID     string `json:"dismiss_id"`
+		}
+		wantNotice := func(text string) {
+			t.Helper()
+			<-time.After(25 * time.Second)
+			concerns = nil
+			r.Must(t, 200, "GET", "/api/attention?webhooks=false", "").Into(t, &concerns)
+			if (len(concerns) == 0) != (text == "") || text != "" && !strings.Contains(concerns[0].Message, text) {
+				t.Fatalf("got %+v, want %q", concerns, text)
+			}
+			if attentionOf(t, r.Node).Needed && text != "" {
+				t.Error("the notice needs attention")
+			}
+		}
+		wantNotice("")
 
-				r.each("DELETE", "/unsent", "")
-				wantListed("/api/events?summary=failed")
-			})
-		})
-	}
+		// Another webhook gets the events, so they are wanted.
+		r.Subscribe(t, r.receiver.URL, "")
+		r.PublishOrder(t)
+		wantNotice("at least 1 event since")
+
+		r.Node = r.Restart()
+		r.PublishOrder(t)
+		wantNotice("at least 2 events since")
+
+		r.Must(t, 200, "DELETE", "/api/attention/"+concerns[0].DismissID, "")
+		r.PublishOrder(t)
+		wantNotice("")
+
+		r.each("PATCH", "", `{"is_active":true}`)
+		r.each("PATCH", "", `{"is_active":false}`)
+		r.PublishOrder(t)
+		wantNotice("at least 1 event since")
+	})
 }

@@ -31,11 +31,6 @@ test('the words name what is worst', () => {
   assert.equal(textOf(), 'Skipped');
 });
 
-test('the error of a filter or plugin is a failure', () => {
-  assert.equal(textOf({...delivery('crm', 'filtered'), plugin_failed: true}), 'Failed');
-  assert.equal(outcomeOf({matched: 0, failed_filters: 2}, webhooks).text, '2 failed');
-});
-
 test('each webhook has a dot, also those whose delivery has not begun', () => {
   const deliveries = [delivery('shop', 'succeeded'), delivery('gone', 'dead')];
   const {dots} = outcomeOf({matched: 3, deliveries}, {...webhooks, gone: null});

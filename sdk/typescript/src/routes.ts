@@ -313,10 +313,14 @@ export interface ClusterFinding {
 
 export interface Concern {
   kind: 'receiver_down' | 'state' | 'failed_deliveries' | 'unsent_events' | 'late' | 'refused_events' |
-  'inbound_refused' | 'silence' | 'no_webhook' | 'customers' | 'limit' | 'advice';
+  'inbound_refused' | 'silence' | 'no_webhook' | 'switched_off' | 'customers' | 'limit' | 'advice';
   /** Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended. */
   severity: 'problem' | 'warning' | 'notice';
   message: string;
+  /** Further sentences about it. */
+  detail?: string;
+  /** The path of the admin UI's page with the events, the plugin or the setting concerned. */
+  link?: string;
   /** What helps. It may be empty. */
   remedy: string;
   /** A sentence that ends with a command line. */
@@ -392,7 +396,7 @@ export interface Delivery {
   status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
   /** Present if the delivery has failed and was dismissed. */
   dismissed?: true;
-  /** Present if the status is `filtered` because a plugin had an error. */
+  /** Present if the delivery has failed because a plugin had an error. Not in lists. */
   plugin_failed?: true;
   attempts: number;
   next_attempt_at: string | null;
@@ -938,8 +942,10 @@ export interface Job {
   count: number | null;
   /** The number processed so far. */
   done: number;
-  /** The number queued for delivery. The others were already being delivered, or have expired. */
+  /** The number queued for delivery. The others were already waiting, or have expired. */
   replayed: number;
+  /** Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`. */
+  waiting?: true;
   /**
    * What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a node
    * had an older release, or a partition is unavailable.
@@ -972,7 +978,7 @@ export interface JobResults {
   succeeded: number;
   /** They used up their attempts. */
   failed: number;
-  /** A plugin skipped them, their event was erased, or their webhook was deleted. */
+  /** A plugin or the filter skipped them, their event was erased, or their webhook was deleted. */
   dropped: number;
   /** They wait for an attempt or are being sent. */
   waiting: number;
@@ -1926,7 +1932,7 @@ export interface PluginUse {
   config: Record<string, any> | null;
   /**
    * What happens if the plugin fails. `retry`: the attempt fails and is retried on schedule. `deliver_original`: the
-   * plugin is skipped. `drop`: the event is not delivered.
+   * plugin is skipped. `drop`: the delivery fails at once.
    */
   on_error: 'retry' | 'deliver_original' | 'drop';
 }
@@ -2281,8 +2287,17 @@ export interface Replayed {
   left_out?: LeftOut[];
   /** With `dry_run`: the number of deliveries that would be queued. */
   count?: number;
+  /** With the `dry_run` of a resend: what has become of these events so far. */
+  by_status?: ReplayedByStatus;
   /** With `dry_run`: counting stopped after 10 s, and there are more than `count`. */
   at_least?: true;
+}
+
+export interface ReplayedByStatus {
+  failed: number;
+  waiting: number;
+  skipped: number;
+  delivered: number;
 }
 
 export interface ResendEventsRequest {
@@ -2293,7 +2308,7 @@ export interface ResendEventsRequest {
    * Empty for the event without a key.
    */
   ordering_key?: string;
-  /** Resend events that were published from this time on. */
+  /** Resend events that were published from this time on. It must not be in the future. */
   since?: string | Date | number;
   /** By default the current time. */
   until?: string | Date | number;
@@ -2302,6 +2317,11 @@ export interface ResendEventsRequest {
    * `while_switched_off`.
    */
   missing?: boolean;
+  /**
+   * Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change
+   * webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`.
+   */
+  waiting?: boolean;
   /** Only the events that were skipped because the webhook was switched off. `since` is optional then. */
   while_switched_off?: boolean;
   /** Only events of this type, or of all types that match a pattern such as `order.*`. */
@@ -2484,7 +2504,10 @@ export interface Stats {
   pending: number;
   filtered: number;
   cancelled: number;
-  /** Events on which the webhook's filter failed. They were not delivered. */
+  /**
+   * Events on which the webhook's filter failed when they were published. Until they are resent, they count in `failed`
+   * too.
+   */
   filter_errors: number;
   /** Attempts that ended in this time range. */
   attempts: number;
@@ -2765,8 +2788,13 @@ export interface TotalsAttention {
   needed?: boolean;
   /** The events of `GET /api/refused-events` that need attention. */
   refused_events?: number;
-  /** Events that failed in a filter or plugin or were skipped while their webhook was off. */
+  /** Events that were skipped while their webhook was off, if it is on again. */
   unsent_events?: number;
+  /**
+   * At least this many events were skipped by webhooks that are still off. They need no attention, and can be
+   * dismissed.
+   */
+  missed_while_off?: number;
   /** The webhooks that `GET /api/problems` lists with `late`. */
   late_webhooks?: number;
   /** When the event of the oldest waiting delivery was published or resent, if that is over 8 minutes ago. */
@@ -2785,6 +2813,7 @@ export interface TotalsAttentionStore {
   customer_webhooks?: number;
   silent_flows?: number;
   unsent_events?: number;
+  missed_while_off?: number;
   late_webhooks?: number;
   late_since?: string | null;
 }
@@ -2935,9 +2964,9 @@ export interface Warning {
   'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'ordering_key_missing' | 'out_of_order' |
   'credentials_moved' | 'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' |
   'sample_removed' | 'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
-  'delivery_waits' | 'past_retention' | 'webhook_changed' | 'failed_at_sender' | 'large_body' | 'plugin_unpinned' |
-  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'older_plugins' | 'filter_fails' |
-  'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
+  'delivery_waits' | 'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' |
+  'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'older_plugins' |
+  'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
   'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' |
   'nested_array' | 'same_for_all_items' | 'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample'
   | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' | 'no_recent_event_matches';
@@ -3261,6 +3290,8 @@ export interface WebhookState {
   since: string | null;
   /** When the next attempt is made. Null if that is not known. */
   until: string | null;
+  /** With a problem: the path of the admin UI's page that shows its cause. */
+  link?: string;
   /** With `key_blocked` and `filter_failing`: an event that shows the cause. */
   event_id?: string;
   /** The ordering key of that event, if it is blocked. */
@@ -3913,7 +3944,8 @@ export class Routes extends Caller {
    * Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event
    * (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`)
    * that match the webhook, including those that it already got. `missing` leaves those out. A time range skips
-   * dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+   * dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook` if it
+   * includes events from before the webhook was created.
    * The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a
    * plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a
    * delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time
@@ -4105,18 +4137,17 @@ export class Routes extends Caller {
   }
 
   /**
-   * Count the events that failed in a filter or plugin, or were skipped while off.
+   * Count the events that were skipped while the webhook was off.
    *
-   * Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed, or
-   * it was switched off. Events that its current settings don't select are left out. The count follows changes within
-   * seconds.
+   * Counts the events that the webhook did not get because it was switched off, once it is on again. Events that its
+   * current settings don't select are left out. The count follows changes within seconds.
    */
   getUnsentEvents(id: string, options?: CallOptions): Promise<UnsentEvents> {
     return this.one('GET', path`/api/webhooks/${id}/unsent`, {}, options);
   }
 
   /**
-   * Dismiss the events that failed in a filter or plugin, or were skipped while off.
+   * Dismiss the events that were skipped while the webhook was off.
    *
    * The events that were published until now no longer need attention. They can still be resent by id or time.
    */
@@ -4125,10 +4156,10 @@ export class Routes extends Caller {
   }
 
   /**
-   * Resend the events that failed in a filter or plugin, or were skipped while off.
+   * Resend the events that were skipped while the webhook was off.
    *
-   * Starts a job that sends these events with the current filter and plugins. Events on which the filter still fails
-   * stay failed. Safe to repeat.
+   * Starts a job that sends these events with the current filter and plugins. It also sends the failed deliveries whose
+   * error is from the filter or a plugin. Safe to repeat.
    */
   resendUnsentEvents(id: string, body?: ResendUnsentEventsRequest, options?: CallOptions): Promise<Replayed> {
     return this.one('POST', path`/api/webhooks/${id}/unsent/resend`, {body}, options);

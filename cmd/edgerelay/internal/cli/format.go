@@ -120,7 +120,7 @@ func milliseconds(n int) string {
 
 // Outcome returns the status of an attempt with its response code.
 func Outcome(a *client.Attempt) string {
-	status := DeliveryStatus(a.Status, a.Plugins...)
+	status := AttemptStatus(a)
 	if a.ResponseCode == 0 {
 		return status
 	}

@@ -23,7 +23,7 @@ func (s *Session) OfferResend(ctx context.Context, w *client.Webhook) {
 	defer cancel()
 
 	events := "Earlier events may have"
-	r, err := s.Resend(ctx, w.ID, client.ResendRequest{Missing: true, Since: since, DryRun: true})
+	r, err := s.Resend(ctx, w.ID, client.ResendRequest{Missing: true, Waiting: true, Since: since, DryRun: true})
 	switch {
 	case err != nil || r.AtLeast:
 	case r.Count == 0:

@@ -20,10 +20,18 @@ var deliveryWords = map[string]string{
 // DeliveryStatus returns delivered, waiting, failed or skipped for the status of a delivery, an attempt or a failure.
 // runs has the results of its plugins, if they are known.
 func DeliveryStatus(status string, runs ...client.PluginRun) string {
-	if status == "filtered" && len(runs) > 0 && runs[len(runs)-1].Decision == "error" { // on_error=drop
+	if status == "filtered" && len(runs) > 0 && runs[len(runs)-1].Decision == "error" { // on_error=drop before 0.6.0
 		return "failed"
 	}
 	return cmp.Or(deliveryWords[status], status)
+}
+
+// AttemptStatus is DeliveryStatus for an attempt. Only a last attempt makes its event fail.
+func AttemptStatus(a *client.Attempt) string {
+	if a.Status == "failed" && !a.NextAttemptAt.IsZero() {
+		return "unsuccessful"
+	}
+	return DeliveryStatus(a.Status, a.Plugins...)
 }
 
 // FailureReason returns the error of an attempt in words, with all its details. It returns "" for no error.

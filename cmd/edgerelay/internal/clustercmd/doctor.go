@@ -15,6 +15,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -143,7 +144,17 @@ func (f *findings) clock(now time.Time) {
 	}
 }
 
-var clusterStatuses = map[string]string{diagnosis.OK: "ok", diagnosis.Critical: "failed"}
+// statusOf returns the status under which a severity of the server is shown. Only the cluster's own faults are
+// critical, so only they change the exit code.
+func statusOf(severity relay.Severity) string {
+	switch severity {
+	case relay.SeverityOK:
+		return "ok"
+	case relay.SeverityCritical:
+		return "failed"
+	}
+	return "warning"
+}
 
 // clusterFindings returns the findings of the server that the flags ask for.
 func (d *Doctor) clusterFindings(c *client.Cluster) (f findings) {
@@ -156,7 +167,7 @@ func (d *Doctor) clusterFindings(c *client.Cluster) (f findings) {
 		inChecklist := d.GoingLive && one.Check == "backup" && one.Node == ""
 		ofOtherTenant := d.Remote.Tenant != "" && one.Tenant != "" && one.Tenant != d.Remote.Tenant
 		if !inChecklist && !ofOtherTenant {
-			f.add(one.Check, cmp.Or(clusterStatuses[one.Severity], "warning"), "%s", withRemedy(one))
+			f.add(one.Check, statusOf(relay.Severity(one.Severity)), "%s", withRemedy(one))
 		}
 	}
 	return f

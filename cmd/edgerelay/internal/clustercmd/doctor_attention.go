@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -28,14 +29,14 @@ func (c *tenantCheck) concerns(ctx context.Context) error {
 			return err
 		}
 
-		// Only the cluster's own faults change the exit code.
-		status := "warning"
-		if concern.Severity == relay.ConcernNotice {
-			status = "ok"
+		severity := relay.Severity(concern.Severity)
+		if severity == relay.SeverityNotice { // unlike advice about the cluster, these are ordinary
+			severity = relay.SeverityOK
 		}
 
-		text := strings.TrimSpace(cli.WithLocalTimes(concern.Message) + " " + concern.Remedy)
-		c.add(checkOf(concern), status, "%s", strings.TrimSpace(text+" "+concern.Command))
+		parts := []string{cli.WithLocalTimes(concern.Message), cli.WithLocalTimes(concern.Detail), concern.Remedy, concern.Command}
+		parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+		c.add(checkOf(concern), statusOf(severity), "%s", strings.Join(parts, " "))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestDoctorNamesRefusedUnsentAndLateEvents(t *testing.T) {
+func TestDoctorNamesRefusedFailedAndLateEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		url := servertest.Respond(t, 200, "")
@@ -23,10 +23,10 @@ func TestDoctorNamesRefusedUnsentAndLateEvents(t *testing.T) {
 		n.Must(t, 400, "POST", "/api/events", `{"event":"order.craeted","data":{}}`)
 		<-time.After(2 * time.Second)
 
-		clitest.Run(t, n.URL, "doctor").Want(t, 0, "1 event was refused", "resend "+id+" --missing --since", "1 delivery waits")
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, "1 event was refused", "webhooks failures "+id, "1 delivery waits")
 		clitest.Run(t, n.URL, "events", "refused").Want(t, 0, "event type is missing or unknown")
 		clitest.Run(t, n.URL, "events", "refused", "--dismiss").Want(t, 0, "dismissed 1")
-		clitest.Run(t, n.URL, "webhooks", "unsent", id).Want(t, 0, "because the filter had an error")
+		clitest.Run(t, n.URL, "webhooks", "failures", id).Want(t, 0, "filter: the event has no data.sum")
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":"data.total > 1"}`)
 		clitest.Run(t, n.URL, "webhooks", "unsent", id, "--resend").Want(t, 0, "resent 1")

@@ -44,7 +44,7 @@ func TestListFindsAWebhookByTheStatusThatItPrints(t *testing.T) {
 // stateLabels returns the labels of all states from the source of the API, because no route lists them.
 func stateLabels(t *testing.T) (labels []string) {
 	label := regexp.MustCompile(`(?i)wait: +relay\.Wait[^{}]*?label: +"([^"]+)"`)
-	err := filepath.WalkDir("../../../../relay/internal/api", func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../../../relay/internal/attention", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" {
 			return err
 		}

@@ -105,11 +105,11 @@ func (c *eventListCmd) find(ctx context.Context, s *cli.Session, f client.EventF
 // countByStatus counts what became of an event at its webhooks.
 func countByStatus(e *client.Event) string {
 	by := map[string]int{}
-	if e.FailedFilters > 0 {
-		by["failed"] = e.FailedFilters
-	}
 	for _, d := range e.Deliveries {
 		by[statusOf(&d)]++
+	}
+	if e.FailedFilters > by["failed"]+by["waiting"] { // nodes before 0.6.0 have no deliveries for them
+		by["failed"] += e.FailedFilters
 	}
 	return cmp.Or(joinCounts(by), "skipped")
 }
@@ -182,10 +182,13 @@ func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string
 
 // printNotSent prints why webhooks did not get the event.
 func printNotSent(w io.Writer, e *client.Event) {
-	if len(e.NotSent) > 0 {
+	others := slices.DeleteFunc(slices.Clone(e.NotSent), func(n client.NotSent) bool {
+		return slices.ContainsFunc(e.Deliveries, func(d client.Delivery) bool { return d.WebhookID == n.WebhookID })
+	})
+	if len(others) > 0 {
 		fmt.Fprintln(w)
 		t := cli.NewTable(w, "OTHER WEBHOOK", "STATUS", "WEBHOOK NAME", "REASON")
-		for _, n := range e.NotSent {
+		for _, n := range others {
 			t.Row(n.WebhookID, statusWithoutDelivery(n.Reason), cli.StripControl(n.WebhookName), cli.StripControl(n.Message))
 		}
 		_ = t.Flush() // w is a buffer
@@ -215,10 +218,10 @@ func reasonOf(d *client.Delivery) string {
 	case d.Status == "filtered" && len(d.Plugins) > 0:
 		last := d.Plugins[len(d.Plugins)-1]
 		return "plugin " + last.Name + ": " + cli.StripControl(cmp.Or(last.Reason, "left the event out"))
-	case d.PluginFailed:
+	case d.PluginFailed && d.Error == "":
 		return "a plugin had an error"
 	case d.Status == "filtered" && d.Error == "":
-		return "a plugin left the event out"
+		return "a plugin or the filter left the event out"
 	case d.ResponseExcerpt != "" && d.Error != "":
 		return cli.FailureReason(d.ResponseCode, d.Error) + ": " + cli.StripControl(d.ResponseExcerpt)
 	}

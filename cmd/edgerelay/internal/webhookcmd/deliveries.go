@@ -92,7 +92,7 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 				}
 			}
 			return append([]string{
-				cli.LocalTime(a.CreatedAt), cli.DeliveryStatus(a.Status, a.Plugins...),
+				cli.LocalTime(a.CreatedAt), cli.AttemptStatus(a),
 				cli.OrDash(a.ResponseCode), strconv.Itoa(a.Attempt),
 				strconv.FormatFloat(a.DurationMS, 'f', 1, 64), cli.OrDash(a.Node), a.Event, a.EventID,
 				cli.OrDash(cli.References(a.References)), cli.OrDash(cli.ChainDecisions(a.Plugins)),

@@ -37,15 +37,16 @@ func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string
 	return s.Print(r.Answer, func(w io.Writer) {
 		switch {
 		case r.AtLeast:
-			fmt.Fprintf(w, "%d or more deliveries would be %s\n", r.Count, what)
+			fmt.Fprintf(w, "%d or more deliveries would be %s%s\n", r.Count, what, describeStatuses(r))
 		case f.DryRun:
-			fmt.Fprintf(w, "%d %s would be %s\n", r.Count, cli.Plural(r.Count, "delivery", "deliveries"), what)
+			fmt.Fprintf(w, "%d %s would be %s%s\n",
+				r.Count, cli.Plural(r.Count, "delivery", "deliveries"), what, describeStatuses(r))
 		default:
-			fmt.Fprintln(w, what, r.Replayed)
+			fmt.Fprintln(w, what, r.Replayed+madeDue(r.Job))
 			if r.JobID != "" {
 				fmt.Fprintf(w, "the rest continues in the background. To watch it, run %s\n",
 					s.Command("jobs", "get", r.JobID, "--watch"))
-			} else if r.Job != nil && r.Job.Results != nil && r.Replayed > 0 {
+			} else if r.Job != nil && r.Job.Results != nil && r.Replayed+madeDue(r.Job) > 0 {
 				fmt.Fprintln(w, resultsLine(r.Job))
 				if r.Job.Results.Waiting > 0 {
 					fmt.Fprintf(w, "to see the result, run %s\n", s.Command("jobs", "get", r.Job.ID, "--wait"))
@@ -66,7 +67,20 @@ func resultsLine(j *client.Job) string {
 	if r.Dropped > 0 {
 		line += fmt.Sprintf(", %d skipped", r.Dropped)
 	}
+
+	if n := madeDue(j); n > 0 {
+		due := fmt.Sprintf("%d waiting %s attempted now", n, cli.Plural(n, "event is", "events are"))
+		return cli.Unless(j.Replayed == 0, line+"; besides, ") + due
+	}
 	return line
+}
+
+// madeDue returns how many waiting deliveries a job has brought forward. They are not among its results.
+func madeDue(j *client.Job) int {
+	if j == nil || !j.Waiting {
+		return 0
+	}
+	return j.Done - j.Replayed
 }
 
 var leftOutReasons = map[string]string{"switched_off": "off", "job_running": "busy with another job"}

@@ -2,7 +2,9 @@ package webhookcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -14,7 +16,7 @@ type webhookResendCmd struct {
 	ID      string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
 	EventID string   `arg:"" optional:"" name:"event-id" help:"Id of one event, instead of a time range."`
 	Key     string   `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
-	Missing bool     `help:"Only events that have not arrived: failed and skipped ones. Without it, delivered events are sent again too."`
+	Missing bool     `help:"Only events that have not arrived: failed, waiting and skipped ones. Without it, delivered events are sent again too."`
 	Since   cli.Time `placeholder:"TIME" help:"Start: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m or 7d."`
 	Until   cli.End  `placeholder:"TIME" help:"End, in the same forms. Default: now."`
 
@@ -26,8 +28,8 @@ type webhookResendCmd struct {
 // Help says what a resend selects.
 func (webhookResendCmd) Help() string {
 	return "The time range is when the events were published. The command first shows how many it will send. " +
-		"The webhook's current filter and plugins apply. Waiting and dismissed deliveries are left out. " +
-		"Events from before the webhook was created count as skipped."
+		"The webhook's current filter and plugins apply. Waiting events are attempted now, and dismissed ones are left out. " +
+		"Events from before the webhook was created count as skipped, and the command warns of them."
 }
 
 // Run resends events.
@@ -43,7 +45,7 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 		return userinput.Mistake("--until needs --since, such as --since 7d")
 	case many && c.Key != "":
 		return userinput.Mistake("--ordering-key needs the id of an event")
-	case c.Missing && c.Until.IsZero() && !c.WhileSwitchedOff:
+	case c.Missing && c.Until.IsZero() && !c.WhileSwitchedOff && c.Since.Before(time.Now()):
 		c.Until.Time = time.Now()
 	}
 	id, err := s.WebhookID(ctx, c.ID)
@@ -54,7 +56,7 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	request := client.ResendRequest{
 		EventID: c.EventID, OrderingKey: c.Key, Missing: c.Missing, WhileSwitchedOff: c.WhileSwitchedOff,
 		Since: c.Since.Time, Until: c.Until.Time, Event: c.Event,
-		AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun,
+		AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun, Waiting: many && !c.WhileSwitchedOff,
 	}
 
 	explains := many && !s.JSON
@@ -65,7 +67,7 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 
 	r, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Replayed, error) {
-		return s.Resend(ctx, id, request)
+		return resend(ctx, s, id, request)
 	})
 	if err != nil {
 		return err
@@ -77,16 +79,48 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 	return c.printResult(ctx, s, "resent", r)
 }
 
+// resend makes the request. A node before 0.6.0 can't include waiting events.
+func resend(ctx context.Context, s *cli.Session, id string, r client.ResendRequest) (*client.Replayed, error) {
+	result, err := s.Resend(ctx, id, r)
+	if refusal, ok := errors.AsType[*client.Error](err); !ok || !cli.IsNewerField(refusal, "waiting") {
+		return result, err
+	}
+
+	s.Warn("this node leaves out waiting events; to send those, run " + s.Command("webhooks", "try-now", id))
+	r.Waiting = false
+	return s.Resend(ctx, id, r)
+}
+
+// describeStatuses returns a text such as " (2 failed, 29 waiting)", or "" if the dry run has no such counts.
+func describeStatuses(r *client.Replayed) string {
+	n := r.ByStatus
+	if n == nil {
+		return ""
+	}
+
+	var parts []string
+	add := func(count int, status string) {
+		if count > 0 {
+			parts = append(parts, fmt.Sprint(count, " ", status))
+		}
+	}
+	add(n.Failed, "failed")
+	add(n.Waiting, "waiting")
+	add(n.Skipped, "skipped")
+	add(n.Delivered, "delivered")
+	return cli.Unless(parts == nil, " ("+strings.Join(parts, ", ")+")")
+}
+
 // announce says what the resend of a time range will send. At a terminal, it asks before events arrive a second time.
 func (c *webhookResendCmd) announce(ctx context.Context, s *cli.Session, id string, r client.ResendRequest) error {
 	r.DryRun = true
-	selected, err := s.Resend(ctx, id, r)
+	selected, err := resend(ctx, s, id, r)
 	if err != nil {
 		return nil // if the error matters, the resend has it too
 	}
 
 	fmt.Fprintf(s.Err, "to resend: %s%d %s%s\n", cli.Unless(!selected.AtLeast, "at least "), selected.Count,
-		cli.Unless(!r.Missing, "failed or skipped "), cli.Plural(selected.Count, "event", "events"))
+		cli.Plural(selected.Count, "event", "events"), describeStatuses(selected))
 
 	warnings := duplicateWarnings(ctx, s, id, r, selected)
 	if len(warnings) == 0 {
@@ -104,7 +138,7 @@ func duplicateWarnings(
 	}
 
 	r.Missing = true
-	missing, err := s.Resend(ctx, id, r)
+	missing, err := resend(ctx, s, id, r)
 
 	events := "any events that were"
 	if err == nil && !missing.AtLeast && !selected.AtLeast {

@@ -13,7 +13,7 @@ import (
 
 type webhookUnsentCmd struct {
 	ID      string `arg:"" name:"webhook" help:"Name or id of the webhook."`
-	Resend  bool   `xor:"action" help:"Send them, except those on which the filter still fails."`
+	Resend  bool   `xor:"action" help:"Send them, and the events that failed in the filter or a plugin."`
 	Dismiss bool   `xor:"action" help:"Stop counting them."`
 	cli.Consent
 }

@@ -25,7 +25,7 @@ type Webhooks struct {
 	Resend       webhookResendCmd   `cmd:"" help:"Send events again: one event, or a time range. --missing leaves out delivered events."`
 	TryNow       webhookTryNowCmd   `cmd:"" help:"Attempt waiting deliveries now, despite retry delays and Retry-After."`
 	Dismiss      webhookDismissCmd  `cmd:"" help:"Dismiss failed deliveries that need no attention."`
-	Unsent       webhookUnsentCmd   `cmd:"" help:"Count, send or dismiss the events that a webhook should have got."`
+	Unsent       webhookUnsentCmd   `cmd:"" help:"Count, send or dismiss the events that a webhook skipped while it was off."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
 

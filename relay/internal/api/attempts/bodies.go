@@ -253,9 +253,11 @@ func StepsOf(body json.RawMessage, out *relay.ChainResult) []PluginBodies {
 }
 
 // SeesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
-// has plugins, or had them when the event was accepted, because they may remove data.
+// has plugins, or had them when the event was accepted, because they may remove data. Neither may it if the filter
+// has failed, because that may be meant to keep the event from it.
 func SeesPayload(r *web.Request, w *relay.Webhook, ev *relay.Event) bool {
-	return r.Principal.Customer == "" || len(w.Plugins) == 0 && !hadPlugins(r.Node.Registry, w.Ordinal, ev)
+	return r.Principal.Customer == "" ||
+		len(w.Plugins) == 0 && !hadPlugins(r.Node.Registry, w.Ordinal, ev) && !ev.FilterFailed(w.Ordinal)
 }
 
 // hadPlugins reports whether a webhook had plugins when an event was accepted.

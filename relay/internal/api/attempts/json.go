@@ -121,9 +121,9 @@ func Shown(r *web.Request, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptD
 	return s
 }
 
-// unsent reports whether no request was made because a plugin dropped the event or failed.
+// unsent reports whether no request was made because a plugin or the filter dropped the event or failed.
 func unsent(a *relay.Attempt) bool {
-	return a.State == relay.Filtered || relay.ParseAttemptError(a.Error).InPlugin()
+	return a.State == relay.Filtered || relay.ParseAttemptError(a.Error).AtSender()
 }
 
 func responseOf(v *relay.AttemptDetails) *Exchange {

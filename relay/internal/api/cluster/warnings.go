@@ -7,12 +7,11 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 func notice(check, message, remedy string) client.ClusterFinding {
-	return client.ClusterFinding{Check: check, Severity: diagnosis.Notice, Message: message, Remedy: remedy}
+	return client.ClusterFinding{Check: check, Severity: string(relay.SeverityNotice), Message: message, Remedy: remedy}
 }
 
 // warnings returns the findings that package diagnosis can't make, because the response lacks their facts.

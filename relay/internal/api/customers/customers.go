@@ -9,11 +9,12 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	Problems *problems.Service
+	Judge *attention.Judge
 }
 
 // Handler serves a tenant's customers. They are not stored: a customer exists while a webhook or a valid portal
@@ -60,7 +61,7 @@ func (h Handler) count() map[string]*customerJSON {
 	for w := range h.AllWebhooks {
 		of(w.Customer).Webhooks++
 	}
-	for _, p := range h.Problems.Find(h.Tenant) {
+	for _, p := range h.Judge.Find(h.Tenant) {
 		of(p.Webhook.Customer).Problems++
 	}
 	now := h.Node.Now().Unix()

@@ -124,7 +124,7 @@ func (v *previewVersion) applyFilter(ctx context.Context, e *relay.Event) (dropp
 	err = v.Plugins.RunExclusive(ctx, v.Tenant, func() error {
 		switch passes, err := events.MatchFilter(v.filter, e.Type, e.Data); {
 		case err != nil:
-			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: "the filter fails: " + err.Error(), errors: 1}
+			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: filterFails + err.Error(), errors: 1}
 		case !passes:
 			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: "the filter does not match"}
 		}
@@ -132,6 +132,8 @@ func (v *previewVersion) applyFilter(ctx context.Context, e *relay.Event) (dropp
 	})
 	return dropped, err
 }
+
+const filterFails = "the filter fails: "
 
 // pluginReason returns a reason with the plugin that gave it. An upload has no version yet.
 func pluginReason(ref, reason string) string {

@@ -18,11 +18,13 @@ const selectionTime = time.Second
 // errSelected ends the search at the first event that the webhook would get.
 var errSelected = errors.New("the webhook gets an event")
 
-// selection describes recent events that a saved webhook would not get.
+// selection describes what a saved webhook would do with the recent events.
 type selection struct {
-	filtered     int    // it subscribes to them, but its filter drops them
-	unsubscribed int    // only its previous version subscribes to them
-	channel      string // of one of them; it differs only by case from a channel of the webhook
+	filtered       int    // it subscribes to them, but its filter drops them
+	passed, failed int    // it subscribes to them, and its filter lets them pass or has an error
+	fault          string // that of the newest, with its id
+	unsubscribed   int    // only its previous version subscribes to them
+	channel        string // of one of them; it differs only by case from a channel of the webhook
 }
 
 // WarnAboutEvents returns the warnings that recent events give about a saved webhook. before is nil for a new one.
@@ -30,8 +32,9 @@ func (h Runner) WarnAboutEvents(ctx context.Context, before, after *relay.Webhoo
 	return append(h.warnNoEvents(ctx, before, after), h.warnUnordered(ctx, before, after)...)
 }
 
-// warnNoEvents warns if a change of filter, event types or channels leaves a webhook with none of the recent events.
-// before is nil for a new webhook. No plugins run. If the events can't be read now, there is no warning.
+// warnNoEvents warns if a change of filter, event types or channels leaves a webhook with none of the recent events, or
+// if its filter fails on one. before is nil for a new webhook. No plugins run. If the events can't be read now, there
+// is no warning.
 func (h Runner) warnNoEvents(ctx context.Context, before, after *relay.Webhook) []relay.Warning {
 	if !h.mayReadEvents() || !maySelectLess(before, after) || ctx.Err() != nil {
 		return nil
@@ -44,6 +47,15 @@ func (h Runner) warnNoEvents(ctx context.Context, before, after *relay.Webhook) 
 
 	w := relay.Warning{Code: "no_recent_event_matches"}
 	switch {
+	case s.failed > 0:
+		w.Field = "filter"
+		w.Message = fmt.Sprintf("filter fails on %d of %d recent events, so events like them will fail, such as %s",
+			s.failed, s.failed+s.filtered+s.passed, s.fault)
+		if s.passed > 0 {
+			w.Code = "filter_fails"
+		}
+	case s.passed > 0:
+		return nil
 	case s.filtered > 0:
 		w.Field = "filter"
 		w.Message = fmt.Sprintf("filter would have skipped all recent events of this webhook (%d checked); "+
@@ -78,10 +90,11 @@ func maySelectLess(before, after *relay.Webhook) bool {
 	newFilter := after.Filter != "" && after.Filter != before.Filter
 	fewerTypes := slices.ContainsFunc(before.Events, func(t string) bool { return !slices.Contains(after.Events, t) })
 	otherChannels := len(after.Channels) > 0 && !slices.Equal(before.Channels, after.Channels)
-	return newFilter || fewerTypes || otherChannels
+	filtersOtherTypes := after.Filter != "" && !slices.Equal(before.Events, after.Events)
+	return newFilter || filtersOtherTypes || fewerTypes || otherChannels
 }
 
-// readSelection returns errSelected if the webhook would get one of the recent events.
+// readSelection returns errSelected if the webhook has no filter, and would get one of the recent events.
 func (h Runner) readSelection(ctx context.Context, before, after *relay.Webhook) (s selection, err error) {
 	leave, err := h.EnterPreview()
 	if err != nil {
@@ -112,10 +125,17 @@ func (h Runner) readSelection(ctx context.Context, before, after *relay.Webhook)
 		}
 
 		dropped, err := version.applyFilter(ctx, e)
-		if dropped == nil {
-			return cmp.Or(err, errSelected)
+		switch {
+		case err != nil:
+			return err
+		case dropped == nil:
+			s.passed++
+		case dropped.errors == 0:
+			s.filtered++
+		default:
+			s.failed++
+			s.fault = cmp.Or(s.fault, e.ID+": "+strings.TrimPrefix(dropped.Reason, filterFails))
 		}
-		s.filtered++
 		return nil
 	})
 	return s, err

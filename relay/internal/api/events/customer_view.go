@@ -41,7 +41,8 @@ func customerDeliveries(
 	return slices.DeleteFunc(all, func(d partitionstate.Delivery) bool {
 		w := webhooks.Webhook(d.Webhook)
 		own := w != nil && w.Customer == customer
-		return !own || d.State == relay.Filtered || !webhooks.Offers(w, e.Type)
+		mayBeKept := d.State == relay.Filtered || d.State != relay.Succeeded && e.FilterFailed(d.Webhook)
+		return !own || mayBeKept || !webhooks.Offers(w, e.Type)
 	})
 }
 

@@ -9,9 +9,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
@@ -23,8 +23,16 @@ type Service struct {
 	Partitions Store
 	Meta       DeletedWebhooks
 	Jobs       *jobs.Service
-	Problems   *problems.Service
+	Judge      *attention.Judge
 	Waits      *waits.Service
+	Chains     Chains
+}
+
+// Chains changes the plugins of waiting deliveries. webhooks.Service implements it.
+type Chains interface {
+	HasOlderPlugins(r *web.Request, w *relay.Webhook) bool
+	// MoveToCurrentPlugins moves all waiting deliveries of the webhook in the request's path.
+	MoveToCurrentPlugins(r *web.Request) error
 }
 
 // Finder finds events by their ids. partition.Events implements it.
@@ -38,7 +46,9 @@ type Finder interface {
 type Store interface {
 	Finder
 	// Resend sends an event to a webhook again. partition is an index, and sequence the event's number there.
-	Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error)
+	Resend(
+		ctx context.Context, w *relay.Webhook, partition int, sequence uint64, opt partitionstate.ResendOptions,
+	) (int, error)
 	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
 	EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error
 	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
@@ -83,13 +93,15 @@ type HeadJSON struct {
 	FailedFilters int `json:"failed_filters,omitempty"`
 }
 
-// NewHeadJSON returns the JSON of an event that has matched some webhooks.
-func NewHeadJSON(types *catalogue.Types, webhooks *registry.Registry, e *relay.Event, matched int) HeadJSON {
+// NewHeadJSON returns the JSON of an event that has matched some webhooks. A new event has no known deliveries.
+func NewHeadJSON(
+	types *catalogue.Types, webhooks *registry.Registry, e *relay.Event, matched int, known ...partitionstate.Delivery,
+) HeadJSON {
 	s := HeadJSON{
 		ID: e.ID, Event: e.Type, CreatedAt: relay.FormatTime(e.CreatedAt), AcceptedAt: web.TimeOfMS(e.AcceptedAt),
 		Data: e.Data, OrderingKey: web.OrNull(e.OrderingKey), Channels: web.OrEmpty(e.Channels),
 		Customer: web.OrNull(e.Customer), ErasedAt: web.TimeOfMS(e.ErasedAt), Matched: matched,
-		References: types.Summary(e), FailedFilters: len(failedFilters(webhooks, e)),
+		References: types.Summary(e), FailedFilters: countFailedFilters(webhooks, e, known),
 	}
 	if e.Trace != nil {
 		s.TraceParent = string(e.Trace.AppendParent(nil))
@@ -133,7 +145,8 @@ func (h Handler) Get() error {
 		return err
 	}
 
-	s, err := h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, f.Event, len(f.Deliveries)), f.Event, f.Deliveries)
+	head := NewHeadJSON(h.Node.Types, h.Node.Registry, f.Event, len(f.Deliveries), f.Deliveries...)
+	s, err := h.newJSON(head, f.Event, f.Deliveries)
 	if err != nil {
 		return err
 	}
@@ -148,7 +161,7 @@ func (h Handler) Get() error {
 	if err := s.addFilterErrors(h.Request, f.Event); err != nil {
 		return err
 	}
-	if err := h.addNotSent(s, f.Event); err != nil {
+	if err := h.addNotSent(s, f); err != nil {
 		return err
 	}
 	return h.Succeed(200, s, f.warnings...)
@@ -188,7 +201,7 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 	}
 	if w := h.Node.Registry.Webhook(d.Webhook); w != nil {
 		s.WebhookID = w.ID
-		if t := h.Problems.Receivers.OfWebhook(d.Webhook); !d.State.Terminal() && t.NextAt > d.NextAt && !w.DeliveriesPaused() {
+		if t := h.Judge.Receivers.OfWebhook(d.Webhook); !d.State.Terminal() && t.NextAt > d.NextAt && !w.DeliveriesPaused() {
 			s.NextAttemptAt = web.TimeOfMS(t.NextAt)
 		}
 		return s, nil

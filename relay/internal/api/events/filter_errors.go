@@ -6,6 +6,8 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // MatchFilter reports whether an event passes a filter.
@@ -53,4 +55,21 @@ func (j *eventJSON) addFilterErrors(r *web.Request, e *relay.Event) error {
 		j.FilterErrors = append(j.FilterErrors, item)
 	}
 	return nil
+}
+
+// countFailedFilters counts the webhooks that lack an event because their filter has failed on it.
+func countFailedFilters(webhooks *registry.Registry, e *relay.Event, deliveries []partitionstate.Delivery) (n int) {
+	for _, webhook := range e.FilterErrors {
+		if webhooks.Webhook(webhook) != nil {
+			n++
+		}
+	}
+
+	for _, d := range deliveries {
+		settled := d.State.Terminal() && d.State != relay.Dead
+		if settled && e.FilterFailed(d.Webhook) && webhooks.Webhook(d.Webhook) != nil {
+			n--
+		}
+	}
+	return n
 }

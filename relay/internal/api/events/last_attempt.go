@@ -66,6 +66,7 @@ func (j *deliveryJSON) addLastAttempt(r *web.Request, webhook uint32, last lastA
 	if f := last.Failure; f != nil {
 		j.LastAttemptAt = web.TimeOfMS(f.FailedAt)
 		j.setResult(f.StatusCode, f.Error)
+		j.PluginFailed = relay.ParseAttemptError(f.Error).InPlugin()
 	}
 	return nil
 }

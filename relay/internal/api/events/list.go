@@ -100,7 +100,7 @@ func (h Handler) List() error {
 		return err
 	}
 	if f.Summary != "" {
-		h.planSummary(&f)
+		f.planSummary()
 	}
 
 	lookups := maxCodeLookups
@@ -149,5 +149,5 @@ func (h Handler) newListedJSON(l *listed, loaded listedEvent) (any, error) {
 	for i, d := range l.Deliveries {
 		l.Deliveries[i].StatusCode = cmp.Or(d.StatusCode, loaded.Codes[d.Webhook])
 	}
-	return h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, shown, l.Matched), e, l.Deliveries)
+	return h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, shown, l.Matched, l.Deliveries...), e, l.Deliveries)
 }

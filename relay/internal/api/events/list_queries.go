@@ -1,7 +1,6 @@
 package events
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -54,7 +53,6 @@ type listPart struct {
 
 var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (part listPart, err error) {
 	page := &part.Page
-	var dropErr error
 	page.Rest, err = f.Run(s, f.Window.Before(s.Index()), func(e *relay.Event, all []partitionstate.Delivery) bool {
 		if len(page.Rows) == f.Window.Limit {
 			return false
@@ -63,13 +61,11 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 			all = customerDeliveries(s.Registry(), f.Viewer, e, all)
 		}
 
-		dropErr = completeDrops(s, e, all)
 		if f.passes(s.Registry(), e, all) {
 			page.Rows = append(page.Rows, listed{e.Sequence, e.AcceptedAt, len(all), all[:min(len(all), shownDeliveries)]})
 		}
-		return dropErr == nil
+		return true
 	})
-	err = errors.Join(err, dropErr)
 
 	if err == nil && page.Rest != 0 && f.isSearch() {
 		page.RestAt, err = partitionstate.AcceptedBelow(s, page.Rest)
@@ -82,22 +78,6 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 	}
 	return part, err
 })
-
-// completeDrops looks up the causes of drops from before format 10, if they may be errors.
-func completeDrops(s query.Source, e *relay.Event, all []partitionstate.Delivery) error {
-	for i, d := range all {
-		if d.State != relay.Filtered || d.Drop.Cause != partitionstate.NoDrop || !s.Registry().DropsOnError(d.Webhook) {
-			continue
-		}
-
-		drop, err := partitionstate.LoadDrop(s, e, d.Webhook)
-		if err != nil {
-			return err
-		}
-		all[i].Drop = drop
-	}
-	return nil
-}
 
 type listedKey struct {
 	Sequence uint64

@@ -28,10 +28,17 @@ const (
 
 // addNotSent adds why webhooks did not get an event: all that subscribe to its type or did so then, or the one that
 // ?webhook_id= names.
-func (h Handler) addNotSent(j *eventJSON, e *relay.Event) error {
+func (h Handler) addNotSent(j *eventJSON, f Found) error {
 	if !h.ReadsLogs() {
 		return nil
 	}
+
+	e := f.Event
+	// A webhook whose filter has failed is listed although it has a delivery, because programs look for that reason.
+	lacks := func(w *relay.Webhook) bool {
+		return !e.HasTarget(w.Ordinal) || e.FilterFailed(w.Ordinal) && deliveryTo(f, w).State != relay.Succeeded
+	}
+
 	j.NotSent, j.NotListed = []notSentJSON{}, map[registry.Reason]int{}
 	explainer := h.Node.Registry.Explain(e)
 	if id := h.QueryArgs().Peek("webhook_id"); len(id) > 0 {
@@ -39,7 +46,7 @@ func (h Handler) addNotSent(j *eventJSON, e *relay.Event) error {
 		if w == nil {
 			return relay.Invalid("webhook_id", "must be the id of a webhook; GET /api/webhooks lists them")
 		}
-		if !e.HasTarget(w.Ordinal) {
+		if lacks(w) {
 			reason, then := explainer.WhyNotSent(w)
 			j.NotSent = append(j.NotSent, j.newNotSentJSON(w, e, reason, then))
 		}
@@ -48,7 +55,7 @@ func (h Handler) addNotSent(j *eventJSON, e *relay.Event) error {
 	listed := map[registry.Reason][]notSentJSON{}
 	unread := h.Node.Registry.CountOfTenant(h.Tenant)
 	for w := range h.candidates(e.Customer, unread <= webhooksAtOnce) {
-		if unread--; e.HasTarget(w.Ordinal) {
+		if unread--; !lacks(w) {
 			continue
 		}
 		switch reason, then := explainer.WhyNotSent(w); {

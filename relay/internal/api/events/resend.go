@@ -1,7 +1,6 @@
 package events
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -10,8 +9,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -21,8 +20,8 @@ import (
 type resendRequest struct {
 	Ref
 	jobs.Fields
-	missing, whileOff bool
-	keepsChain        bool // a delivery that still waits is not moved to the current plugins
+	missing, whileOff, waiting bool
+	keepsChain                 bool // a delivery that still waits is not moved to the current plugins
 }
 
 func readResend(r *web.Request) (c resendRequest, err error) {
@@ -37,6 +36,8 @@ func readResend(r *web.Request) (c resendRequest, err error) {
 			return c.Ref.Read(key, raw)
 		case "missing":
 			return decode.Bool(raw, key, &c.missing)
+		case "waiting":
+			return decode.Bool(raw, key, &c.waiting)
 		case "while_switched_off":
 			return decode.Bool(raw, key, &c.whileOff)
 		}
@@ -48,6 +49,8 @@ func readResend(r *web.Request) (c resendRequest, err error) {
 		err = relay.Invalid("missing", "must be true with while_switched_off")
 	case c.Single && (c.Ranged || c.missing):
 		err = relay.InvalidBecause("event_id", "send either event_id, or since and until, not both")
+	case c.waiting && (c.Single || c.whileOff):
+		err = relay.Invalid("waiting", "can't be combined with event_id or while_switched_off; leave it out")
 	case c.Ref.Check() != nil:
 		err = c.Ref.Check()
 	case c.AsAccepted && !c.Single:
@@ -76,9 +79,7 @@ func (h Handler) Resend(w *relay.Webhook) error {
 	if c.Single {
 		s.Replayed, warnings, err = h.resendOne(w, &c)
 	} else {
-		j := h.resendJob(w, &c)
-		s, warnings, err = h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
-		warnings = slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings)
+		s, warnings, err = h.resendRange(w, &c)
 	}
 	if err != nil {
 		return err
@@ -97,50 +98,6 @@ func (h Handler) Resend(w *relay.Webhook) error {
 		})
 	}
 	return h.Succeed(200, s, warnings...)
-}
-
-// warnPastRetention warns if a resend of all events begins before those that are still kept.
-func (h Handler) warnPastRetention(j *relay.ReplayJob) []relay.Warning {
-	const margin = time.Hour // a range of exactly the retention needs no warning
-	oldest := h.Node.Now().Add(-h.Node.Retention())
-	if !j.Delivered || j.Since >= oldest.Add(-margin).UnixMilli() {
-		return nil
-	}
-
-	message := "events from before " + relay.FormatTime(oldest.Unix()) + " are past their retention and may be missing"
-	return []relay.Warning{{Code: "past_retention", Field: "since", Message: message}}
-}
-
-// warnPluginRemoval tells a customer that its resend leaves out the events from before a registry.PluginRemoval.
-func (h Handler) warnPluginRemoval(j *relay.ReplayJob) []relay.Warning {
-	at := h.Node.Registry.LastPluginRemoval(j.Webhook).At
-	if h.Principal.Customer == "" || !j.Delivered || at == 0 || at/1000 < j.Since/1000 {
-		return nil
-	}
-
-	message := "deliveries from before " + relay.FormatTime(at/1000) +
-		" are left out, because the sender changed this webhook then; ask the sender to resend them"
-	return []relay.Warning{{Code: "webhook_changed", Field: "since", Message: message}}
-}
-
-// resendJob returns the job that sends the events of a time range.
-func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
-	j := c.Job(relay.JobResend, w)
-	j.Delivered = !c.missing
-	j.WhileOff = c.whileOff
-	if j.WhileOff { // the job need not read events of other times
-		firstOff, lastOn := w.TimeOff()
-		j.Since = max(j.Since, cmp.Or(firstOff, h.Node.Now().UnixMilli())-registry.ChangeMargin)
-		if j.Until == 0 && lastOn != 0 && w.AcceptsEvents() {
-			j.Until = max(j.Since, lastOn+registry.ChangeMargin)
-		}
-	}
-
-	if h.Principal.Customer != "" { // otherwise a new webhook would get what the sender has kept from the older ones
-		created, _ := w.Created()
-		j.Since = max(j.Since, created+1)
-	}
-	return j
 }
 
 func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.Warning, error) {
@@ -204,7 +161,10 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if err := CheckHasData(f.Event); err != nil {
 		return 0, nil, err
 	}
-	n, err := h.Partitions.Resend(context.Background(), w, f.partition, f.Event.Sequence, c.AsAccepted)
+
+	// The tenant can send any event by its id, whatever the filter says.
+	opt := partitionstate.ResendOptions{AsAccepted: c.AsAccepted, SkipFilter: h.Principal.Customer == ""}
+	n, err := h.Partitions.Resend(context.Background(), w, f.partition, f.Event.Sequence, opt)
 	return n, outOfOrder, err
 }
 
@@ -305,7 +265,7 @@ func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery
 
 	reasons := h.newWaitingReasons(f, d)
 	waits := reasons.of(d, &deliveryJSON{}, nil)
-	if waits == nil || n == 1 && waits.Reason == problems.WaitsQueued {
+	if waits == nil || n == 1 && waits.Reason == attention.WaitsQueued {
 		return n, nil, nil
 	}
 	if h.Principal.Customer != "" { // the reason may name a plugin or a limit of the node

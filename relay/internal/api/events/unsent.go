@@ -35,8 +35,8 @@ func (h Handler) ResendUnsent(w *relay.Webhook) error {
 func (h Handler) unsentSince(w *relay.Webhook) int64 {
 	since := max(w.CreatedAt*1000-registry.ChangeMargin, w.UnsentDismissedAt)
 
-	// An older event may have become unsent since, for example because its delivery was still waiting.
-	if counted := h.Problems.UnsentOf(w); counted.Total() > 0 {
+	// A dismissal while the webhook was still off covers none of the events that it skipped then.
+	if counted := h.Judge.UnsentOf(w); counted.Count > 0 {
 		return min(since, counted.Since)
 	}
 	return since

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -23,7 +23,7 @@ type waitingReasons struct {
 	*web.Request
 	event         *relay.Event
 	behindEarlier map[uint32]bool
-	facts         *problems.Facts // of the webhooks of unfinished deliveries
+	facts         *attention.Facts // of the webhooks of unfinished deliveries
 }
 
 func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Delivery) *waitingReasons {
@@ -35,7 +35,7 @@ func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Deliver
 		}
 	}
 	if len(webhooks) > 0 {
-		w.facts = h.Problems.GatherFacts(problems.SetOf(webhooks...))
+		w.facts = h.Judge.GatherFacts(attention.SetOf(webhooks...))
 	}
 	return w
 }
@@ -47,23 +47,23 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		return nil
 	}
 	all := w.facts.ConditionsOf(webhook)
-	if i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Wait == relay.WaitAllPaused }); i >= 0 {
+	if i := slices.IndexFunc(all, func(c attention.Condition) bool { return c.Wait == relay.WaitAllPaused }); i >= 0 {
 		return w.because(all[i])
 	}
-	i := slices.IndexFunc(all, func(c problems.Condition) bool { return c.Waiting != "" })
-	if i >= 0 && all[i].Waiting != problems.WaitsQueued {
+	i := slices.IndexFunc(all, func(c attention.Condition) bool { return c.Waiting != "" })
+	if i >= 0 && all[i].Waiting != attention.WaitsQueued {
 		return w.because(all[i])
 	}
 	if w.behindEarlier[d.Webhook] {
 		message := fmt.Sprintf("An earlier event with the ordering key %s must be delivered first.", w.event.OrderingKey)
-		return &waitingJSON{problems.WaitsOrder, message, nil}
+		return &waitingJSON{attention.WaitsOrder, message, nil}
 	}
 	if d.State == relay.Retrying && d.NextAt > w.Node.Now().UnixMilli() {
 		message := "The last attempt was interrupted."
 		if last != nil && last.Error != "" {
-			message = "The last attempt failed" + problems.WithCause(last) + "."
+			message = "The last attempt failed" + attention.WithCause(last) + "."
 		}
-		return &waitingJSON{problems.WaitsRetry, message + " Next attempt at " + problems.TimeInText(d.NextAt) + ".", s.LastAttemptAt}
+		return &waitingJSON{attention.WaitsRetry, message + " Next attempt at " + attention.TimeInText(d.NextAt) + ".", s.LastAttemptAt}
 	}
 	since := w.event.AcceptedAt
 	if d.State == relay.Retrying || d.State == relay.Replaying {
@@ -81,11 +81,11 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 	if webhook.Batch != nil {
 		message += " or for its batch to fill"
 	}
-	return &waitingJSON{problems.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}
+	return &waitingJSON{attention.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}
 }
 
 // because returns a condition of the webhook as the reason why a delivery waits.
-func (w *waitingReasons) because(c problems.Condition) *waitingJSON {
-	reason, advice := c.Describe(w.Request, &c)
+func (w *waitingReasons) because(c attention.Condition) *waitingJSON {
+	reason, advice := c.Describe(&w.Principal)
 	return &waitingJSON{c.Waiting, strings.TrimSpace(reason + " " + advice), web.TimeOfMS(c.Since)}
 }

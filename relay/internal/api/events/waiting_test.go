@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -19,7 +19,7 @@ func (onHold) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth {
 func TestWaitingNamesTheFirstObstacle(t *testing.T) {
 	r := webtest.NewRequest(t)
 	healthy := webtest.Healthy{}
-	s := &Service{Problems: &problems.Service{Partitions: healthy, Receivers: onHold{}, Cluster: healthy, Now: r.Node.Now}}
+	s := &Service{Judge: &attention.Judge{Partitions: healthy, Receivers: onHold{}, Cluster: healthy, Now: r.Node.Now}}
 	webhooks := r.Node.Registry
 	for _, c := range []struct {
 		reason, message string

@@ -110,7 +110,7 @@ type dismissal struct {
 type dismissalPart struct {
 	Count   int
 	Keys    []partitionstate.DeliveryKey
-	LeftOut bool // some have failed in the sender's plugins, which a customer must not hide from the sender
+	LeftOut bool // some have failed in a filter or plugin, which a customer must not hide from the sender
 }
 
 var dismissalQuery = query.Define("failures.open", func(s query.Source, d dismissal) (part dismissalPart, err error) {
@@ -118,7 +118,7 @@ var dismissalQuery = query.Define("failures.open", func(s query.Source, d dismis
 		if !f.Open() || !d.Filter.passes(f) {
 			return false
 		}
-		if d.ForCustomer && relay.ParseAttemptError(f.Error).InPlugin() {
+		if d.ForCustomer && relay.ParseAttemptError(f.Error).AtSender() {
 			part.LeftOut = true
 			return false
 		}

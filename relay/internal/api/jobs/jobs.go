@@ -45,8 +45,8 @@ type Jobs interface {
 	LeaveOut(ctx context.Context, j *relay.ReplayJob) error
 	// OrderedWebhooks returns the ordered webhooks to which a job for all webhooks would send a failure.
 	OrderedWebhooks(ctx context.Context, j *relay.ReplayJob) ([]*relay.Webhook, error)
-	// CountJob counts the deliveries that a job would send. whole is false if ctx ended before everything was counted.
-	CountJob(ctx context.Context, j *relay.ReplayJob) (count int, whole bool, err error)
+	// CountJob counts the deliveries that a job would send, until ctx ends.
+	CountJob(ctx context.Context, j *relay.ReplayJob) (relay.JobCount, error)
 }
 
 const (
@@ -55,6 +55,8 @@ const (
 	awaitJobTime = time.Second
 	// countWithin is the time limit for counting in a dry run.
 	countWithin = 10 * time.Second
+	// clockMargin is how far the clock of a client may be ahead.
+	clockMargin = time.Minute
 )
 
 // Fields has the fields that all requests to start a job share.
@@ -64,6 +66,8 @@ type Fields struct {
 	Event              string // a type or a pattern; "": any
 	PerSecond          int
 	DryRun, AsAccepted bool
+	// BeforeStart, if set, is called when only the start of the job remains.
+	BeforeStart func() error
 }
 
 // Read reads one of these fields. ours is false for other fields.
@@ -129,8 +133,9 @@ type ReplayedJSON struct {
 	Job      *jobJSON      `json:"job,omitempty"`
 	LeftOut  []leftOutJSON `json:"left_out,omitempty"`
 	// Only with dry_run.
-	Count   *int `json:"count,omitempty"`
-	AtLeast bool `json:"at_least,omitempty"`
+	Count    *int                `json:"count,omitempty"`
+	AtLeast  bool                `json:"at_least,omitempty"`
+	ByStatus *relay.ResendCounts `json:"by_status,omitempty"`
 }
 
 // StartOrCount starts a job in the request's tenant, or only counts its deliveries if dry_run is set. If the job ends
@@ -140,6 +145,10 @@ func (h Handler) StartOrCount(
 ) (s ReplayedJSON, warnings []relay.Warning, err error) {
 	if err := eventtypes.CheckSelection(h.Request, j.Event); err != nil {
 		return s, nil, err
+	}
+	if now := h.Node.Now(); f.since > now.Add(clockMargin).UnixMilli() {
+		return s, nil, relay.Invalid("since", "is in the future; it is now "+relay.FormatTime(now.Unix())+
+			", so check the time zone")
 	}
 
 	j.Store = h.Tenant
@@ -157,18 +166,31 @@ func (h Handler) StartOrCount(
 	if err != nil {
 		return s, nil, err
 	}
+	warnings = append(warnings, h.warnBeforeWebhook(w, j)...)
+
 	if f.DryRun {
 		counting, cancel := context.WithTimeout(context.Background(), countWithin)
 		defer cancel()
 
-		n, whole, err := h.Jobs.CountJob(counting, j)
-		if n == 0 && whole {
+		n, err := h.Jobs.CountJob(counting, j)
+		if n.Count == 0 && !n.TimedOut {
 			warnings = nil
 		}
-		return ReplayedJSON{Count: &n, AtLeast: !whole, LeftOut: h.leftOut(j)}, warnings, err
+
+		s = ReplayedJSON{Count: &n.Count, AtLeast: n.TimedOut, LeftOut: h.leftOut(j)}
+		if j.Kind == relay.JobResend {
+			s.ByStatus = &n.ByStatus
+		}
+		return s, warnings, err
 	}
 	if err := h.AskFirst(warnings); err != nil {
 		return s, nil, err
+	}
+
+	if f.BeforeStart != nil {
+		if err := f.BeforeStart(); err != nil {
+			return s, nil, err
+		}
 	}
 
 	s, err = h.start(w, j)
@@ -256,6 +278,7 @@ type jobJSON struct {
 	Automatic  bool    `json:"automatic"`
 	Delivered  bool    `json:"delivered,omitempty"`
 	Dismissed  bool    `json:"dismissed,omitempty"`
+	Waiting    bool    `json:"waiting,omitempty"`
 	PerSecond  *int    `json:"per_second"`
 	CreatedAt  any     `json:"created_at"`
 	EndedAt    any     `json:"ended_at"`
@@ -283,6 +306,7 @@ func (h Handler) newJSON(j *relay.ReplayJob, status partitionstate.JobStatus) *j
 		AsAccepted: j.AsAccepted, Automatic: j.Automatic, PerSecond: web.OrNull(j.PerSecond),
 		Delivered: j.Delivered,
 		Dismissed: j.Dismissed,
+		Waiting:   j.Waiting,
 		CreatedAt: web.TimeOfMS(j.CreatedAt),
 		EndedAt:   web.TimeOfMS(max(j.CancelledAt, j.EndedAt)),
 		LeftOut:   h.leftOut(j),

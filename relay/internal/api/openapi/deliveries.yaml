@@ -359,7 +359,7 @@ paths:
       tags: [Deliveries]
       summary: Resend events
       description: |
-        Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+        Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook` if it includes events from before the webhook was created.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
         With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on, unless `as_accepted` is true. Other waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
@@ -373,22 +373,23 @@ paths:
               properties:
                 event_id: {type: string, maxLength: 128, description: The id of the event.}
                 ordering_key: {type: string, maxLength: 128, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key."}
-                since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend events that were published from this time on.}
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend events that were published from this time on. It must not be in the future.}
                 until: {$ref: '#/components/schemas/TimeOrSeconds', description: By default the current time.}
                 missing: {type: boolean, description: "Only failed and skipped events, including those from before the webhook was created. Must be true with `while_switched_off`."}
+                waiting: {type: boolean, description: "Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`."}
                 while_switched_off: {type: boolean, description: "Only the events that were skipped because the webhook was switched off. `since` is optional then."}
                 event: {$ref: '#/components/schemas/JobEvent'}
                 as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its current plugins are used."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
-                - {required: [event_id], properties: {missing: {const: false}, while_switched_off: {const: false}, since: false, until: false, event: false, per_second: false, dry_run: {const: false}}}
+                - {required: [event_id], properties: {missing: {const: false}, waiting: {const: false}, while_switched_off: {const: false}, since: false, until: false, event: false, per_second: false, dry_run: {const: false}}}
                 - {required: [since], properties: {missing: {const: false}, while_switched_off: {const: false}, event_id: false, ordering_key: false, as_accepted: {const: false}}}
-                - {required: [missing], anyOf: [{required: [since]}, {required: [while_switched_off], properties: {while_switched_off: {const: true}}}], properties: {missing: {const: true}, ordering_key: false, as_accepted: {const: false}}}
+                - {required: [missing], anyOf: [{required: [since]}, {required: [while_switched_off], properties: {while_switched_off: {const: true}, waiting: {const: false}}}], properties: {missing: {const: true}, ordering_key: false, as_accepted: {const: false}}}
             examples:
               one: {summary: One, value: {event_id: evt_550e8400e29b41d4a716446655440000}}
               range: {summary: A time range, value: {since: '2025-01-16T10:30:00Z'}}
-              missing: {summary: Failed and skipped events, value: {since: '2025-01-16T10:30:00Z', until: 1737023400, missing: true}}
+              missing: {summary: Events that have not arrived, value: {since: '2025-01-16T10:30:00Z', until: 1737023400, missing: true, waiting: true}}
       responses:
         "200":
           description: The number of deliveries that were queued.
@@ -557,6 +558,16 @@ components:
         job: {$ref: '#/components/schemas/Job', description: "The job, also if it has ended. Absent with `dry_run`, and if deliveries that were named by their ids were queued at once."}
         left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         count: {type: integer, minimum: 0, description: "With `dry_run`: the number of deliveries that would be queued."}
+        by_status:
+          type: object
+          description: "With the `dry_run` of a resend: what has become of these events so far."
+          required: [failed, waiting, skipped, delivered]
+          additionalProperties: false
+          properties:
+            failed: {type: integer, minimum: 0}
+            waiting: {type: integer, minimum: 0}
+            skipped: {type: integer, minimum: 0}
+            delivered: {type: integer, minimum: 0}
         at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}
     Tried:
       type: object
@@ -606,7 +617,8 @@ components:
         status: {enum: [running, finished, cancelled]}
         count: {type: [integer, 'null'], minimum: 0, description: "The number of deliveries when the job started; null until they are counted."}
         done: {type: integer, minimum: 0, description: The number processed so far.}
-        replayed: {type: integer, minimum: 0, description: "The number queued for delivery. The others were already being delivered, or have expired."}
+        replayed: {type: integer, minimum: 0, description: "The number queued for delivery. The others were already waiting, or have expired."}
+        waiting: {const: true, description: "Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`."}
         results:
           type: [object, 'null']
           description: "What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a node had an older release, or a partition is unavailable."
@@ -615,7 +627,7 @@ components:
           properties:
             succeeded: {type: integer, minimum: 0, description: They arrived.}
             failed: {type: integer, minimum: 0, description: They used up their attempts.}
-            dropped: {type: integer, minimum: 0, description: "A plugin skipped them, their event was erased, or their webhook was deleted."}
+            dropped: {type: integer, minimum: 0, description: "A plugin or the filter skipped them, their event was erased, or their webhook was deleted."}
             waiting: {type: integer, minimum: 0, description: They wait for an attempt or are being sent.}
         left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
@@ -836,14 +848,15 @@ components:
             failed_deliveries: {type: integer, minimum: 0, description: Failed deliveries that were not resent.}
             needed: {type: boolean, description: Whether anything here needs attention.}
             refused_events: {type: integer, minimum: 0, description: "The events of `GET /api/refused-events` that need attention."}
-            unsent_events: {type: integer, minimum: 0, description: Events that failed in a filter or plugin or were skipped while their webhook was off.}
+            unsent_events: {type: integer, minimum: 0, description: "Events that were skipped while their webhook was off, if it is on again."}
+            missed_while_off: {type: integer, minimum: 0, description: "At least this many events were skipped by webhooks that are still off. They need no attention, and can be dismissed."}
             late_webhooks: {type: integer, minimum: 0, description: "The webhooks that `GET /api/problems` lists with `late`."}
             late_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published or resent, if that is over 8 minutes ago."}
             deliveries_paused_since: {type: [string, 'null'], format: date-time, description: When all deliveries of the cluster were paused. Null if they are not.}
             stores:
               type: array
               description: The tenants that need attention, the worst first.
-              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, customer_webhooks: {type: integer}, silent_flows: {type: integer}, unsent_events: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
+              items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, customer_webhooks: {type: integer}, silent_flows: {type: integer}, unsent_events: {type: integer}, missed_while_off: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
     Stats:
       type: object
       required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]
@@ -861,7 +874,7 @@ components:
         pending: {type: integer, minimum: 0}
         filtered: {type: integer, minimum: 0}
         cancelled: {type: integer, minimum: 0}
-        filter_errors: {type: integer, minimum: 0, description: "Events on which the webhook's filter failed. They were not delivered."}
+        filter_errors: {type: integer, minimum: 0, description: "Events on which the webhook's filter failed when they were published. Until they are resent, they count in `failed` too."}
         attempts: {type: integer, minimum: 0, description: Attempts that ended in this time range.}
         failed_attempts: {type: integer, minimum: 0, description: "The attempts without a 2xx response, or that the webhook's rule `success` did not accept. They stay counted after a retry or replay has succeeded."}
         success_rate: {type: [number, 'null'], minimum: 0, maximum: 1, description: "succeeded / (succeeded + failed); null if there is neither yet."}

@@ -316,7 +316,7 @@ components:
         webhook_id: {type: string, format: uuid}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
-        plugin_failed: {const: true, description: "Present if the status is `filtered` because a plugin had an error."}
+        plugin_failed: {const: true, description: "Present if the delivery has failed because a plugin had an error. Not in lists."}
         attempts: {type: integer, minimum: 0}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         response_code: {type: [integer, 'null'], description: "The HTTP status of the last attempt; null if there was no response."}

@@ -56,8 +56,8 @@ paths:
     get:
       operationId: getUnsentEvents
       tags: [Deliveries]
-      summary: Count the events that failed in a filter or plugin, or were skipped while off
-      description: "Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed, or it was switched off. Events that its current settings don't select are left out. The count follows changes within seconds."
+      summary: Count the events that were skipped while the webhook was off
+      description: "Counts the events that the webhook did not get because it was switched off, once it is on again. Events that its current settings don't select are left out. The count follows changes within seconds."
       responses:
         "200":
           description: The count.
@@ -67,7 +67,7 @@ paths:
     delete:
       operationId: dismissUnsentEvents
       tags: [Deliveries]
-      summary: Dismiss the events that failed in a filter or plugin, or were skipped while off
+      summary: Dismiss the events that were skipped while the webhook was off
       description: "The events that were published until now no longer need attention. They can still be resent by id or time."
       responses:
         "200":
@@ -81,8 +81,8 @@ paths:
     post:
       operationId: resendUnsentEvents
       tags: [Deliveries]
-      summary: Resend the events that failed in a filter or plugin, or were skipped while off
-      description: "Starts a job that sends these events with the current filter and plugins. Events on which the filter still fails stay failed. Safe to repeat."
+      summary: Resend the events that were skipped while the webhook was off
+      description: "Starts a job that sends these events with the current filter and plugins. It also sends the failed deliveries whose error is from the filter or a plugin. Safe to repeat."
       requestBody:
         required: false
         content:
@@ -108,9 +108,11 @@ components:
       required: [kind, severity, message, remedy]
       additionalProperties: false
       properties:
-        kind: {enum: [receiver_down, state, failed_deliveries, unsent_events, late, refused_events, inbound_refused, silence, no_webhook, customers, limit, advice]}
+        kind: {enum: [receiver_down, state, failed_deliveries, unsent_events, late, refused_events, inbound_refused, silence, no_webhook, switched_off, customers, limit, advice]}
         severity: {enum: [problem, warning, notice], description: "Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended."}
         message: {type: string}
+        detail: {type: string, description: Further sentences about it.}
+        link: {type: string, description: "The path of the admin UI's page with the events, the plugin or the setting concerned."}
         remedy: {type: string, description: What helps. It may be empty.}
         command: {type: string, description: A sentence that ends with a command line.}
         webhook_id: {type: string}

@@ -209,7 +209,7 @@ components:
       properties:
         name: {$ref: '#/components/schemas/PluginRef', description: "The plugin's name. With a version (`redact@3`), always that version; without one, the newest version at the time an event is published."}
         config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}]}
-        on_error: {enum: [retry, deliver_original, drop], description: "What happens if the plugin fails. `retry`: the attempt fails and is retried on schedule. `deliver_original`: the plugin is skipped. `drop`: the event is not delivered."}
+        on_error: {enum: [retry, deliver_original, drop], description: "What happens if the plugin fails. `retry`: the attempt fails and is retried on schedule. `deliver_original`: the plugin is skipped. `drop`: the delivery fails at once."}
     PluginUseInput:
       type: object
       required: [name]

@@ -120,7 +120,7 @@ components:
         code:
           type: string
           description: "For programs; never changes."
-          enum: [destination_refused, insecure_url, format_refused, ip_unreachable, number_not_exact, retry_exceeds_retention, rate_unreachable, ordered_waits, ordering_key_missing, out_of_order, credentials_moved, notices_with_events, type_in_use, type_visible, pattern_not_checked, sample_removed, schema_refuses_events, schema_not_previewed, type_unknown, api_closed, webhook_held, delivery_waits, past_retention, webhook_changed, failed_at_sender, large_body, plugin_unpinned, plugin_trial_failed, plugin_trial_incomplete, plugin_config_removed, older_plugins, filter_fails, secret_replaced, secret_kept, refresh_token_kept, refresh_token_in_use, tls_unused, certificate_expires, partition_unavailable, channels_hidden, rules_not_previewed, batch_not_previewed, nested_array, same_for_all_items, not_pruned, url_in_use, references_missing, reference_not_in_sample, erasure_incomplete, secret_missing, event_id_missing, no_recent_event_matches]
+          enum: [destination_refused, insecure_url, format_refused, ip_unreachable, number_not_exact, retry_exceeds_retention, rate_unreachable, ordered_waits, ordering_key_missing, out_of_order, credentials_moved, notices_with_events, type_in_use, type_visible, pattern_not_checked, sample_removed, schema_refuses_events, schema_not_previewed, type_unknown, api_closed, webhook_held, delivery_waits, past_retention, before_webhook, webhook_changed, failed_at_sender, large_body, plugin_unpinned, plugin_trial_failed, plugin_trial_incomplete, plugin_config_removed, older_plugins, filter_fails, secret_replaced, secret_kept, refresh_token_kept, refresh_token_in_use, tls_unused, certificate_expires, partition_unavailable, channels_hidden, rules_not_previewed, batch_not_previewed, nested_array, same_for_all_items, not_pruned, url_in_use, references_missing, reference_not_in_sample, erasure_incomplete, secret_missing, event_id_missing, no_recent_event_matches]
         message: {type: string, minLength: 1}
         field: {type: string, minLength: 1}
     Fault:
@@ -213,7 +213,7 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {enum: [conflict, id_conflict]}}}}}]}
           example: {success: false, error: {code: conflict, message: this Idempotency-Key was used for a different request in the last 24 hours; use a new one, field: Idempotency-Key}}
     Unconfirmed:
-      description: "Only with the header `Edgerelay-Ask-First: true`. The request would get the warning `out_of_order` (old events go to an ordered webhook) or `credentials_moved` (saved credentials go to another host). Nothing was changed. Show the message to your user, then repeat the request without the header."
+      description: "Only with the header `Edgerelay-Ask-First: true`. The request would get the warning `out_of_order` (old events go to an ordered webhook), `before_webhook` (it gets events from before it was created) or `credentials_moved` (saved credentials go to another host). Nothing was changed. Show the message to your user, then repeat the request without the header."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unconfirmed}}}}}]}

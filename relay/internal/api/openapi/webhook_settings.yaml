@@ -290,7 +290,7 @@ components:
     Filter:
       type: string
       maxLength: 4096
-      description: "A [CEL](https://cel.dev) expression that returns true for the events to deliver. It can use `event` (the event type) and `data`. Numbers in `data` are doubles in calculations. Comparisons use all their digits and work across number types. In addition to CEL's own functions, strings have lowerAscii(), upperAscii() and trim(); the available macros are has, all, exists, exists_one and filter. The filter is evaluated once, when the event is published. If it fails, for example because a field is missing, the event doesn't match, and `filter_errors` in the statistics counts it."
+      description: "A [CEL](https://cel.dev) expression that returns true for the events to deliver. It can use `event` (the event type) and `data`. Numbers in `data` are doubles in calculations. Comparisons use all their digits and work across number types. In addition to CEL's own functions, strings have lowerAscii(), upperAscii() and trim(); the available macros are has, all, exists, exists_one and filter. The filter is evaluated when the event is published. If it has an error, for example because a field is missing, the delivery fails with the error `filter`, and meets the current filter when it is resent."
       examples: ['data.total > 100 && data.currency == "USD"', 'event.startsWith("order.") && has(data.coupon)']
     Rule:
       type: string

@@ -280,6 +280,7 @@ components:
         advice: {type: [string, 'null'], description: "What happens next, or what helps."}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the state began. Null if that is not known.}
         until: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the next attempt is made. Null if that is not known.}
+        link: {type: string, description: "With a problem: the path of the admin UI's page that shows its cause."}
         event_id: {type: string, description: "With `key_blocked` and `filter_failing`: an event that shows the cause."}
         ordering_key: {type: string, description: "The ordering key of that event, if it is blocked."}
     NewWebhook:

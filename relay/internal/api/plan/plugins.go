@@ -227,7 +227,7 @@ func (p *planner) warnOlderPlugins() {
 			changed = append(changed, w.before)
 		}
 	}
-	p.warnings = append(p.warnings, p.Webhooks.Problems.WarnOlderPlugins(changed...)...)
+	p.warnings = append(p.warnings, p.Webhooks.Judge.WarnOlderPlugins(changed...)...)
 }
 
 // prunePlugins deletes the plugins that the configuration doesn't have, unless they are in use.

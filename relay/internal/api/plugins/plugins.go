@@ -10,16 +10,16 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	Meta     Writer
-	Plugins  dryrun.PluginHost
-	DryRuns  *dryrun.Service
-	Problems *problems.Service
+	Meta    Writer
+	Plugins dryrun.PluginHost
+	DryRuns *dryrun.Service
+	Judge   *attention.Judge
 }
 
 // Writer changes plugins. metadata.Changes implements it.
@@ -101,11 +101,11 @@ func newPluginStatsJSON(s relay.PluginStats) pluginStatsJSON {
 
 // toJSON returns a function that makes the JSON of plugin versions. It asks the other nodes once for all of them.
 func (h Handler) toJSON() func(*relay.Plugin) *pluginJSON {
-	facts := sync.OnceValue(func() *problems.Facts { return h.Problems.GatherFacts(h.Node.Registry.OfTenant(h.Tenant)) })
+	facts := sync.OnceValue(func() *attention.Facts { return h.Judge.GatherFacts(h.Node.Registry.OfTenant(h.Tenant)) })
 	return func(p *relay.Plugin) *pluginJSON { return h.newJSON(p, facts) }
 }
 
-func (h Handler) newJSON(p *relay.Plugin, facts func() *problems.Facts) *pluginJSON {
+func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *pluginJSON {
 	s := &pluginJSON{
 		Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: web.OrEmpty(p.Exports),
 		UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
@@ -144,9 +144,9 @@ func (h Handler) inboundUsers(p *relay.Plugin) []string {
 }
 
 // failsForAny reports whether a plugin version keeps failing for one of the webhooks.
-func failsForAny(ref string, webhooks []*relay.Webhook, facts *problems.Facts) bool {
+func failsForAny(ref string, webhooks []*relay.Webhook, facts *attention.Facts) bool {
 	return slices.ContainsFunc(webhooks, func(w *relay.Webhook) bool {
-		return slices.ContainsFunc(facts.ConditionsOf(w), func(c problems.Condition) bool { return c.Plugin == ref })
+		return slices.ContainsFunc(facts.ConditionsOf(w), func(c attention.Condition) bool { return c.Plugin == ref })
 	})
 }
 

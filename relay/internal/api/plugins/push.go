@@ -114,7 +114,7 @@ func (h Handler) Push() error {
 	}
 
 	if previous != nil && previous.Version != p.Version {
-		warnings = append(warnings, h.Problems.WarnOlderPlugins(followers...)...)
+		warnings = append(warnings, h.Judge.WarnOlderPlugins(followers...)...)
 	}
 	h.SetETag(web.PluginTag(p))
 	return h.Succeed(201, s, warnings...)

@@ -3,10 +3,10 @@ package problems
 import (
 	"encoding/json"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // maxCause is the length of a response's first line in the cause of a problem, in characters.
@@ -20,7 +20,7 @@ func causeOf(statusCode int, err string, excerpt *string) string {
 			cause += ": " + text
 		}
 	}
-	return capitalized(cause)
+	return attention.Capitalized(cause)
 }
 
 // errorText returns what a response says about an error: a common field of a JSON object, or else its first line. It
@@ -44,19 +44,4 @@ func errorText(response string) string {
 	}
 	line, _, _ := strings.Cut(response, "\n")
 	return strings.TrimSpace(line)
-}
-
-func capitalized(text string) string {
-	_, size := utf8.DecodeRuneInString(text)
-	return strings.ToUpper(text[:size]) + text[size:]
-}
-
-// WithCause returns how an attempt failed, to follow the word "failed".
-func WithCause(a *relay.Attempt) string {
-	cause := relay.DescribeFailure(a.StatusCode, a.Error)
-	code := relay.ParseAttemptError(a.Error).Code
-	if code == relay.AttemptStatus || code == relay.AttemptRule || code == "" && a.StatusCode != 0 {
-		return " with " + cause
-	}
-	return ": " + cause
 }

@@ -6,21 +6,32 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
 type concernJSON struct {
-	Kind     string `json:"kind"`
-	Severity string `json:"severity"`
-	Message  string `json:"message"`
-	Remedy   string `json:"remedy"`
+	Kind     string         `json:"kind"`
+	Severity relay.Severity `json:"severity"`
+	Message  string         `json:"message"`
+	Detail   string         `json:"detail,omitempty"`
+	Link     string         `json:"link,omitempty"`
+	Remedy   string         `json:"remedy"`
 	// Command ends with a command line, so that it can be copied.
 	Command   string `json:"command,omitempty"`
 	WebhookID string `json:"webhook_id,omitempty"`
 	DismissID string `json:"dismiss_id,omitempty"`
 }
 
-var severityOrder = []string{relay.ConcernProblem, relay.ConcernWarning, relay.ConcernNotice}
+func newConcernJSON(c *relay.Concern) concernJSON {
+	item := concernJSON{
+		Kind: c.Kind, Severity: c.Severity, Message: c.Text, Detail: c.Detail, Link: c.Link, Remedy: c.Remedy,
+	}
+	if c.Webhook != nil {
+		item.WebhookID = c.Webhook.ID
+	}
+	return item
+}
 
 // ListConcerns serves GET /api/attention.
 func (h Handler) ListConcerns() error {
@@ -32,10 +43,10 @@ func (h Handler) ListConcerns() error {
 
 	var collecting sync.WaitGroup
 	collecting.Go(h.Refused.Collect)
-	webhooks := h.survey(h.Tenant)
+	webhooks := h.Survey(h.Tenant)
 	collecting.Wait()
 
-	concerns, err := h.tenantConcerns(h.Tenant, webhooks.problems())
+	concerns, err := h.TenantConcerns(h.Tenant, webhooks.Problems())
 	if err != nil {
 		return err
 	}
@@ -56,9 +67,7 @@ func (h Handler) ListConcerns() error {
 		}
 	}
 
-	slices.SortStableFunc(r.items, func(a, b concernJSON) int {
-		return slices.Index(severityOrder, a.Severity) - slices.Index(severityOrder, b.Severity)
-	})
+	slices.SortStableFunc(r.items, func(a, b concernJSON) int { return b.Severity.Compare(a.Severity) })
 	return h.Succeed(200, r.items, r.warnings...)
 }
 
@@ -71,14 +80,14 @@ type report struct {
 }
 
 func (r *report) addConcern(c *relay.Concern) {
-	item := concernJSON{Kind: c.Kind, Severity: c.Severity, Message: c.Text, Remedy: c.Remedy}
+	item := newConcernJSON(c)
 	switch {
-	case c.Kind == kindSilence, c.Kind == kindNoWebhook:
-		item.DismissID = dismissID(c.ConcernKey)
+	case c.Kind == attention.KindSilence, c.Kind == attention.KindNoWebhook, c.Kind == attention.KindSwitchedOff:
+		item.DismissID = attention.DismissID(c.ConcernKey)
 		item.Command = "If this is intended, run " + remedy.Dismiss(item.DismissID, r.tenant)
-	case c.Kind == kindCustomers:
+	case c.Kind == attention.KindCustomers:
 		item.Command = "To list them, run " + remedy.Problems(r.tenant)
-	case c.Severity != relay.ConcernNotice:
+	case c.Severity != relay.SeverityNotice:
 		item.Command = "When that is settled, run " + remedy.DismissRefused(r.tenant)
 	}
 	r.items = append(r.items, item)

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
@@ -17,8 +18,8 @@ import (
 const maxExplained = 100
 
 // addWebhooks adds the tenant's own problems, and the states and limits that are worth knowing.
-func (r *report) addWebhooks(webhooks survey) error {
-	own := slices.DeleteFunc(webhooks.problems(), func(p *Problem) bool { return !p.isOwn() })
+func (r *report) addWebhooks(webhooks attention.Survey) error {
+	own := slices.DeleteFunc(webhooks.Problems(), func(p *attention.Problem) bool { return !p.IsOwn() })
 	explained := own[:min(len(own), maxExplained)]
 
 	var outages map[uint32]relay.Outage
@@ -34,21 +35,21 @@ func (r *report) addWebhooks(webhooks survey) error {
 	r.warnings = warnings
 	for i, p := range own {
 		lastError := ""
-		if i < len(details) && p.hasFailedAttempts() && details[i].Message != *details[i].State.Reason {
-			lastError = " Last error: " + sentence(details[i].Message)
+		if i < len(details) && p.HasFailedAttempts() && details[i].Message != *details[i].State.Reason {
+			lastError = "Last error: " + attention.Sentence(details[i].Message)
 		}
 		r.addProblem(p, lastError, outages[p.Webhook.Ordinal])
 	}
 
 	r.addNotices(webhooks.Facts)
-	r.addLimits(webhooks.limited())
+	r.addLimits(webhooks.Limited())
 	return nil
 }
 
-func (r *report) outagesOf(problems []*Problem) (map[uint32]relay.Outage, error) {
+func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]relay.Outage, error) {
 	var failed []uint32
 	for _, p := range problems {
-		if p.Failed > 0 {
+		if p.Failed > 0 && p.Webhook.Customer == "" { // customers repair their own outages
 			failed = append(failed, p.Webhook.Ordinal)
 		}
 	}
@@ -70,35 +71,36 @@ func (r *report) outagesOf(problems []*Problem) (map[uint32]relay.Outage, error)
 	return all, err
 }
 
-func (r *report) addProblem(p *Problem, lastError string, outage relay.Outage) {
+func (r *report) addProblem(p *attention.Problem, lastError string, outage relay.Outage) {
 	w := p.Webhook
-	for _, c := range p.concerns() {
-		item := concernJSON{Kind: c.Kind, Severity: c.Severity, Message: c.Text, Remedy: c.Remedy, WebhookID: w.ID}
+	for _, c := range p.Concerns() {
+		item := newConcernJSON(&c)
 		switch c.Kind {
-		case kindFailed:
-			r.addFailures(item, p, outage)
+		case attention.KindFailed:
+			r.addFailures(item, p.Webhook, c.Count, outage)
 			continue
-		case kindUnsent:
-			item.Command = r.adviseForUnsent(w, p.counts.Unsent.Since)
-		case kindLate:
-			item.Message = fmt.Sprintf("%s for %s. %s",
-				counted(c.Count, "delivery waits", "deliveries wait"), w.Name, p.describeLate())
+		case attention.KindUnsent:
+			item.Command = r.adviseForUnsent(w, p.Counts.Unsent.Since)
+		case attention.KindLate:
+			item.Message = fmt.Sprintf("%s for %s: %s",
+				attention.Counted(c.Count, "delivery waits", "deliveries wait"), w.Name, p.DescribeLate())
 			if p.LateSince != 0 {
-				item.Message += " The oldest is from " + TimeInText(p.LateSince) + "."
+				item.Detail = "The oldest is from " + attention.TimeInText(p.LateSince) + "."
 			}
 		default:
 			r.explainState(&item, p.Condition)
-			item.Message += lastError
+			item.Detail = lastError
 		}
 		r.items = append(r.items, item)
 	}
 }
 
-func (r *report) explainState(item *concernJSON, c Condition) {
+func (r *report) explainState(item *concernJSON, c attention.Condition) {
 	w := c.Webhook
-	reason, advice := c.Describe(r.Request, &c)
-	item.Message = fmt.Sprintf("%s (%s): %s", w.Name, c.summary, reason)
+	reason, advice := c.Describe(&r.Principal)
+	item.Message = fmt.Sprintf("%s (%s): %s", w.Name, c.Summary, reason)
 	item.Remedy = advice
+	item.Link = c.Link()
 
 	switch c.Wait {
 	case relay.WaitOnHold, relay.WaitRetryAfter, relay.WaitRetry:
@@ -111,18 +113,18 @@ func (r *report) explainState(item *concernJSON, c Condition) {
 }
 
 // addFailures adds one item for the deliveries that failed in an outage of the receiver, and one for the others.
-func (r *report) addFailures(item concernJSON, p *Problem, outage relay.Outage) {
-	item.Remedy = strings.TrimSpace(orderCaution(p.Webhook)) // the commands replace the rest of the remedy
+func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, outage relay.Outage) {
+	item.Remedy = strings.TrimSpace(attention.OrderCaution(w)) // the commands replace the rest of the remedy
 	more := ""
 	if outage.Deliveries > 0 {
-		r.addOutage(item, p.Webhook, outage)
+		r.addOutage(item, w, outage)
 		more = "more "
 	}
 
-	if n := p.Failed - outage.Deliveries; n > 0 && (!outage.More || outage.Deliveries == 0) {
-		item.Message = counted(n, more+"failed delivery", more+"failed deliveries") + " to " + p.Webhook.Name +
+	if n := failed - outage.Deliveries; n > 0 && (!outage.More || outage.Deliveries == 0) {
+		item.Message = attention.Counted(n, more+"failed delivery", more+"failed deliveries") + " to " + w.Name +
 			" can be resent."
-		item.Command = "To see them, run " + remedy.Failures(p.Webhook.ID, r.tenant)
+		item.Command = "To see them, run " + remedy.Failures(w.ID, r.tenant)
 		r.items = append(r.items, item)
 	}
 }
@@ -130,7 +132,7 @@ func (r *report) addFailures(item concernJSON, p *Problem, outage relay.Outage) 
 // addOutage adds the deliveries that failed in an outage, and the settings that would have saved them.
 func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outage) {
 	item.Message = fmt.Sprintf("%s to %s failed from %s to %s, while the receiver was unavailable.",
-		counted(outage.Deliveries, "delivery", "deliveries"), w.Name, TimeInText(outage.Since), TimeInText(outage.Until))
+		attention.Counted(outage.Deliveries, "delivery", "deliveries"), w.Name, attention.TimeInText(outage.Since), attention.TimeInText(outage.Until))
 	if outage.More {
 		item.Message = "At least " + item.Message
 	}
@@ -143,7 +145,7 @@ func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outa
 	}
 	r.items = append(r.items, item)
 
-	advice := concernJSON{Kind: kindAdvice, Severity: relay.ConcernWarning, WebhookID: w.ID}
+	advice := concernJSON{Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID}
 	if shown.Longer != nil {
 		advice.Message = "A longer retry schedule than " + shown.Schedule + " outlasts a deploy of the receiver."
 		advice.Command = "To use one, run " + remedy.Retry(w.ID, r.tenant, *shown.Longer)
@@ -180,16 +182,16 @@ func (r *report) adviseRange(w *relay.Webhook, since int64) string {
 }
 
 // addNotices adds the tenant's own webhooks whose deliveries wait, but whose state is not a problem.
-func (r *report) addNotices(facts *Facts) {
+func (r *report) addNotices(facts *attention.Facts) {
 	allPaused := 0
 	for w := range r.AllWebhooks {
 		switch c := facts.StateOf(w); {
 		case c.Wait == relay.WaitAllPaused:
 			allPaused++
-		case c.severity == severityNotice && c.Wait != relay.WaitLimit && w.Customer == "":
-			item := concernJSON{Kind: kindState, Severity: relay.ConcernNotice, WebhookID: w.ID}
-			if c.byPerson { // the other states end by themselves
-				item.Severity = relay.ConcernWarning
+		case c.Severity == relay.SeverityNotice && c.Wait != relay.WaitLimit && w.Customer == "":
+			item := concernJSON{Kind: attention.KindState, Severity: relay.SeverityNotice, WebhookID: w.ID}
+			if c.ByPerson { // the other states end by themselves
+				item.Severity = relay.SeverityWarning
 			}
 			r.explainState(&item, c)
 			r.items = append(r.items, item)
@@ -198,9 +200,9 @@ func (r *report) addNotices(facts *Facts) {
 
 	if allPaused > 0 {
 		r.items = append(r.items, concernJSON{
-			Kind:     kindState,
-			Severity: relay.ConcernWarning,
-			Message:  "The pause of all deliveries affects " + counted(allPaused, "webhook.", "webhooks."),
+			Kind:     attention.KindState,
+			Severity: relay.SeverityWarning,
+			Message:  "The pause of all deliveries affects " + attention.Counted(allPaused, "webhook.", "webhooks."),
 			Remedy:   "An administrator can resume them.",
 		})
 	}
@@ -216,11 +218,11 @@ var whenLimited = map[relay.Limit]string{
 }
 
 // addLimits adds the webhooks whose deliveries wait for a limit. A shared limit is added once.
-func (r *report) addLimits(limited []*Problem) {
-	shared := map[string][]*Problem{} // by reason
+func (r *report) addLimits(limited []*attention.Problem) {
+	shared := map[string][]*attention.Problem{} // by reason
 	for _, p := range limited {
 		w := p.Webhook
-		reason, _ := describeLimit(r.Request, &p.Condition)
+		reason, _ := p.Describe(&r.Principal)
 		if p.Limit != relay.LimitInFlight && p.Limit != relay.LimitRate {
 			shared[reason] = append(shared[reason], p)
 			continue
@@ -228,9 +230,9 @@ func (r *report) addLimits(limited []*Problem) {
 
 		flag := strings.ReplaceAll(string(p.Limit), "_", "-")
 		r.items = append(r.items, concernJSON{
-			Kind:      kindLimit,
-			Severity:  relay.ConcernNotice,
-			Message:   fmt.Sprintf("A limit has delayed %s%s. %s", w.Name, p.since(), reason),
+			Kind:      attention.KindLimit,
+			Severity:  relay.SeverityNotice,
+			Message:   fmt.Sprintf("A limit has delayed %s%s. %s", w.Name, p.SinceText(), reason),
 			Command:   "If the receiver can take more, run " + remedy.Limit(w.ID, r.tenant, flag),
 			WebhookID: w.ID,
 		})
@@ -238,13 +240,13 @@ func (r *report) addLimits(limited []*Problem) {
 
 	for _, reason := range slices.Sorted(maps.Keys(shared)) {
 		first := shared[reason][0] // has waited longest
-		webhooks := counted(len(shared[reason]), "webhook", "webhooks")
+		webhooks := attention.Counted(len(shared[reason]), "webhook", "webhooks")
 		r.items = append(r.items, concernJSON{
-			Kind:     kindLimit,
-			Severity: relay.ConcernWarning,
+			Kind:     attention.KindLimit,
+			Severity: relay.SeverityWarning,
 			Message: fmt.Sprintf("A shared limit delays %s, such as %s (%s)%s. %s",
-				webhooks, first.Webhook.Name, first.Webhook.ID, first.since(), reason),
-			Remedy: whenLimited[shownLimit(r.Request, first.Limit)],
+				webhooks, first.Webhook.Name, first.Webhook.ID, first.SinceText(), reason),
+			Remedy: whenLimited[attention.ShownLimit(&r.Principal, first.Limit)],
 		})
 	}
 }

@@ -1,55 +1,22 @@
-// Package problems decides what needs attention, and the state of a webhook that explains it.
+// Package problems serves what needs attention, as package attention has judged it.
 package problems
 
 import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"math"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/query"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // Service has what the handlers need besides the request.
-type Service struct {
-	Partitions Counters
-	Queries    query.Cluster
-	Receivers  Receivers
-	Cluster    Cluster
-	Refused    RefusedStore
-	Flows      Flows
-	Inbound    Inbound
-	Registry   *registry.Registry
-	KeyStore   *access.KeyStore
-	Now        func() time.Time
-
-	pacedAt sync.Map // when a webhook was last seen at its rate limit: unix ms by ordinal
-}
-
-// Cluster tells whether all deliveries are paused. reconcile.Cluster implements it.
-type Cluster interface {
-	Pauses() *relay.Pauses
-}
-
-// Counters has the numbers that the partitions keep in memory. partition.Events implements it.
-type Counters interface {
-	// DeliveryCounts counts the unfinished and the failed deliveries of some webhooks, without reading the state.
-	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
-	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even
-	// if nothing has.
-	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks
-}
+type Service struct{ *attention.Judge }
 
 // Handler serves the lists of webhooks that need attention or had an outage.
 type Handler struct {
@@ -82,131 +49,8 @@ type problemJSON struct {
 	Limit relay.Limit `json:"limit,omitempty"`
 }
 
-// problemOrder has the values of problemJSON.Problem, the worst first.
-var problemOrder = []string{
-	"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", problemFailures, problemUnsent, problemLate,
-	"limited",
-}
-
-// The kinds of problems of webhooks whose state is not a problem.
-const (
-	problemFailures = "failed_deliveries"
-	problemUnsent   = "unsent_events"
-	problemLate     = "late"
-)
-
-// Problem is a webhook that needs attention, as far as that is known without reading the state.
-type Problem struct {
-	Condition // the webhook's state, or the limit that it waits for
-	relay.Attention
-	kind   string // of problemOrder
-	counts relay.DeliveryCounts
-}
-
-// place returns the position in the list. Among problems of a kind, the oldest is the worst, or the webhook with the
-// most failed deliveries.
-func (p *Problem) place() []uint64 {
-	order := uint64(p.Since)
-	switch p.kind {
-	case problemUnsent:
-		order = uint64(p.counts.Unsent.Since)
-	case problemLate:
-		order = uint64(cmp.Or(p.LateSince, math.MaxInt64))
-	case problemFailures:
-		order = math.MaxInt64 - uint64(p.Failed)
-	}
-	return []uint64{uint64(slices.Index(problemOrder, p.kind)), order, uint64(p.Webhook.Ordinal)}
-}
-
-// Find returns the tenant's webhooks that need attention, the worst first. If only names webhooks of the tenant, it
-// skips the others. The tenant may be partitionstate.AllTenants.
-func (s *Service) Find(tenant uint32, only ...uint32) []*Problem {
-	return s.survey(tenant, only...).problems()
-}
-
-func (s survey) problems() []*Problem {
-	return s.where(func(p *Problem) bool {
-		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
-		few := p.kind == "failing" && s.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
-		switch {
-		case p.severity == severityProblem && !few:
-		case p.Failed > 0:
-			p.kind = problemFailures
-		case p.Unsent > 0:
-			p.kind = problemUnsent
-		default:
-			p.kind = problemLate
-		}
-		return p.Webhooks > 0
-	})
-}
-
-// limited returns the webhooks that wait for a limit, the longest wait first. Find has them only if
-// they are late, because a limit may have been set on purpose.
-func (s survey) limited() []*Problem {
-	return s.where(func(p *Problem) bool {
-		all := s.ConditionsOf(p.Webhook)
-		i := slices.IndexFunc(all, func(c Condition) bool { return c.Wait == relay.WaitLimit })
-		if i < 0 || all[0].Waiting != WaitsQueued && all[0].Waiting != "" { // something else stops the deliveries
-			return false
-		}
-		p.Condition, p.kind = all[i], all[i].problem
-		return true
-	})
-}
-
-// survey has the judged webhooks of which anything is known. Not all of them need attention.
-type survey struct {
-	*Facts
-	judged []Problem
-}
-
-// where returns the problems that selects accepts, the worst first.
-func (s survey) where(selects func(*Problem) bool) (all []*Problem) {
-	for _, p := range s.judged {
-		if selects(&p) {
-			all = append(all, &p)
-		}
-	}
-
-	slices.SortFunc(all, worstFirst)
-	return all
-}
-
-// survey asks other nodes. Its arguments are those of Find.
-func (s *Service) survey(tenant uint32, only ...uint32) survey {
-	webhooks := SetOf(only...)
-	troubled := slices.Clone(only)
-	if tenant == partitionstate.AllTenants {
-		webhooks = relay.AllWebhooks
-		for _, t := range s.KeyStore.Tenants("", math.MaxInt32) {
-			troubled = append(troubled, s.Registry.Stopped(t.Ordinal)...)
-		}
-	} else if len(only) == 0 {
-		webhooks = s.Registry.OfTenant(tenant)
-		troubled = s.Registry.Stopped(tenant)
-	}
-
-	f := s.GatherFacts(webhooks)
-	s.forgetPaced(f.now)
-
-	troubled = slices.AppendSeq(troubled, maps.Keys(f.Counts))
-	troubled = slices.AppendSeq(troubled, maps.Keys(f.health))
-	troubled = slices.AppendSeq(troubled, maps.Keys(f.streaks)) // includes those with obstacles
-
-	var judged []Problem
-	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
-		if w := s.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
-			judged = append(judged, s.judge(f, w))
-		}
-	}
-	return survey{f, judged}
-}
-
-func worstFirst(a, b *Problem) int { return slices.Compare(a.place(), b.place()) }
-
 // ListWebhooks returns a function like Registry.List for the webhooks that need attention.
-func ListWebhooks(problems []*Problem) func(tenant, before uint32, limit int) []*relay.Webhook {
+func ListWebhooks(problems []*attention.Problem) func(tenant, before uint32, limit int) []*relay.Webhook {
 	var webhooks []*relay.Webhook
 	for _, p := range problems {
 		webhooks = append(webhooks, p.Webhook)
@@ -227,35 +71,35 @@ func (h Handler) List() error {
 	if err != nil {
 		return err
 	}
-	find := survey.problems
+	find := attention.Survey.Problems
 	p := web.Params{Request: h.Request}
 	if p.Choice("limited", "true", "false") == "true" {
-		find = survey.limited
+		find = attention.Survey.Limited
 	}
 	onlyOwn := p.Choice("own", "true", "false") == "true"
 	if p.Err != nil {
 		return p.Err
 	}
-	var all []*Problem
+	var all []*attention.Problem
 	if only != 0 {
-		all = find(h.survey(h.Tenant, only))
+		all = find(h.Survey(h.Tenant, only))
 	} else {
-		all = find(h.survey(h.Tenant))
+		all = find(h.Survey(h.Tenant))
 	}
 	if onlyOwn {
-		all = slices.DeleteFunc(all, func(p *Problem) bool { return !p.isOwn() })
+		all = slices.DeleteFunc(all, func(p *attention.Problem) bool { return !p.IsOwn() })
 	}
 
 	total, rest := len(all), all
 	if len(cursor) > 0 {
-		i, _ := slices.BinarySearchFunc(all, cursor, func(p *Problem, at []uint64) int {
-			return slices.Compare(p.place(), at)
+		i, _ := slices.BinarySearchFunc(all, cursor, func(p *attention.Problem, at []uint64) int {
+			return slices.Compare(p.Place(), at)
 		})
 		rest = all[i:]
 	}
 	page, next := rest[:min(limit, len(rest))], ""
 	if len(page) < len(rest) {
-		next = h.CursorOf(rest[len(page)].place()...)
+		next = h.CursorOf(rest[len(page)].Place()...)
 	}
 	items, warnings, err := h.describe(page)
 	if err != nil {
@@ -265,7 +109,7 @@ func (h Handler) List() error {
 }
 
 // describe returns the JSON of problems. If an error explains one, its message is that error with the response.
-func (h Handler) describe(page []*Problem) ([]*problemJSON, []relay.Warning, error) {
+func (h Handler) describe(page []*attention.Problem) ([]*problemJSON, []relay.Warning, error) {
 	items := make([]*problemJSON, len(page))
 	if len(page) == 0 {
 		return items, nil, nil
@@ -273,7 +117,7 @@ func (h Handler) describe(page []*Problem) ([]*problemJSON, []relay.Warning, err
 
 	args := make([]historyArgs, len(page))
 	for i, p := range page {
-		args[i] = historyArgs{p.Webhook.Ordinal, p.kind == problemFailures, p.hasFailedAttempts()}
+		args[i] = historyArgs{p.Webhook.Ordinal, p.Kind == attention.KindFailed, p.HasFailedAttempts()}
 	}
 	results, err := historyQuery.All(context.Background(), h.Node.Partitions, args)
 	if err != nil {
@@ -305,16 +149,10 @@ func (h Handler) describe(page []*Problem) ([]*problemJSON, []relay.Warning, err
 	return items, results.Warnings, nil
 }
 
-// hasFailedAttempts reports whether the problem is a state that failed attempts have caused.
-func (p *Problem) hasFailedAttempts() bool {
-	failing := p.Wait == relay.WaitOnHold || p.Wait == relay.WaitFailing || p.Wait == relay.WaitPluginFailing
-	return failing && p.kind == p.problem && (p.OnError == "" || p.OnError == relay.OnErrorRetry)
-}
-
-func (h Handler) newJSON(p *Problem, stored history) *problemJSON {
+func (h Handler) newJSON(p *attention.Problem, stored history) *problemJSON {
 	w := p.Webhook
 	s := &problemJSON{
-		Webhook: w.ID, Name: w.Name, URL: h.ShownURL(w), Problem: p.kind, State: NewStateJSON(h.Request, p.Condition),
+		Webhook: w.ID, Name: w.Name, URL: h.ShownURL(w), Problem: p.Kind, State: NewStateJSON(h.Request, p.Condition),
 		Since: web.TimeOfMS(p.Since), FailedDeliveries: p.Failed, UnsentEvents: p.Unsent, Late: p.Late > 0,
 		Pending: stored.Pending.Pending, OldestPendingAt: web.TimeOfMS(stored.Pending.Since),
 	}
@@ -322,16 +160,16 @@ func (h Handler) newJSON(p *Problem, stored history) *problemJSON {
 		s.Message = *s.State.Reason
 	}
 
-	switch p.kind {
-	case problemUnsent:
-		s.Message = describeUnsent(p.counts.Unsent)
-		s.Since = web.TimeOfMS(p.counts.Unsent.Since)
+	switch p.Kind {
+	case attention.KindUnsent:
+		s.Message = attention.DescribeUnsent(p.Counts.Unsent)
+		s.Since = web.TimeOfMS(p.Counts.Unsent.Since)
 		return s
-	case problemLate:
-		s.Message = strings.TrimSpace(s.Message + " " + p.describeLate())
+	case attention.KindLate:
+		s.Message = strings.TrimSpace(s.Message + " " + p.DescribeLate())
 		s.Since = s.OldestPendingAt
 		return s
-	case problemFailures:
+	case attention.KindFailed:
 		s.Message = fmt.Sprintf("%d deliveries have failed.", p.Failed)
 		s.Since = web.TimeOfMS(stored.FirstFailedAt)
 		return s
@@ -340,22 +178,13 @@ func (h Handler) newJSON(p *Problem, stored history) *problemJSON {
 	s.NextAttemptAt = web.TimeOfMS(p.Until)
 	switch p.Wait {
 	case relay.WaitDisabled:
-		s.Message = sentence(w.DisabledReason)
+		s.Message = attention.Sentence(w.DisabledReason)
 	case relay.WaitKeyBlocked:
 		s.EventID, s.OrderingKey = p.EventID, p.OrderingKey
 	case relay.WaitLimit:
-		s.Limit = shownLimit(h.Request, p.Limit)
+		s.Limit = attention.ShownLimit(&h.Principal, p.Limit)
 	}
 	return s
-}
-
-// sentence returns a text that begins with a capital letter and ends with a full stop.
-func sentence(text string) string {
-	text = capitalized(strings.TrimSpace(text))
-	if strings.HasSuffix(text, ".") || strings.HasSuffix(text, "!") || strings.HasSuffix(text, "?") {
-		return text
-	}
-	return text + "."
 }
 
 // WithProblem is the value of the parameter status that selects the webhooks of GET /api/problems.

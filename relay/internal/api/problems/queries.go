@@ -1,7 +1,6 @@
 package problems
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -126,39 +125,3 @@ var outagesQuery = query.Define("outages", func(s query.Source, args outagesArgs
 	}
 	return part, nil
 })
-
-// accepted tells whether events were accepted just before a run of refusals, and in or after its last minutes.
-type accepted struct{ Before, Lately bool }
-
-var acceptedQuery = query.Define("problems.accepted",
-	func(s query.Source, runs []relay.RefusedEvents) (_ []accepted, err error) {
-		all := make([]accepted, len(runs))
-		for i, r := range runs {
-			tenant := r.Tenant
-			lately := r.Last - refusalsLast.Milliseconds()
-			if tenant == noTenant { // a stranger who has come all day is no alarm at night
-				tenant = partitionstate.AllTenants
-				lately = min(lately, r.RunSince+partitionstate.StatsBucketMS)
-			}
-
-			all[i].Before, err = hasAccepted(s, tenant, r.RunSince-refusalsLast.Milliseconds(), r.RunSince)
-			if err == nil {
-				all[i].Lately, err = hasAccepted(s, tenant, lately, r.Ends)
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		return all, nil
-	})
-
-// hasAccepted reports whether the statistics of a time, in unix ms, have other events than system events.
-func hasAccepted(s query.Source, tenant uint32, from, to int64) (bool, error) {
-	totals, err := partitionstate.ReadTotals(s, tenant, from, to, partitionstate.StatsBucketMS)
-	if err != nil {
-		return false, err
-	}
-
-	maps.DeleteFunc(totals.ByEvent, func(eventType string, _ int64) bool { return relay.Reserved(eventType) })
-	return len(totals.ByEvent) > 0, nil
-}

@@ -9,14 +9,14 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
 	Intake    Intake
-	Problems  *problems.Service
+	Judge     *attention.Judge
 	Publishes PublishMetrics // nil: publishes are not measured
 	Tracer    Tracer         // nil: publishes have no spans
 }
@@ -120,7 +120,7 @@ func (h Handler) PublishBatch() error {
 		items[i].Warnings = receipts[i].Warnings
 		h.countPublished(&receipts[i])
 		if err := receipts[i].Err; err != nil {
-			h.Problems.For(h.Request).CountRefused(err)
+			h.Judge.CountRefused(h.Tenant, h.Node.KeyStore.KeyIn(h.Access().Authorization), err)
 		}
 	}
 	return h.Succeed(202, items)

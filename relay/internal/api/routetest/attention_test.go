@@ -13,8 +13,8 @@ func TestUnsentEventsAreResentOrDismissed(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		receiver := servertest.Receive(t, servertest.OK)
-		resent := "/api/webhooks/" + n.Subscribe(t, receiver.URL, `,"filter":"data.missing > 1"`).ID
-		dismissed := "/api/webhooks/" + n.Subscribe(t, receiver.URL, `,"filter":"data.missing > 1"`).ID
+		resent := "/api/webhooks/" + n.Subscribe(t, receiver.URL, `,"is_active":false`).ID
+		dismissed := "/api/webhooks/" + n.Subscribe(t, receiver.URL, `,"is_active":false`).ID
 		wantUnsent := func(count float64) {
 			t.Helper()
 			for _, path := range []string{resent, dismissed} {
@@ -24,10 +24,13 @@ func TestUnsentEventsAreResentOrDismissed(t *testing.T) {
 			}
 		}
 
+		<-time.After(time.Second)
 		n.PublishOrder(t)
+		for _, path := range []string{resent, dismissed} {
+			n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
+		}
 		wantUnsent(1)
 
-		n.Must(t, 200, "PATCH", resent, `{"filter":null}`)
 		n.Must(t, 200, "POST", resent+"/unsent/resend", "")
 		n.Must(t, 200, "DELETE", dismissed+"/unsent", "")
 		receiver.Wait(t, 1)

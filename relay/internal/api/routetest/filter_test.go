@@ -40,7 +40,7 @@ func TestFilter(t *testing.T) {
 		if d := rc.Wait(t, 1); !strings.Contains(string(d[0].Body), `"total":100.5`) {
 			t.Errorf("delivered %s", d[0].Body)
 		}
-		servertest.Eventually(t, "its outcome to be kept", func() bool { return len(attempts(t, n, w.ID)) == 1 }) // otherwise it would be delivered again
+		servertest.Eventually(t, "its outcome to be kept", func() bool { return len(attempts(t, n, w.ID)) == 2 }) // otherwise it would be delivered again
 		n.Kill()
 		n = n.Restart()
 		shown := n.Must(t, 200, "GET", "/api/events/"+odd, "").Body.Data
@@ -50,9 +50,9 @@ func TestFilter(t *testing.T) {
 		if stats := n.Must(t, 200, "GET", path+"/stats", "").Body.Data; !strings.Contains(string(stats), `"filter_errors":1`) {
 			t.Errorf("the numbers are %s", stats)
 		}
-		// Resending missed events uses the current filter.
+		// Resending missed events uses the current filter, which fails on the odd one again.
 		n.Must(t, 200, "PATCH", path, `{"filter":"data.total > 50"}`)
-		if got := resent(t, n, servertest.Created{ID: w.ID}, `{"missing":true,"since":"2020-01-01T00:00:00Z"}`); got != 1 {
+		if got := resent(t, n, servertest.Created{ID: w.ID}, `{"missing":true,"since":"2020-01-01T00:00:00Z"}`); got != 2 {
 			t.Errorf("sent again: %d", got)
 		}
 		if d := rc.Wait(t, 2)[1]; d.Header.Get("webhook-id") != small {

@@ -34,16 +34,16 @@ func waitForNoProblem(t *testing.T, n *servertest.Node) {
 
 func TestResendOfMissingEventsRepairsEveryCause(t *testing.T) {
 	for name, c := range map[string]struct {
-		change      string
-		down        bool
-		intentional bool // nothing advises a resend
+		change  string
+		down    bool
+		noRange bool // nothing advises a time range
 	}{
 		"receiver down":     {change: `{"max_retries":2}`, down: true},
-		"filter error":      {change: `{"filter":"data.missing > 1"}`},
-		"plugin error":      {change: `{"plugins":[{"name":"throws","on_error":"drop"}]}`},
+		"filter error":      {change: `{"filter":"data.missing > 1"}`, noRange: true},
+		"plugin error":      {change: `{"plugins":[{"name":"throws","on_error":"drop"}]}`, noRange: true},
 		"switched off":      {change: `{"is_active":false}`},
-		"skipped by filter": {change: `{"filter":"has(data.missing)"}`, intentional: true},
-		"skipped by plugin": {change: `{"plugins":[{"name":"skips"}]}`, intentional: true},
+		"skipped by filter": {change: `{"filter":"has(data.missing)"}`, noRange: true},
+		"skipped by plugin": {change: `{"plugins":[{"name":"skips"}]}`, noRange: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestResendOfMissingEventsRepairsEveryCause(t *testing.T) {
 				before := len(rc.Wait(t, 1))
 
 				since := `"since":1`
-				if !c.intentional {
+				if !c.noRange {
 					since = advisedRange(t, n, "resend "+w.ID+" --missing")
 				}
 				counted := *sendAgain(t, n, w, "resend", `{"missing":true,"dry_run":true,`+since+`}`).Count

@@ -96,7 +96,7 @@ func TestPluginThatFailsEveryCallIsAProblemUntilItIsRemoved(t *testing.T) {
 		n, url := servertest.Start(t), servertest.Respond(t, 200, "")
 		n.Pushed(t, "probe", "probe")
 		for onError, effect := range map[string]string{
-			"retry": "nothing is sent", "drop": "the events fail", "deliver_original": "without its changes",
+			"retry": "were not sent", "drop": "those events have failed", "deliver_original": "without its changes",
 		} {
 			id := n.Subscribe(t, url, `,"plugins":[{"name":"probe","config":{"do":"return","code":3,"reason":"no luck"},"on_error":"`+onError+`"}]`).ID
 			wantFailing := func(want bool) {

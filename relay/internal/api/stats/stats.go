@@ -6,14 +6,14 @@ import (
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	Problems *problems.Service
+	Judge *attention.Judge
 }
 
 // Handler serves the statistics of webhooks and of tenants.
@@ -117,7 +117,7 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	s.Until = web.TimeOfMS(w.until)
 	s.StepSeconds = w.step / 1000
 	s.Backlog = backlogJSON{wait.Pending, web.TimeOfMS(wait.Since)}
-	trouble := problems.WebhookHealth(h.Problems.Receivers, webhook)
+	trouble := attention.WebhookHealth(h.Judge.Receivers, webhook)
 	s.Status, s.Next = trouble.Status, web.TimeOfMS(trouble.NextAt)
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {
 		s.Series = append(s.Series, point{web.TimeOfMS(step), countsOf(points[step])})

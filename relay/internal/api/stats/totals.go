@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -59,9 +59,12 @@ type attentionJSON struct {
 type troubleJSON struct {
 	relay.Attention
 	LateSince any `json:"late_since"`
+	Missed    int `json:"missed_while_off"`
 }
 
-func newTroubleJSON(a relay.Attention) troubleJSON { return troubleJSON{a, web.TimeOfMS(a.LateSince)} }
+func newTroubleJSON(a relay.Attention) troubleJSON {
+	return troubleJSON{a, web.TimeOfMS(a.LateSince), a.Missed}
+}
 
 type tenantTrouble struct {
 	Name string `json:"store"`
@@ -164,7 +167,7 @@ func (h Handler) countPending(tenants []relay.Tenant) (n int64) {
 		webhooks = append(webhooks, h.Node.Registry.OfTenant(tenant.Ordinal).Ordinals...)
 	}
 
-	for _, counts := range h.Problems.Partitions.DeliveryCounts(problems.SetOf(webhooks...)) {
+	for _, counts := range h.Judge.Partitions.DeliveryCounts(attention.SetOf(webhooks...)) {
 		n += int64(counts.Pending)
 	}
 	return n
@@ -172,12 +175,12 @@ func (h Handler) countPending(tenants []relay.Tenant) (n int64) {
 
 func (h Handler) attention(owner uint32, tenants []relay.Tenant) (attentionJSON, error) {
 	a := attentionJSON{Tenants: []tenantTrouble{}}
-	if p := h.Problems.Cluster.Pauses(); p.Paused() {
+	if p := h.Judge.Cluster.Pauses(); p.Paused() {
 		a.PausedSince = web.TimeOrNull(max(p.Since/1000, 1))
 	}
 
 	var sum relay.Attention
-	byTenant, err := h.Problems.Verdicts(owner, h.Principal.Role.OfCluster())
+	byTenant, err := h.Judge.Verdicts(owner, h.Principal.Role.OfCluster())
 	for _, tenant := range tenants {
 		own := byTenant[tenant.Ordinal]
 		sum.Add(own.Attention)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -17,7 +17,7 @@ import (
 // Service has what the handlers need besides the request.
 type Service struct {
 	Partitions Ender
-	Problems   *problems.Service
+	Judge      *attention.Judge
 
 	rates ratelimit.ByOwner
 }
@@ -65,14 +65,14 @@ func (h Handler) CheckRate() error {
 
 // warnHeld names what the deliveries still wait for, if only a person can end that.
 func (h Handler) warnHeld(w *relay.Webhook) []relay.Warning {
-	for _, c := range h.Problems.GatherFacts(problems.SetOf(w.Ordinal)).ConditionsOf(w) {
+	for _, c := range h.Judge.GatherFacts(attention.SetOf(w.Ordinal)).ConditionsOf(w) {
 		if c.Wait != w.HeldBy() && c.Wait != relay.WaitAllPaused {
 			continue
 		}
 
 		reason := "The state of the webhook says why."
 		if h.Principal.Customer == "" {
-			reason, _ = c.Describe(h.Request, &c)
+			reason, _ = c.Describe(&h.Principal)
 		}
 		return []relay.Warning{{Code: "webhook_held", Message: "The deliveries still wait. " + reason}}
 	}
@@ -109,7 +109,7 @@ func (h Handler) AfterSuccessfulTest(w *relay.Webhook) {
 
 // LeavesReceiverAlone reports whether a webhook waits for the end of a Retry-After, or for its circuit breaker.
 func (h Handler) LeavesReceiverAlone(w *relay.Webhook) bool {
-	return h.Problems.Receivers.OfWebhook(w.Ordinal).NextAt != 0
+	return h.Judge.Receivers.OfWebhook(w.Ordinal).NextAt != 0
 }
 
 // wasUnavailable reports whether the last failed attempt in any partition found the receiver down or overloaded, and

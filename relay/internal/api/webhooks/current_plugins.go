@@ -5,6 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -34,15 +35,26 @@ func (h Handler) UseCurrentPlugins(w *relay.Webhook) error {
 	}
 
 	if !dryRun {
-		_, err := h.change(func(w *relay.Webhook) error {
-			w.MinRevision++ // the state machine replaces a raised value with a new revision
-			return nil
-		})
-		if err != nil {
+		if err := h.MoveToCurrentPlugins(h.Request); err != nil {
 			return err
 		}
 	}
 	return h.Succeed(200, waiting, warnings...)
+}
+
+// MoveToCurrentPlugins implements events.Chains.
+func (s *Service) MoveToCurrentPlugins(r *web.Request) error {
+	_, err := s.For(r).change(func(w *relay.Webhook) error {
+		w.MinRevision++ // the state machine replaces a raised value with a new revision
+		return nil
+	})
+	return err
+}
+
+// HasOlderPlugins implements events.Chains. It skips partitions that it can't read.
+func (s *Service) HasOlderPlugins(r *web.Request, w *relay.Webhook) bool {
+	waiting, _, _ := s.For(r).summarizeWaiting(w)
+	return waiting.OlderPlugins
 }
 
 // summarizeWaiting counts a webhook's waiting deliveries, and looks for one with older plugins.

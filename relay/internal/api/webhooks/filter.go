@@ -33,8 +33,8 @@ func readExpression(raw []byte) (expression string, err error) {
 	return expression, nil
 }
 
-// warnFilter tries the filter with the samples of the webhook's event types, and warns if it fails. An event for
-// which the filter fails does not match. All samples together may cost as much as one event.
+// warnFilter tries the filter with the samples of the webhook's event types, and warns if it fails.
+// All samples together may cost as much as one event.
 func (in *Input) warnFilter() {
 	f, err := filter.Load(in.Webhook.Filter)
 	if in.Webhook.Filter == "" || err != nil || in.Principal.Customer != "" { // the error quotes the filter
@@ -52,7 +52,7 @@ func (in *Input) warnFilter() {
 			spent += e.Cost() + uint64(len(t.Sample))
 		}
 		if err != nil {
-			in.warn("filter_fails", "filter", fmt.Sprintf("filter fails on the sample of %s, so events like it never match: %s", t.Name, err))
+			in.warn("filter_fails", "filter", fmt.Sprintf("filter fails on the sample of %s, so events like it will fail: %s", t.Name, err))
 		}
 		return err != nil || spent > filter.MaxEventCost
 	}

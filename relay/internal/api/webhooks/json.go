@@ -4,6 +4,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // JSON is the JSON of a webhook.
@@ -28,7 +29,7 @@ type JSON struct {
 
 // NewJSON returns a webhook as the request's key may see it, without its state.
 func (h Handler) NewJSON(w *relay.Webhook) (*JSON, error) {
-	now := problems.WebhookHealth(h.Problems.Receivers, w)
+	now := attention.WebhookHealth(h.Judge.Receivers, w)
 	_, switchedOn := w.TimeOff()
 	s := &JSON{
 		ID:            w.ID,
@@ -91,7 +92,7 @@ func withOwnCode(w *relay.Webhook) settingsJSON {
 }
 
 // addState adds a webhook's state and the numbers of its deliveries to its JSON.
-func (h Handler) addState(s *JSON, w *relay.Webhook, facts *problems.Facts) {
+func (h Handler) addState(s *JSON, w *relay.Webhook, facts *attention.Facts) {
 	s.Locked = lockedFields(w)
 	n := facts.Counts[w.Ordinal]
 	s.State, s.Pending, s.Failed = problems.NewStateJSON(h.Request, facts.StateOf(w)), &n.Pending, &n.Failed
@@ -100,6 +101,6 @@ func (h Handler) addState(s *JSON, w *relay.Webhook, facts *problems.Facts) {
 // newJSONWithState is NewJSON and addState for a single webhook.
 func (h Handler) newJSONWithState(w *relay.Webhook) (*JSON, error) {
 	s, err := h.NewJSON(w)
-	h.addState(s, w, h.Problems.GatherFacts(problems.SetOf(w.Ordinal)))
+	h.addState(s, w, h.Judge.GatherFacts(attention.SetOf(w.Ordinal)))
 	return s, err
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -19,7 +19,7 @@ func newHandler(t testing.TB) Handler {
 	}
 
 	s := &Service{Mail: true, DefaultRetry: retry.Guide}
-	s.Problems = &problems.Service{
+	s.Judge = &attention.Judge{
 		Partitions: webtest.Healthy{},
 		Receivers:  webtest.Healthy{},
 		Cluster:    webtest.Healthy{},
@@ -136,7 +136,7 @@ func (sick) OfWebhook(uint32) relay.DeliveryHealth {
 // status.
 func TestFailingStatusNeedsAnActiveWebhook(t *testing.T) {
 	r := newHandler(t)
-	r.Problems.Receivers = sick{}
+	r.Judge.Receivers = sick{}
 	for want, change := range map[string]func(w *relay.Webhook){
 		"failing": func(*relay.Webhook) {}, "paused": func(w *relay.Webhook) { w.Paused = true }, "disabled": func(w *relay.Webhook) { w.DisabledReason = "gone" },
 	} {

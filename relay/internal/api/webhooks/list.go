@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // maxCheckedWebhooks limits how many webhooks one request for a filtered list checks. The cursor continues after them.
@@ -20,7 +21,7 @@ type webhookFilter struct {
 	customer string
 	state    string
 	summary  string
-	facts    *problems.Facts // of all webhooks of the tenant; only with state or summary
+	facts    *attention.Facts // of all webhooks of the tenant; only with state or summary
 }
 
 // statusOfState has the statuses that the CLI and the admin UI show under the name of their state.
@@ -33,8 +34,8 @@ func readWebhookFilter(h Handler) (f webhookFilter, err error) {
 	if f.status == "" {
 		f.status = p.Choice("status", "active", "paused", "disabled", "failing", "breaker_open", problems.WithProblem)
 	}
-	f.text, f.state = p.Text(), p.Choice("state", problems.StateNames...)
-	f.summary = p.Choice("summary", problems.Summaries...)
+	f.text, f.state = p.Text(), p.Choice("state", attention.StateNames...)
+	f.summary = p.Choice("summary", attention.Summaries...)
 	f.customer = p.Customer()
 	own := h.Principal.Customer
 	switch {
@@ -48,13 +49,13 @@ func readWebhookFilter(h Handler) (f webhookFilter, err error) {
 }
 
 func (f *webhookFilter) passes(w *relay.Webhook) bool {
-	if f.status != "" && f.status != problems.WithProblem && problems.WebhookHealth(f.Problems.Receivers, w).Status != f.status {
+	if f.status != "" && f.status != problems.WithProblem && attention.WebhookHealth(f.Judge.Receivers, w).Status != f.status {
 		return false
 	}
-	if f.state != "" && problems.StateName(f.Request, f.facts.StateOf(w)) != f.state {
+	if f.state != "" && f.facts.StateOf(w).ShownTo(&f.Principal).Name != f.state {
 		return false
 	}
-	if f.summary != "" && problems.StateSummary(f.Request, f.facts.StateOf(w)) != f.summary {
+	if f.summary != "" && f.facts.StateOf(w).ShownTo(&f.Principal).Summary != f.summary {
 		return false
 	}
 	holds := func(s string) bool { return strings.Contains(strings.ToLower(s), f.text) }
@@ -77,10 +78,10 @@ func (h Handler) List() error {
 			return h.Node.Registry.OfCustomer(tenant, f.customer, before, limit)
 		}
 	} else if f.status == problems.WithProblem {
-		part = problems.ListWebhooks(h.Problems.Find(h.Tenant))
+		part = problems.ListWebhooks(h.Judge.Find(h.Tenant))
 	}
 	if f.state != "" || f.summary != "" {
-		f.facts = h.Problems.GatherFacts(h.Node.Registry.OfTenant(h.Tenant))
+		f.facts = h.Judge.GatherFacts(h.Node.Registry.OfTenant(h.Tenant))
 	}
 	items, next := []*JSON{}, ""
 	var listed []*relay.Webhook
@@ -110,7 +111,7 @@ func (h Handler) List() error {
 		}
 	}
 	if f.facts == nil {
-		f.facts = h.Problems.GatherFacts(problems.SetOf(ordinals...))
+		f.facts = h.Judge.GatherFacts(attention.SetOf(ordinals...))
 	}
 	for i, s := range items {
 		h.addState(s, listed[i], f.facts)

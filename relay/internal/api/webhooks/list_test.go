@@ -23,7 +23,7 @@ func (a *askedCounts) DeliveryCounts(webhooks relay.WebhookSet) map[uint32]relay
 func TestARequestCountsOnlyTheDeliveriesOfItsWebhooks(t *testing.T) {
 	r, counts := newHandler(t), &askedCounts{}
 	r.Tenant = 1
-	r.Problems.Partitions = counts
+	r.Judge.Partitions = counts
 	for i := range uint32(6) {
 		w := webtest.NewWebhook()
 		w.Ordinal, w.ID, w.Store, w.Customer = i+1, fmt.Sprint(i), 1+i%2, fmt.Sprint("cus_", i/4)
@@ -34,7 +34,7 @@ func TestARequestCountsOnlyTheDeliveriesOfItsWebhooks(t *testing.T) {
 			t.Errorf("%s: counted %+v, want %v: %v", what, counts.asked, want, err)
 		}
 	}
-	r.Problems.Find(2)
+	r.Judge.Find(2)
 	check("problems", nil, 2, 4, 6)
 	check("one webhook", r.Get(r.Node.Registry.Webhook(3)), 3)
 	r.RequestCtx.Request.SetRequestURI("/api/webhooks?customer=cus_0")

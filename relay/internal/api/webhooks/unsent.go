@@ -4,13 +4,7 @@ import "github.com/omnisales/edgerelay/relay"
 
 // DismissUnsent serves DELETE /api/webhooks/{id}/unsent.
 func (h Handler) DismissUnsent(w *relay.Webhook) error {
-	unsent := h.Problems.UnsentOf(w)
-	count := unsent.Total()
-	if h.Principal.Customer != "" && unsent.SwitchedOff < count {
-		const message = "the sender has to look at the events that failed on its side first; ask the sender to dismiss them"
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
-	}
-
+	count := h.Judge.UnsentOf(w).Count
 	_, err := h.change(func(w *relay.Webhook) error {
 		w.UnsentDismissedAt = h.Node.Now().UnixMilli()
 		return nil

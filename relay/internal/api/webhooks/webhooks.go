@@ -14,10 +14,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
-	"github.com/omnisales/edgerelay/relay/internal/api/problems"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/webhook"
@@ -29,7 +29,7 @@ type Service struct {
 	Tester       Tester
 	Waits        *waits.Service
 	DryRuns      *dryrun.Service
-	Problems     *problems.Service
+	Judge        *attention.Judge
 	Policy       destination.Policy
 	RequireHTTPS bool
 	Mail         bool           // deliveries can be sent by e-mail
@@ -185,7 +185,7 @@ func (h Handler) Update() error {
 
 	h.Waits.For(h.Request).AfterChange(&before, w)
 	if w.Revision != before.Revision {
-		warnings = append(warnings, h.Problems.WarnOlderPlugins(w)...)
+		warnings = append(warnings, h.Judge.WarnOlderPlugins(w)...)
 	}
 	warnings = append(warnings, h.DryRuns.For(h.Request).WarnAboutEvents(context.Background(), &before, w)...)
 	return h.show(w, warnings...)

@@ -101,9 +101,10 @@ func (r *Receiver) Describe(next, now time.Time) (h relay.DeliveryHealth) {
 
 		next = Later(next, r.Breaker.Probe)
 		h = relay.DeliveryHealth{
-			Status: "breaker_open",
-			Since:  s.First.UnixMilli(),
-			NextAt: next.UnixMilli(),
+			Status:      "breaker_open",
+			Since:       s.First.UnixMilli(),
+			NextAt:      next.UnixMilli(),
+			OnlyRetries: r.Breaker.Hold == HoldRetries,
 			Reason: fmt.Sprintf(
 				"%s: %s wait, without using up attempts, until it answers; the next probe is at %s",
 				systemevent.DescribeStreak(s.Failures, s.First),

@@ -22,6 +22,7 @@ type deliveryCounter struct {
 	tenants  map[uint32]*pendingCounter
 	rejected uint64
 	failed   map[uint32]int   // failed deliveries that were not replayed, by webhook
+	atSender map[uint32]int   // the part of failed with relay.AttemptError.AtSender, for the webhooks of customers
 	failedAt map[uint32]int64 // when a delivery last failed, in unix ms, by webhook; system events don't count
 	activity decayingCounter  // recent events and outcomes, counted on every replica
 
@@ -68,6 +69,7 @@ func (d *deliveryCounter) reset(byTenant map[uint32]int, now time.Time) {
 	d.webhooks = map[uint32]webhookPending{}
 	d.tenants = map[uint32]*pendingCounter{}
 	d.failed = map[uint32]int{}
+	d.atSender = map[uint32]int{}
 	d.failedAt = map[uint32]int64{}
 
 	d.uncounted = byTenant
@@ -92,7 +94,10 @@ func (d *deliveryCounter) addStored(stored *storedCounts, webhooks *registry.Reg
 	d.dropUncounted()
 
 	for webhook, n := range stored.failed {
-		d.addFailed(webhook, int(n))
+		addTo(d.failed, webhook, int(n))
+	}
+	for webhook, n := range stored.atSender {
+		addTo(d.atSender, webhook, n)
 	}
 	for webhook, at := range stored.failedAt {
 		d.failedAt[webhook] = max(d.failedAt[webhook], at)
@@ -108,11 +113,11 @@ func (d *deliveryCounter) dropUncounted() {
 	d.finishedEarly = nil
 }
 
-// addFailed changes a webhook's number of failed deliveries. Before addStored, the number can be negative.
-func (d *deliveryCounter) addFailed(webhook uint32, n int) {
-	d.failed[webhook] += n
-	if d.failed[webhook] == 0 {
-		delete(d.failed, webhook)
+// addTo changes a webhook's number of failed deliveries. Before addStored, the number can be negative.
+func addTo(failed map[uint32]int, webhook uint32, n int) {
+	failed[webhook] += n
+	if failed[webhook] == 0 {
+		delete(failed, webhook)
 	}
 }
 
@@ -143,8 +148,18 @@ func (d *deliveryCounter) applied(r *partitionstate.Result, webhooks *registry.R
 		}
 	}
 	for webhook, n := range r.Failed {
-		d.addFailed(webhook, n)
+		addTo(d.failed, webhook, n)
 	}
+	for webhook, n := range r.FailedAtSender {
+		if isCustomers(webhooks, webhook) {
+			addTo(d.atSender, webhook, n)
+		}
+	}
+}
+
+func isCustomers(webhooks *registry.Registry, webhook uint32) bool {
+	w := webhooks.Webhook(webhook)
+	return w != nil && w.Customer != ""
 }
 
 // ownerOf returns the owner of an event's delivery. Only an event with a customer goes to webhooks of that customer.
@@ -224,7 +239,7 @@ func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.
 	}
 	for webhook, n := range relay.Among(webhooks, d.failed) {
 		if n > 0 {
-			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n}
+			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n, FailedAtSender: d.atSender[webhook]}
 		}
 	}
 	return all

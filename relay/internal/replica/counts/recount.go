@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // maxBlockingRead is how many bytes of rows Reset reads while no entry can be applied.
@@ -83,7 +84,7 @@ func (c *Counts) Close() {
 
 // addStored adds the state as of their reset to the counters. After an error, they are unchanged.
 func (c *Counts) addStored(r state.Reader) error {
-	stored, err := readStoredCounts(r)
+	stored, err := readStoredCounts(r, c.opt.Registry)
 	if err != nil {
 		return err
 	}
@@ -98,15 +99,16 @@ type storedCounts struct {
 	pending, failed map[uint32]uint32
 	failedAt        map[uint32]int64
 	streaks         map[uint32]relay.Streaks
+	atSender        map[uint32]int
 }
 
 // readStoredCounts reads every unfinished delivery. A million rows take 0.3 s (BenchmarkLoadDeliveryCounts).
-func readStoredCounts(r state.Reader) (*storedCounts, error) {
+func readStoredCounts(r state.Reader, webhooks *registry.Registry) (*storedCounts, error) {
 	pending, failed, err := partitionstate.CountByWebhook(r)
 	if err != nil {
 		return nil, err
 	}
-	stored := &storedCounts{pending, failed, map[uint32]int64{}, map[uint32]relay.Streaks{}}
+	stored := &storedCounts{pending, failed, map[uint32]int64{}, map[uint32]relay.Streaks{}, map[uint32]int{}}
 
 	for webhook := range failed {
 		_, last, err := partitionstate.FirstAndLastFailure(r, webhook)
@@ -116,10 +118,19 @@ func readStoredCounts(r state.Reader) (*storedCounts, error) {
 		if last != nil {
 			stored.failedAt[webhook] = last.FailedAt
 		}
+
+		if isCustomers(webhooks, webhook) {
+			atSender := func(f *relay.Failure) bool { return relay.ParseAttemptError(f.Error).AtSender() }
+			found, err := partitionstate.OpenFailures(r, []uint32{webhook}, atSender)
+			if err != nil {
+				return nil, err
+			}
+			stored.atSender[webhook] = len(found)
+		}
 	}
 
-	for _, webhooks := range []map[uint32]uint32{pending, failed} {
-		for webhook := range webhooks {
+	for _, counted := range []map[uint32]uint32{pending, failed} {
+		for webhook := range counted {
 			stored.streaks[webhook], err = readStreaks(r, webhook)
 			if err != nil {
 				return nil, err

@@ -63,11 +63,11 @@ func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 			}
 			return false
 		case sameRequest:
-		case a.Error != "" && a.Attempt > 0:
+		case a.Error != "" && a.Attempt > 0 && !inFilter(a.Error):
 			if s.Attempts.N == 0 && refusedItem(a.Error) {
 				lastRefused = a.Batch
 			}
-			s.Attempts.Add(failedAttempt(a.StartedAt, a.StatusCode, a.Error, a.State))
+			s.Attempts.Add(failedAttempt(a.StartedAt, a.Attempt, a.StatusCode, a.Error, a.State))
 		}
 		return rows < maxStreakRows
 	})
@@ -80,10 +80,17 @@ func refusedItem(err string) bool {
 	return rule == relay.RuleItemSuccess || rule == relay.RuleItemGiveUp
 }
 
-func failedAttempt(at int64, statusCode int, err string, next relay.State) relay.Streak {
-	return relay.Streak{
+// inFilter reports whether an error belongs to Streaks.Filter, which has counted it when its event was accepted.
+func inFilter(err string) bool { return relay.ParseAttemptError(err).Code == relay.AttemptFilter }
+
+func failedAttempt(at int64, number, statusCode int, err string, next relay.State) relay.Streak {
+	s := relay.Streak{
 		N: 1, First: at, Last: at, StatusCode: statusCode, Error: relay.WithoutQuotes(err), Dead: next == relay.Dead,
 	}
+	if number > 1 {
+		s.Retries = 1
+	}
+	return s
 }
 
 // applied adds the effects of a log entry.
@@ -105,9 +112,9 @@ func (c *streakCounter) applied(r *partitionstate.Result, webhooks *registry.Reg
 				c.put(o.Webhook, relay.Streaks{Filter: s.Filter})
 			}
 		case o.LaterInBatch && refusedItem(o.Error): // the outcome that counts is a success, if the request had any
-		case o.Error != "":
+		case o.Error != "" && !inFilter(o.Error):
 			s := c.streaks[o.Webhook]
-			s.Attempts.Add(failedAttempt(o.StartedAt, o.StatusCode, o.Error, o.State))
+			s.Attempts.Add(failedAttempt(o.StartedAt, o.Attempt, o.StatusCode, o.Error, o.State))
 			c.put(o.Webhook, s)
 		}
 	}
@@ -126,7 +133,7 @@ func (c *streakCounter) filtered(e *relay.Event, webhooks *registry.Registry) {
 		return
 	}
 	for _, t := range e.Targets {
-		if s := c.streaks[t.Webhook]; s.Filter.N > 0 {
+		if s := c.streaks[t.Webhook]; s.Filter.N > 0 && !e.FilterFailed(t.Webhook) {
 			c.put(t.Webhook, relay.Streaks{Attempts: s.Attempts})
 		}
 	}

@@ -9,75 +9,27 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// WhyUnsent returns a count of one if a webhook should have got an event, and has no delivery of it that waits, has
-// failed or has succeeded. e may be only a header. The caller must check that the event still has its data.
-func (c *Counts) WhyUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (relay.Unsent, error) {
-	var none relay.Unsent
+// IsUnsent reports whether a webhook has skipped an event because it was switched off, and still lacks it. e may be
+// only a header. The caller must check that the event still has its data.
+func (c *Counts) IsUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (bool, error) {
 	webhooks := c.opt.Registry
 
-	open := e.Store == w.Store && e.ErasedAt == 0 && registry.Matches(w, e.Type, e.Channels, e.Customer)
-	if !open || !webhooks.Offers(w, e.Type) {
-		return none, nil
-	}
-
-	one := relay.Unsent{Since: e.AcceptedAt}
-	switch {
-	case e.HasTarget(w.Ordinal):
-		if failed, err := c.pluginFailed(r, w, e); !failed {
-			return none, err
-		}
-		one.PluginFailed = 1
-	case slices.Contains(e.FilterErrors, w.Ordinal):
-		if e.AcceptedAt <= w.UnsentDismissedAt {
-			return none, nil
-		}
-		one.FilterFailed = 1
-	case slices.ContainsFunc(timesOff(w), func(off period) bool { return off.contains(e.AcceptedAt) }):
-		if e.AcceptedAt <= missedAfter(w) {
-			return none, nil
-		}
-		one.SwitchedOff = 1
-	default:
-		return none, nil
-	}
-
-	// An event that was resent by its id has reached the plugins without meeting the filter.
-	metCurrentFilter := one.PluginFailed == 0 && e.AcceptedAt > w.Subscription().Since+registry.ChangeMargin
-	if metCurrentFilter {
-		return one, nil
+	lacks := e.Store == w.Store && e.ErasedAt == 0 && !e.HasTarget(w.Ordinal) && e.AcceptedAt > missedAfter(w)
+	wants := lacks && registry.Matches(w, e.Type, e.Channels, e.Customer) && webhooks.Offers(w, e.Type)
+	if !wants || !slices.ContainsFunc(timesOff(w), func(off period) bool { return off.contains(e.AcceptedAt) }) {
+		return false, nil
 	}
 
 	if w.EverFiltered() {
 		var err error
 		e, err = partitionstate.LoadEvent(r, e.Sequence)
-		if e == nil || err != nil || e.Data == nil || c.filtersOut(w, e) {
-			return none, err
+		if e == nil || err != nil || e.Data == nil || webhooks.FiltersOut(w.Ordinal, e.Type, e.Data) {
+			return false, err
 		}
 	}
-	if one.SwitchedOff == 1 {
-		if reason, _ := webhooks.Explain(e).WhyNotSent(w); reason != registry.SwitchedOff {
-			return none, nil
-		}
-	}
-	return one, nil
-}
 
-// pluginFailed reports whether the error of a plugin has dropped a delivery since the webhook's last dismissal.
-func (c *Counts) pluginFailed(r state.Reader, w *relay.Webhook, e *relay.Event) (bool, error) {
-	if !c.opt.Registry.DropsOnError(w.Ordinal) {
-		return false, nil
-	}
-
-	drop, err := partitionstate.LoadDrop(r, e, w.Ordinal)
-	if err != nil || drop.Cause != partitionstate.DropAfterError {
-		return false, err
-	}
-
-	// No dismissal would cover a drop that a wrong clock has put into the future. The times of events get corrected.
-	if drop.At > c.opt.Now().UnixMilli()+registry.ChangeMargin {
-		drop.At = e.AcceptedAt
-	}
-	return drop.At > w.UnsentDismissedAt, nil
+	reason, _ := webhooks.Explain(e).WhyNotSent(w)
+	return reason == registry.SwitchedOff, nil
 }
 
 // missedAfter returns the time up to which events are dismissed that a webhook missed while it was switched off. These
@@ -94,20 +46,6 @@ func missedAfter(w *relay.Webhook) int64 {
 		after = s.Since - registry.ChangeMargin
 	}
 	return after
-}
-
-// unsentAfter returns a time up to which no accepted event is unsent for a webhook.
-func (c *Counts) unsentAfter(w *relay.Webhook) int64 {
-	if c.opt.Registry.DropsOnError(w.Ordinal) {
-		return 0 // an event of any age may be dropped after a dismissal
-	}
-	return missedAfter(w)
-}
-
-// filtersOut reports whether the webhook's current filter returns false for an event.
-func (c *Counts) filtersOut(w *relay.Webhook, e *relay.Event) bool {
-	passed, failed, _ := c.opt.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
-	return len(passed)+len(failed) == 0
 }
 
 // period is a time from since to before until, in unix ms.

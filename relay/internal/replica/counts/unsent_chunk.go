@@ -13,8 +13,6 @@ import (
 type chunkCount struct {
 	relay.Unsent
 	events big.Int // a bit for each event, at its place in the chunk
-	// needsDetails is set if a drop may be from before format 10, so that only the details of its attempt record it.
-	needsDetails bool
 }
 
 // audience is a tenant's own webhooks, or those of one of its customers.
@@ -64,7 +62,7 @@ func (c *Counts) readChunk(r state.Reader, chunk uint64, marked map[uint32]bool)
 	open := map[audience][]*relay.Webhook{}
 	for webhook := range marked {
 		w := c.opt.Registry.Webhook(webhook)
-		if w != nil && (last == nil || last.AcceptedAt > c.unsentAfter(w)) {
+		if w != nil && (last == nil || last.AcceptedAt > missedAfter(w)) {
 			to := audience{w.Store, w.Customer}
 			open[to] = append(open[to], w)
 		}
@@ -89,11 +87,11 @@ func (c *Counts) countEvent(
 	r state.Reader, e *relay.Event, webhooks []*relay.Webhook, counts map[uint32]*chunkCount,
 ) error {
 	for _, w := range webhooks {
-		one, err := c.WhyUnsent(r, w, e)
+		unsent, err := c.IsUnsent(r, w, e)
 		if err != nil {
 			return err
 		}
-		if one.Total() == 0 {
+		if !unsent {
 			continue
 		}
 		if deleted, err := lacksData(r, &c.unsent.status, e.Sequence); deleted || err != nil {
@@ -104,16 +102,8 @@ func (c *Counts) countEvent(
 			counts[w.Ordinal] = &chunkCount{}
 		}
 		n := counts[w.Ordinal]
-		n.Unsent = n.Plus(one)
+		n.Unsent = n.Plus(relay.Unsent{Count: 1, Since: e.AcceptedAt})
 		n.events.SetBit(&n.events, int(e.Sequence%chunkEvents), 1)
-
-		if one.PluginFailed > 0 && !n.needsDetails {
-			drop, err := partitionstate.LoadDrop(r, e, w.Ordinal)
-			if err != nil {
-				return err
-			}
-			n.needsDetails = drop.At == e.AcceptedAt
-		}
 	}
 	return nil
 }

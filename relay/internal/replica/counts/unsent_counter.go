@@ -59,17 +59,6 @@ func (c *unsentCounter) mark(chunk uint64, webhook uint32) {
 
 // applied marks the chunks whose counts a log entry may have changed.
 func (c *unsentCounter) applied(r *partitionstate.Result) {
-	for _, e := range r.Events {
-		for _, webhook := range e.FilterErrors {
-			c.mark(e.Sequence/chunkEvents, webhook)
-		}
-	}
-	for _, o := range r.Outcomes {
-		if o.State == relay.Filtered && !o.Test && partitionstate.EndsWithPluginError(o.Details) {
-			c.mark(o.Sequence/chunkEvents, o.Webhook)
-		}
-	}
-
 	if r.Evicted {
 		c.evicted.Store(true)
 	}
@@ -147,12 +136,9 @@ func (c *unsentCounter) follow(r state.Reader) error {
 	}
 
 	if evicted || status.ExpiredThrough != c.status.ExpiredThrough {
-		for chunk, counts := range c.chunks {
-			for webhook, n := range counts {
-				mayLackDetails := evicted && n.needsDetails
-				if chunk <= status.Deleted().Bodies/chunkEvents || mayLackDetails {
-					c.mark(chunk, webhook)
-				}
+		for chunk := range c.chunks {
+			if chunk <= status.Deleted().Bodies/chunkEvents {
+				c.mark(chunk, 0)
 			}
 		}
 	}
@@ -167,7 +153,7 @@ func (c *Counts) markWebhook(r state.Reader, webhook uint32) error {
 		return nil
 	}
 
-	if c.unsent.totals[webhook].Total() > 0 {
+	if c.unsent.totals[webhook].Count > 0 {
 		for chunk, counts := range c.unsent.chunks {
 			if counts[webhook] != nil {
 				c.unsent.mark(chunk, webhook)
@@ -185,9 +171,9 @@ func (c *Counts) markWebhook(r state.Reader, webhook uint32) error {
 		c.unsent.switchedOn = append(c.unsent.switchedOn, webhook)
 	}
 
-	withErrors, err := c.timesWithErrors(r, w)
-	for _, t := range append(off, withErrors...) {
-		t.since = max(t.since, c.unsentAfter(w))
+	var err error
+	for _, t := range off {
+		t.since = max(t.since, missedAfter(w))
 		err = cmp.Or(err, c.unsent.markPeriod(r, w, t))
 	}
 	return err
@@ -201,35 +187,11 @@ func (c *Counts) markEverything() {
 	for _, tenant := range c.opt.Registry.Tenants() {
 		for _, webhook := range c.opt.Registry.OfTenant(tenant).Ordinals {
 			w := c.opt.Registry.Webhook(webhook)
-			if w != nil && (len(w.Earlier) > 0 || w.Filter != "" || c.opt.Registry.DropsOnError(webhook)) {
+			if w != nil && len(w.Earlier) > 0 {
 				c.unsent.webhookChanged(webhook)
 			}
 		}
 	}
-}
-
-// timesWithErrors returns when a webhook's filter has failed, and when its plugins may have.
-func (c *Counts) timesWithErrors(r state.Reader, w *relay.Webhook) (all []period, _ error) {
-	var counters []partitionstate.Counter
-	if w.EverFiltered() {
-		counters = append(counters, partitionstate.Counter{Kind: partitionstate.CountFilterErrors})
-	}
-	if c.opt.Registry.DropsOnError(w.Ordinal) {
-		dropped := partitionstate.Counter{Kind: partitionstate.CountState, Arg: uint32(relay.Filtered)}
-		counters = append(counters, dropped)
-	}
-	if len(counters) == 0 {
-		return nil, nil
-	}
-
-	starts, err := partitionstate.BucketsWith(r, w.Ordinal, counters)
-	for _, start := range starts {
-		if len(all) == 0 || all[len(all)-1].until != start {
-			all = append(all, period{since: start})
-		}
-		all[len(all)-1].until = start + partitionstate.StatsBucketMS
-	}
-	return all, err
 }
 
 func (c *unsentCounter) markPeriod(r state.Reader, w *relay.Webhook, t period) error {

@@ -30,8 +30,7 @@ func (c *unsentCounter) findDeleted(r state.Reader, chunk uint64, webhook uint32
 		return err
 	}
 
-	beyondDeletions := chunk > status.Deleted().Bodies/chunkEvents && before.PluginFailed == 0
-	if beyondDeletions {
+	if chunk > status.Deleted().Bodies/chunkEvents {
 		return nil
 	}
 
@@ -46,7 +45,7 @@ func (c *unsentCounter) findDeleted(r state.Reader, chunk uint64, webhook uint32
 			continue
 		}
 
-		evicted, err := wasEvicted(r, &status, sequence, webhook)
+		evicted, err := wasEvicted(r, &status, sequence)
 		if err != nil {
 			return err
 		}
@@ -57,18 +56,13 @@ func (c *unsentCounter) findDeleted(r state.Reader, chunk uint64, webhook uint32
 	return nil
 }
 
-// wasEvicted reports whether the size limit has deleted an unsent event, its data, or the only record of its drop.
-func wasEvicted(r state.Reader, status *partitionstate.Status, sequence uint64, webhook uint32) (bool, error) {
+// wasEvicted reports whether the size limit has deleted an unsent event or its data.
+func wasEvicted(r state.Reader, status *partitionstate.Status, sequence uint64) (bool, error) {
 	e, err := partitionstate.LoadHeader(r, sequence)
 	if e == nil || e.ErasedAt != 0 {
 		return e == nil, err
 	}
-	if deleted, err := lacksData(r, status, sequence); deleted || err != nil {
-		return deleted, err
-	}
-
-	drop, err := partitionstate.LoadDrop(r, e, webhook)
-	return drop.Cause == partitionstate.DropUnknown, err
+	return lacksData(r, status, sequence)
 }
 
 func (c *unsentCounter) noteDeleted(reason string, webhook uint32) {

@@ -1,5 +1,5 @@
-// Package flows notices events that don't arrive although nothing fails: flows that have stopped, and events that reach
-// no webhook. DESIGN.md explains the rule.
+// Package flows notices events that don't arrive although nothing fails: flows that have stopped, events that reach no
+// webhook, and those that a switched-off webhook skips. DESIGN.md explains the rule.
 package flows
 
 import (
@@ -60,6 +60,7 @@ func (w *Watcher) Dismiss(ctx context.Context, s relay.Silence) error {
 func (w *Watcher) Run(ctx context.Context) {
 	stops := newStopFinder(w.opt)
 	unmatched := newUnmatchedFinder(w.opt)
+	off := newOffFinder(w.opt)
 	meta := w.opt.Metadata
 
 	tick := time.NewTicker(interval)
@@ -74,18 +75,24 @@ func (w *Watcher) Run(ctx context.Context) {
 
 		if !meta.Leads() || meta.CheckLease() != nil || !meta.FormatActive(state.Format10) {
 			unmatched = newUnmatchedFinder(w.opt)
+			off = newOffFinder(w.opt)
 			continue
 		}
 
 		// A partition without a leader is reported elsewhere.
-		err := w.round(ctx, stops, unmatched)
+		err := w.round(ctx, unmatched, off, stops)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, query.ErrIncomplete) {
 			w.opt.Logger.Warn("failed to check whether events still arrive; trying again", "error", err)
 		}
 	}
 }
 
-func (w *Watcher) round(ctx context.Context, stops *stopFinder, unmatched *unmatchedFinder) error {
+// finder opens and ends one sort of silences.
+type finder interface {
+	update(ctx context.Context, open *silences) error
+}
+
+func (w *Watcher) round(ctx context.Context, finders ...finder) error {
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 
@@ -94,8 +101,10 @@ func (w *Watcher) round(ctx context.Context, stops *stopFinder, unmatched *unmat
 		return err
 	}
 
-	if err := unmatched.update(ctx, open); err != nil {
-		return err
+	for _, f := range finders {
+		if err := f.update(ctx, open); err != nil {
+			return err
+		}
 	}
-	return stops.update(ctx, open)
+	return nil
 }

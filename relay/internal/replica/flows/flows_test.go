@@ -176,6 +176,74 @@ func TestNewFlowThatStopsAfterAChangeOfItsWebhookNeedsAttention(t *testing.T) {
 	})
 }
 
+func TestOnlyAChangeThatSelectsEventsCountsAsACause(t *testing.T) {
+	withNode(t, func(n node) {
+		n.save(webhook("*"))
+		books := webhook("order", "eu")
+		books = n.save(books)
+		for range 21 {
+			n.publish(4, relay.Event{Type: "order", Channels: []string{"eu"}})
+			<-time.After(time.Minute)
+		}
+
+		books.Description = "Bookkeeping"
+		books.UpdatedAt = time.Now().Unix()
+		n.save(books)
+		n.trade(9, "order")
+
+		n.want("young order 240 to 2")
+	})
+}
+
+func TestTypeThatMovesToAnotherWebhookIsNoSilence(t *testing.T) {
+	withNode(t, func(n node) {
+		n.save(webhook("*"))
+		old := n.save(webhook("order"))
+		n.trade(21, "order")
+
+		old.Events = []string{"refund"}
+		n.save(old)
+		n.trade(9, "order")
+		n.want("stopped order 240 to 2")
+
+		n.save(webhook("order"))
+		n.trade(1, "order")
+		n.want()
+
+		n.trade(10, "order")
+		n.want()
+	})
+}
+
+func TestFlowsOfADeletedEndpointMayStop(t *testing.T) {
+	withNode(t, func(n node) {
+		shop := &relay.Inbound{Store: 1, ID: "in", Name: "shop", Provider: "shopify"}
+		n.must(n.Service.Changes.PutInbound(n.t.Context(), shop))
+		n.save(webhook("*"))
+		n.trade(25, "shop.order", "product")
+
+		n.must(n.Service.Changes.DeleteInbound(n.t.Context(), shop))
+		n.trade(5)
+		n.want("young product 240")
+	})
+}
+
+func TestEndOfATrialIsNoSilence(t *testing.T) {
+	withNode(t, func(n node) {
+		n.save(webhook("*"))
+		n.trade(3)
+		for range 10 {
+			n.publish(8, relay.Event{Type: "order"})
+			<-time.After(time.Minute)
+		}
+
+		for range 8 {
+			n.trade(5)
+			n.want()
+		}
+	})
+}
+
 func TestEndOfAnImportIsListedForAnHour(t *testing.T) {
 	withNode(t, func(n node) {
 		n.save(webhook("*"))

@@ -39,6 +39,9 @@ func (w window) length() int             { return w.End - w.From }
 func (w window) back(buckets int) window { return window{w.From - buckets, w.End - buckets} }
 func (w window) recent() window          { return window{w.End - recentWindows*w.length(), w.End} }
 
+// beforeRecent returns the two buckets before w.recent().
+func (w window) beforeRecent() window { return window{w.recent().From - 2, w.recent().From} }
+
 // earlierDays returns the same time on the last seven days, yesterday first. Each has a margin of at least an hour,
 // because daylight saving time moves a closing time that far.
 func (w window) earlierDays() (days []window) {
@@ -173,7 +176,7 @@ func (s series) suspect(w window) bool {
 }
 
 // judge returns the kind of silence of a suspect flow, or "", and its usual events per window. It also needs
-// w.earlierDays(). The statistics begin at the bucket firstKept.
+// w.earlierDays() and w.beforeRecent(). The statistics begin at the bucket firstKept.
 func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) {
 	h := s.habitAt(w, firstKept)
 	usual := int(math.Round(h.level))
@@ -194,6 +197,8 @@ func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) 
 	quietToday := float64(before) < 8*h.burstSize
 
 	switch {
+	case h.activeDays < 2 && s.isTrial(w, before):
+		return "", 0
 	case h.activeDays < 2:
 		return relay.SilenceYoung, before
 	case !h.reliable(), quietToday, h.activeWeekAgo && !h.steadyWeekAgo:
@@ -202,6 +207,17 @@ func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) 
 		return relay.SilenceYoung, before
 	}
 	return relay.SilenceStopped, usual
+}
+
+// isTrial reports whether a flow has had its level, in events per window, for less than about a quarter of an hour.
+func (s series) isTrial(w window, level int) bool {
+	busy := 0
+	for bucket := w.beforeRecent().From; bucket < w.From; bucket++ {
+		if 2*s[bucket] >= level {
+			busy++
+		}
+	}
+	return w.length() == 1 && busy <= hour/4
 }
 
 // silentSince returns the first of the empty buckets at the end of w.recent().

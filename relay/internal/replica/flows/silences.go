@@ -39,11 +39,11 @@ type ownerKind struct {
 
 // silences has the stored silences during one round, and collects their changes.
 type silences struct {
-	meta               *metadata.Group
-	now                time.Time
-	stopped, unmatched map[flow]relay.Silence
-	listed             map[ownerKind]int
-	changes            metastate.NoteSilences
+	meta                    *metadata.Group
+	now                     time.Time
+	stopped, unmatched, off map[flow]relay.Silence
+	listed                  map[ownerKind]int
+	changes                 metastate.NoteSilences
 }
 
 func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
@@ -52,6 +52,7 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 		now:       now,
 		stopped:   map[flow]relay.Silence{},
 		unmatched: map[flow]relay.Silence{},
+		off:       map[flow]relay.Silence{},
 		listed:    map[ownerKind]int{},
 	}
 
@@ -68,15 +69,18 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 }
 
 func (s *silences) tableOf(row relay.Silence) map[flow]relay.Silence {
-	if row.Kind.Unmatched() {
+	switch {
+	case row.Kind.Unmatched():
 		return s.unmatched
+	case row.Kind == relay.SilenceOff:
+		return s.off
 	}
 	return s.stopped
 }
 
 func (s *silences) expired(row relay.Silence) bool {
 	idle := s.now.Sub(time.UnixMilli(max(row.Since, row.Last)))
-	if row.Dismissed {
+	if row.Dismissed && row.Kind != relay.SilenceOff { // that one lasts until its webhook is switched on
 		return idle > dismissedFor
 	}
 	return row.Kind == relay.SilenceYoung && idle > youngFor || row.Kind == relay.SilenceUnwanted && idle > unwantedFor

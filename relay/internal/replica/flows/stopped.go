@@ -61,8 +61,10 @@ func (f *stopFinder) endReturned(ctx context.Context, open *silences) error {
 		return err
 	}
 
-	for key := range returned {
-		open.end(open.stopped[key])
+	for key, row := range open.stopped {
+		if returned[key] || row.Kind != relay.SilenceRetired && f.isIntended(open, key) {
+			open.end(row)
+		}
 	}
 	return open.store(ctx)
 }
@@ -151,7 +153,10 @@ func (f *stopFinder) judgeOwners(
 }
 
 func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window, suspects map[flow]series) error {
-	earlier, err := readStatistics(ctx, f.Partitions, countsArgs{Owners: ownersOf(suspects), Periods: w.earlierDays()})
+	maps.DeleteFunc(suspects, func(key flow, _ series) bool { return f.isIntended(open, key) })
+
+	args := countsArgs{Owners: ownersOf(suspects), Periods: append(w.earlierDays(), w.beforeRecent())}
+	earlier, err := readStatistics(ctx, f.Partitions, args)
 	if err != nil {
 		return err
 	}
@@ -160,7 +165,7 @@ func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window
 	for key, counts := range suspects {
 		maps.Copy(counts, earlier.flows[key])
 		kind, level := counts.judge(w, earlier.firstKept)
-		if kind == relay.SilenceYoung && f.changedDuring(key.Webhook, w.recent()) {
+		if kind == relay.SilenceYoung && f.changedSince(key.Webhook, startOf(w.recent().From)) {
 			kind = relay.SilenceStopped // its type goes on, so the change is a likelier cause than closing time
 		}
 
@@ -188,12 +193,6 @@ func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window
 		}
 	}
 	return nil
-}
-
-// changedDuring reports whether a webhook was edited in a window or after it.
-func (f *stopFinder) changedDuring(webhook uint32, w window) bool {
-	current := f.Registry.Webhook(webhook)
-	return current != nil && current.UpdatedAt > max(current.CreatedAt, startOf(w.From).Unix())
 }
 
 func ownersOf[V any](flows map[flow]V) []owner {

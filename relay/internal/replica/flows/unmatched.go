@@ -209,7 +209,7 @@ func endpointReported(open *silences, tenant uint32, eventType string) bool {
 
 // count opens a silence with the events of m. It updates an open one in its first minute, and then only now and then.
 func count(open *silences, row relay.Silence, m matches) {
-	stored := open.unmatched[flowOf(row)]
+	stored := open.tableOf(row)[flowOf(row)]
 	row.Since = cmp.Or(stored.Since, m.First)
 	row.Count = max(stored.Count, m.Unmatched) // a new leader has seen fewer
 	row.Last = m.Last

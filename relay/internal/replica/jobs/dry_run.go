@@ -17,39 +17,35 @@ type countArgs struct {
 	Within time.Duration
 }
 
-type countResult struct {
-	Count    int
-	TimedOut bool
-}
-
-var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs) (countResult, error) {
+var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs) (relay.JobCount, error) {
 	ctx, cancel := context.WithTimeout(s.Context(), args.Within)
 	defer cancel()
 
-	n, err := wholePart(s, args.Job).count(ctx)
+	p := wholePart(s, args.Job)
+	n, err := p.count(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return countResult{n, true}, nil
+		return relay.JobCount{Count: n, ByStatus: p.byStatus, TimedOut: true}, nil
 	}
-	return countResult{Count: n}, err
+	return relay.JobCount{Count: n, ByStatus: p.byStatus}, err
 })
 
 // maxCountTime ends a count before its calls to other nodes time out.
 const maxCountTime = 20 * time.Second
 
-// CountJob counts the deliveries that a job would start. complete is false if the deadline of ctx came first.
-func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (count int, complete bool, err error) {
+// CountJob counts the deliveries that a job would start, until the deadline of ctx.
+func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (sum relay.JobCount, _ error) {
 	args := countArgs{job, maxCountTime}
 	if deadline, ok := ctx.Deadline(); ok {
 		args.Within = min(args.Within, time.Until(deadline))
 	}
 	results, err := countQuery.Complete(j.ctx, j.events, args) // the partial counts come after the deadline
 
-	complete = err == nil
 	for part := range results.Values {
-		count += part.Count
-		complete = complete && !part.TimedOut
+		sum.Count += part.Count
+		sum.ByStatus.Add(part.ByStatus)
+		sum.TimedOut = sum.TimedOut || part.TimedOut
 	}
-	return count, complete, err
+	return sum, err
 }
 
 type failuresArgs struct {

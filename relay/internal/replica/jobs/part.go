@@ -30,6 +30,9 @@ type part struct {
 	pending     []uint64 // sequences that were read and not sent yet
 	complete    bool     // everything was read
 
+	waiting  []uint64           // of the events that a resend has read last, those whose delivery waits
+	byStatus relay.ResendCounts // of all events that a resend has read
+
 	readAtRevision uint32 // of the plugins when pending was read; only in a customer's job
 
 	counting *part // a second cursor for counting; nil until countSome
@@ -104,6 +107,7 @@ func (p *part) count(ctx context.Context) (n int, err error) {
 			return n, err
 		}
 		n += len(all.pending)
+		p.byStatus = all.byStatus
 	}
 	return n, nil
 }
@@ -234,89 +238,4 @@ func (p *part) fillFromFailures() error {
 	slices.Sort(p.pending)
 	p.pending = slices.Compact(p.pending)
 	return nil
-}
-
-// fillFromEvents reads the next events that match the webhook's current settings, and that the job resends.
-func (p *part) fillFromEvents() error {
-	w := p.registry.Webhook(p.job.Webhook)
-	if w == nil {
-		p.complete = true
-		return nil
-	}
-	if p.job.Unsent {
-		return p.fillUnsent(w)
-	}
-	since, until := p.job.TimeRange()
-	// Near a change of the webhook, only an event's data tells whether the filter refused it.
-	needsData := w.Filter != "" ||
-		p.job.WhileOff && slices.ContainsFunc(w.Earlier, func(s relay.Subscription) bool { return s.Filter != "" })
-
-	var removal registry.PluginRemoval
-	if p.job.Delivered && p.job.Customer != "" {
-		removal = p.registry.LastPluginRemoval(w.Ordinal)
-	}
-	match := func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.registry.Offers(w, e.Type) &&
-			(p.selects(w, e, registry.SwitchedOff) || needsData && p.selects(w, e, registry.Unknown)) &&
-			!p.keptFromCustomer(w, e) && !removal.Follows(e)
-	}
-	found, last, err := partitionstate.FindToResend(
-		p.p.Reader(), w.Store, w.Ordinal, since, until, p.readThrough, match, p.sendsAgain)
-	if err != nil {
-		return err
-	}
-	if p.complete = last == 0 || last >= p.row.Last; !p.complete {
-		p.readThrough = last
-	}
-	if needsData {
-		found, err = partitionstate.FilterByData(p.p.Reader(), found, func(e *relay.Event) bool {
-			matching, failed, _ := p.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
-			return len(matching) > 0 && len(failed) == 0 && p.selects(w, e, registry.SwitchedOff)
-		})
-	}
-	for _, sequence := range found {
-		if sequence <= p.row.Last {
-			p.pending = append(p.pending, sequence)
-		}
-	}
-	return err
-}
-
-// sendsAgain reports whether a resend includes an event that has a delivery to the webhook.
-func (p *part) sendsAgain(d partitionstate.Delivery) bool {
-	switch d.State {
-	case relay.Succeeded:
-		return p.job.Delivered
-	case relay.Filtered:
-		return resendsDropped(p.job)
-	}
-	return d.Missed()
-}
-
-// resendsDropped reports whether a job lets the current plugins decide again on the deliveries that plugins have
-// dropped. A customer's job must not, because the tenant has kept these events from the customer.
-func resendsDropped(job *relay.ReplayJob) bool {
-	return job.Kind == relay.JobResend && job.Customer == ""
-}
-
-// keptFromCustomer reports whether a customer's job must leave out an event, because the filter or the channels that
-// the webhook had at the time may have refused it. Only the tenant sets those.
-func (p *part) keptFromCustomer(w *relay.Webhook, e *relay.Event) bool {
-	if p.job.Customer == "" || p.job.WhileOff || e.HasTarget(w.Ordinal) {
-		return false
-	}
-
-	reason, then := p.registry.Explain(e).WhyNotSent(w)
-	unknown := then.Since == 0
-	return unknown || reason == registry.OtherChannel || then.Filter != "" && then.Filter != w.Filter
-}
-
-// selects reports whether a job for the time in which the webhook was switched off finds this reason for an event.
-// Other jobs select events for any reason.
-func (p *part) selects(w *relay.Webhook, e *relay.Event, reason registry.Reason) bool {
-	if !p.job.WhileOff {
-		return true
-	}
-	found, _ := p.registry.Explain(e).WhyNotSent(w)
-	return found == reason && !e.HasTarget(w.Ordinal)
 }

@@ -203,6 +203,14 @@ func (w *worker) step(
 	if hasRoom, err := take(c, most); err != nil || !hasRoom {
 		return jobRetryEvery, w.resetOnError(j, err) // the job continues when the owner has fewer pending deliveries
 	}
+	if waiting := s.waitingAmong(c.Sequences); len(waiting) > 0 {
+		// With the job's time, all steps count as one request, and end a hold only once.
+		due := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: j.Webhook, Sequences: waiting}
+		if _, err := w.p.Propose(ctx, due.Encode()); err != nil {
+			return 0, w.resetOnError(j, err)
+		}
+	}
+
 	_, rest := batchAndPause(j.PerSecond, pace.partitions, len(c.Sequences)+len(c.Deliveries))
 	c.Due = w.jobs.stamp() + (rest - late).Milliseconds()
 	return 0, w.resetOnError(j, w.propose(ctx, c)) // after an error, the state says whether the step was applied

@@ -24,7 +24,7 @@ func (c *Changes) PutInbound(ctx context.Context, in *relay.Inbound) error {
 // DeleteInbound deletes an inbound endpoint.
 func (c *Changes) DeleteInbound(ctx context.Context, in *relay.Inbound) error {
 	_, err := c.group.Propose(ctx, &metastate.DeleteInbound{
-		Tenant: in.Store, Name: in.Name, ID: in.ID, IfVersion: metastate.IfVersion(ctx),
+		Tenant: in.Store, Name: in.Name, ID: in.ID, IfVersion: metastate.IfVersion(ctx), Stamp: c.group.stamp(),
 	})
 	return err
 }

@@ -3,6 +3,7 @@ package outages
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -21,7 +22,7 @@ const (
 	growth = 10
 )
 
-// Judge decides what needs attention. problems.Service implements it.
+// Judge decides what needs attention. attention.Judge implements it.
 type Judge interface {
 	Concerns(tenant uint32) ([]relay.Concern, []relay.Stall, error)
 	Visible(c *relay.Concern, operator bool) bool
@@ -99,6 +100,10 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 // publishNews publishes delivery.needs_attention, unless the tenant has just got one.
 func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.Attention, news []relay.Concern) error {
 	now := a.Clock.Now()
+	for i := range news {
+		news[i].Link = a.urlOf(&news[i])
+	}
+
 	e := systemevent.NeedsAttention(a.Registry, tenant, sum, news, now)
 	if e == nil || time.Since(a.lastEvent[tenant]) < newsInterval {
 		return nil
@@ -113,4 +118,12 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.At
 		a.announced[c.ConcernKey] = sizeOf(&c)
 	}
 	return nil
+}
+
+// urlOf returns the URL of a concern's link, or "" if the node doesn't know its own.
+func (a *announcer) urlOf(c *relay.Concern) string {
+	if a.PublicURL == "" || c.Link == "" {
+		return ""
+	}
+	return strings.TrimSuffix(a.PublicURL, "/") + c.Link
 }

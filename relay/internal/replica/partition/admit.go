@@ -29,6 +29,10 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err := matchWebhooks(p.opt.Cores, webhooks, events); err != nil {
 		return nil, err
 	}
+	for i := range events {
+		p.targetFailedFilters(events[i].Event)
+	}
+
 	var reserved counts.Reservation
 	defer p.Counts.Release(&reserved)
 	first := events[0].Event

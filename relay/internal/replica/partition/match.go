@@ -1,9 +1,13 @@
 package partition
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -49,6 +53,19 @@ func applyFilters(cores *cputurn.Cores, webhooks *registry.Registry, all []relay
 
 	e.Targets, e.FilterErrors, cost = webhooks.ApplyFilters(all, e.Type, e.Data)
 	return cost
+}
+
+// targetFailedFilters gives an event a delivery to each webhook whose filter has failed on it. That delivery becomes a
+// failure unless the filter is corrected first. A leader of an older release would send it.
+func (p *Partition) targetFailedFilters(e *relay.Event) {
+	if len(e.FilterErrors) == 0 || !p.meta.FormatActive(state.Format11) {
+		return
+	}
+
+	for _, webhook := range e.FilterErrors {
+		e.Targets = append(e.Targets, relay.Target{Webhook: webhook, Revision: p.opt.Registry.Revision(webhook)})
+	}
+	slices.SortFunc(e.Targets, func(a, b relay.Target) int { return cmp.Compare(a.Webhook, b.Webhook) })
 }
 
 // turnFor waits for a turn if the events are a batch. Single publishes need none, and get nil.

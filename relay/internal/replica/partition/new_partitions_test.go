@@ -114,7 +114,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 			return !known && err == nil
 		})
 		r.Net.Isolate(lags, leader)
-		if n, err := r.Nodes[leader].Service.Events.Resend(r.Context(), w, old, 1, false); n != 1 || err != nil {
+		if n, err := r.Nodes[leader].Service.Events.Resend(r.Context(), w, old, 1, partitionstate.ResendOptions{}); n != 1 || err != nil {
 			r.Fatalf("%d deliveries are sent again: %v", n, err)
 		}
 		if known, err := known(); !known && err == nil {

@@ -273,6 +273,9 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
+	if !w.p.meta.FormatActive(state.Format11) {
+		omitFilterQuotes(batch)
+	}
 	w.sentCursor = w.cursor.Load()
 	var reserved counts.Reservation
 	defer w.p.Counts.Release(&reserved)
@@ -301,6 +304,15 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 			return // recorded, or the term is over and its outcomes are void
 		}
 		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
+	}
+}
+
+// omitFilterQuotes removes the texts of filters' errors, because older replicas would keep them at an erasure.
+func omitFilterQuotes(batch []*relay.Outcome) {
+	for _, o := range batch {
+		if o.Error != "" && relay.ParseAttemptError(o.Error).Code == relay.AttemptFilter {
+			o.Error = relay.WithoutQuotes(o.Error)
+		}
 	}
 }
 

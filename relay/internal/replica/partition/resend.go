@@ -11,16 +11,17 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// Resend sends an event to a webhook again and returns 1, or 0 if a delivery is already pending. The webhook's current
-// settings apply. If asAccepted is set and the event was sent to the webhook originally, the settings at that time
-// apply.
-func (e *Events) Resend(ctx context.Context, w *relay.Webhook, partition int, sequence uint64, asAccepted bool) (int, error) {
+// Resend sends an event to a webhook again and returns 1, or 0 if a delivery is already pending.
+func (e *Events) Resend(
+	ctx context.Context, w *relay.Webhook, partition int, sequence uint64, opt partitionstate.ResendOptions,
+) (int, error) {
 	c := partitionstate.Resend{
 		Stamp:      e.stamp(),
 		Webhook:    w.Ordinal,
-		Revision:   cmp.Or(e.opt.Registry.ReplayRevision(w.Ordinal, asAccepted), e.opt.Registry.Revision(w.Ordinal)),
-		AsAccepted: asAccepted,
+		Revision:   cmp.Or(e.opt.Registry.ReplayRevision(w.Ordinal, opt.AsAccepted), e.opt.Registry.Revision(w.Ordinal)),
+		AsAccepted: opt.AsAccepted,
 		Sequences:  []uint64{sequence},
+		SkipFilter: opt.SkipFilter,
 	}
 	p := e.partitions.At(partition)
 	if p == nil {

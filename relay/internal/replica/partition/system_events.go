@@ -29,6 +29,7 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 	defer p.Counts.Release(&reserved)
 	var events []partitionstate.NewEvent
 	for _, e := range all {
+		p.targetFailedFilters(e)
 		if p.Counts.ReserveSystemEvent(&reserved, e) {
 			events = append(events, p.newEvent(e))
 		}
@@ -47,6 +48,7 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 func (p *Partition) systemEventsOf(r *counts.Reservation, outcomes []*relay.Outcome) (events []partitionstate.SystemEvent) {
 	for i, o := range outcomes {
 		for _, e := range o.SystemEvents {
+			p.targetFailedFilters(e)
 			if p.Counts.ReserveSystemEvent(r, e) {
 				events = append(events, partitionstate.SystemEvent{Outcome: i, NewEvent: p.newEvent(e)})
 			}

@@ -82,6 +82,7 @@ func (k *Keeper) Run() {
 	wg.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
 	wg.Go(k.keepWithinSize)
 	wg.Go(k.reportDeletedUnsent)
+	wg.Go(k.adoptOldErrors)
 	defer wg.Wait()
 
 	k.repeat(retainEvery, k.runRound)

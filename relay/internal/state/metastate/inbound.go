@@ -21,6 +21,8 @@ type DeleteInbound struct {
 	ID     string `json:"id"`
 
 	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
+	// Stamp, in unix ms, is when the flows of the endpoint are retired. See relay.SilenceRetired.
+	Stamp int64 `json:"stamp,omitempty" since:"11,gateway"`
 }
 
 // Encode writes the command.
@@ -118,6 +120,15 @@ func deleteInbound(w state.Batch, c *DeleteInbound) (*Result, error) {
 	}
 	if err := checkVersion(c.IfVersion, stored.Version); err != nil {
 		return nil, err
+	}
+
+	if c.Stamp != 0 {
+		retired := relay.Silence{
+			Kind: relay.SilenceRetired, Tenant: c.Tenant, Type: c.Name + ".*", Since: c.Stamp, Dismissed: true,
+		}
+		if err := setJSON(w, keySilence(retired), retired); err != nil {
+			return nil, err
+		}
 	}
 	return &Result{Inbound: stored, Deleted: true}, w.Delete(key)
 }

@@ -44,20 +44,24 @@ func (a *applier) dismiss(c *Dismiss) {
 	a.advance(c.Stamp)
 
 	for _, key := range c.Deliveries {
-		row, _, err := LoadDeliveryRow(a, key.Sequence, key.Webhook)
-		a.setErr(err)
-		if !row.openFailure() {
-			continue
-		}
-
-		row.Dismissed = true
-		a.set(keyDelivery(key.Sequence, key.Webhook), row.encode())
-		a.setFailure(key.Webhook, row.Failure, func(f *relay.Failure) {
-			f.Dismissed = true
-			f.Outage = false
-		})
-		a.countFailed(key.Webhook, -1)
+		a.dismissOne(key)
 	}
+}
+
+func (a *applier) dismissOne(key DeliveryKey) {
+	row, _, err := LoadDeliveryRow(a, key.Sequence, key.Webhook)
+	a.setErr(err)
+	if !row.openFailure() {
+		return
+	}
+
+	row.Dismissed = true
+	a.set(keyDelivery(key.Sequence, key.Webhook), row.encode())
+	a.setFailure(key.Webhook, row.Failure, func(f *relay.Failure) {
+		f.Dismissed = true
+		f.Outage = false
+		a.countFailed(key.Webhook, f.Error, -1)
+	})
 }
 
 // openFailure reports whether the delivery counts among its webhook's failed deliveries.

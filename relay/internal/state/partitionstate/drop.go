@@ -7,8 +7,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// Drop says why plugins have dropped a delivery. It is part of the delivery's final outcome, so it is stored for as
-// long as the event.
+// Drop says why plugins have dropped a delivery. It is part of the delivery's final outcome. Only releases before 0.6.0
+// drop after an error, and AdoptErrors turns such a drop into a failure.
 type Drop struct {
 	Cause DropCause
 	At    int64 // unix ms; only with DropAfterError
@@ -22,7 +22,6 @@ const (
 	NoDrop DropCause = iota // also stored for all drops before format 10
 	DropDeliberate
 	DropAfterError // of a plugin with relay.OnErrorDrop
-	DropUnknown    // from before format 10, and the attempt has no details
 )
 
 // dropCauseShift puts the cause into the two high bits of a final outcome's state.
@@ -51,22 +50,22 @@ func LoadDrop(r state.Reader, e *relay.Event, webhook uint32) (Drop, error) {
 
 	details, err := LoadDetails(r, newest[webhook])
 	if details == nil {
-		return Drop{Cause: DropUnknown}, err
+		return Drop{}, err
 	}
 	return dropIn(details, e.AcceptedAt), err
 }
 
 func dropIn(details []byte, at int64) Drop {
-	if EndsWithPluginError(details) {
+	if endsWithPluginError(details) {
 		return Drop{DropAfterError, at}
 	}
 	return Drop{Cause: DropDeliberate}
 }
 
-// EndsWithPluginError reports whether the last plugin in encoded relay.AttemptDetails has failed. It doesn't decode
+// endsWithPluginError reports whether the last plugin in encoded relay.AttemptDetails has failed. It doesn't decode
 // them, because it runs for every dropped delivery. No text in them can match, since its quotes are escaped.
 // Replicas store the result, so a change needs a new format.
-func EndsWithPluginError(details []byte) bool {
+func endsWithPluginError(details []byte) bool {
 	const field = `"decision":"`
 	i := bytes.LastIndex(details, []byte(field))
 	return i >= 0 && bytes.HasPrefix(details[i+len(field):], []byte(relay.DecisionError))

@@ -35,7 +35,7 @@ func TestCauseOfADropIsStoredFromFormat10(t *testing.T) {
 		row                  string
 		withDetails, without Drop
 	}{
-		state.Format9:  {"0007040100", Drop{DropAfterError, rigStart}, Drop{Cause: DropUnknown}},
+		state.Format9:  {"0007040100", Drop{DropAfterError, rigStart}, Drop{}},
 		state.Format10: {"000784010082a0abfef962", stored, stored},
 	} {
 		r := newRig(t)

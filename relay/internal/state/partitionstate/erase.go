@@ -149,7 +149,7 @@ func (a *applier) eraseReason(erased *Erased, logIndex uint64, quotes quoteErasu
 	// Replicas of all releases must write the same rows, even if the quote is already gone.
 	failure := relay.ParseAttemptError(attempt.Error)
 	mayQuote := failure.InPlugin() || quotes.mailReplies && failure.Code == relay.AttemptSMTP ||
-		failure.Code == relay.AttemptRule && failure.Quote != nil
+		(failure.Code == relay.AttemptRule || failure.Code == relay.AttemptFilter) && failure.Quote != nil
 	if !mayQuote {
 		return
 	}

@@ -148,12 +148,13 @@ func (a *applier) failureAt(webhook uint32, index uint64) (relay.Failure, bool) 
 
 // dropFailure deletes a failure and the delivery's row.
 func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
-	if f, ok := a.failureAt(webhook, index); ok {
+	f, ok := a.failureAt(webhook, index)
+	if ok {
 		a.delete(keyFailure(f.ID))
 	}
 	a.delete(state.KeyByWebhook(tableDead, webhook, index))
 	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.openFailure() {
-		a.countFailed(webhook, -1)
+		a.countFailed(webhook, f.Error, -1)
 		a.result.Dropped++
 	} else {
 		a.setErr(err)

@@ -134,18 +134,19 @@ func StreakAfter(r state.Reader, webhook uint32, success int64) (FailureStreak, 
 		return part, err
 	}
 
-	// The statistics also count the failures of plugins, which must not disable a webhook.
+	// The statistics also count the failures of plugins and filters, which must not disable a webhook.
 	part.Failures = min(part.Failures, whole.Failures)
 	for _, until := range []int64{part.Since, math.MaxInt64} {
-		if failed, err := pluginFailedBetween(r, webhook, success, until); failed || err != nil {
+		if failed, err := senderFailedBetween(r, webhook, success, until); failed || err != nil {
 			return FailureStreak{}, err
 		}
 	}
 	return part, nil
 }
 
-// pluginFailedBetween reports whether a plugin has failed one of the last attempts in about a time range (unix ms).
-func pluginFailedBetween(r state.Reader, webhook uint32, since, until int64) (failed bool, _ error) {
+// senderFailedBetween reports whether a plugin or filter has failed one of the last attempts in about a time range
+// (unix ms).
+func senderFailedBetween(r state.Reader, webhook uint32, since, until int64) (failed bool, _ error) {
 	_, before, err := AttemptRange(r, 0, until)
 	if err != nil {
 		return false, err
@@ -153,7 +154,7 @@ func pluginFailedBetween(r state.Reader, webhook uint32, since, until int64) (fa
 
 	read := 0
 	err = Attempts(r, webhook, 0, before, func(a *relay.Attempt) bool {
-		failed = !a.Test && a.StartedAt >= since && relay.ParseAttemptError(a.Error).InPlugin()
+		failed = !a.Test && a.StartedAt >= since && relay.ParseAttemptError(a.Error).AtSender()
 		read++
 		return !failed && read < maxAttemptsToSuccess
 	})

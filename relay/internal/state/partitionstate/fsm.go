@@ -42,6 +42,8 @@ type Result struct {
 	Cursor   uint64
 	Time     int64 // the partition's time, unix ms
 
+	FailedAtSender map[uint32]int // the part of Failed with relay.AttemptError.AtSender
+
 	FirstReplayed uint64 // the earliest event of which a delivery was queued again
 	Checkpoint    uint64 // the id of a Checkpoint
 
@@ -182,6 +184,8 @@ func (a *applier) run(term uint64, data []byte) error {
 		return apply(a, body, readTryNow, a.tryNow)
 	case kindDismiss:
 		return apply(a, body, readDismiss, a.dismiss)
+	case kindAdoptErrors:
+		return apply(a, body, readAdoptErrors, a.adoptErrors)
 	case kindStartTotals:
 		return apply(a, body, readStartTotals, a.startTotals)
 	case state.KindCheckpoint:
@@ -236,7 +240,7 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	}
 	a.fsm.status.Sequence++
 	e.Sequence, e.AcceptedAt = a.fsm.status.Sequence, stamp
-	row := idRow{e.Sequence, n.Digest, len(e.Targets), e.CreatedAt}
+	row := idRow{e.Sequence, n.Digest, countMatched(e), e.CreatedAt}
 	a.set(key, row.encode())
 	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
 	a.set(state.KeyByNumber(tableBody, e.Sequence), e.Data)
@@ -248,15 +252,31 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 		a.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)
 	}
 	a.result.Events = append(a.result.Events, e)
-	return Accepted{Sequence: e.Sequence, CreatedAt: e.CreatedAt, Matched: len(e.Targets)}
+	return Accepted{Sequence: e.Sequence, CreatedAt: e.CreatedAt, Matched: row.matched}
 }
 
-// countFailed notes that the number of a webhook's failed deliveries has changed by n.
-func (a *applier) countFailed(webhook uint32, n int) {
+// countMatched counts the targets of an event, without those whose filter has failed.
+func countMatched(e *relay.Event) int {
+	n := len(e.Targets)
+	for _, webhook := range e.FilterErrors {
+		if e.HasTarget(webhook) {
+			n--
+		}
+	}
+	return n
+}
+
+// countFailed notes that a webhook has n more failed deliveries with an error.
+func (a *applier) countFailed(webhook uint32, err string, n int) {
 	if a.result.Failed == nil {
 		a.result.Failed = map[uint32]int{}
+		a.result.FailedAtSender = map[uint32]int{}
 	}
+
 	a.result.Failed[webhook] += n
+	if relay.ParseAttemptError(err).AtSender() {
+		a.result.FailedAtSender[webhook] += n
+	}
 }
 
 // setErr remembers the first error.

@@ -37,6 +37,7 @@ const (
 	tableClosed        byte = 'z' // -> ClosedRow
 	tablePositions     byte = 'C' // -> Positions
 	tableErasedID      byte = 'E' // tenant u32, id -> nothing; if tableID has the id with an erased ordering key
+	tableAdopted       byte = 'A' // -> nothing; if AdoptErrors is complete
 	tablePurge         byte = 'P' // sequence of the first event of EraseEvents -> spans that may still be on a disk
 	tableIndexedType   byte = '{' // tenant u32, event type -> indexedType
 	tableReference     byte = '}' // inverted generation u32, hash u32, rest of the sequence u24 -> nothing

@@ -30,6 +30,7 @@ const (
 	kindSelectChain
 	kindTryNow
 	kindDismiss
+	kindAdoptErrors
 )
 
 // introducedIn has the format of each kind of command that did not come with the first format.
@@ -46,6 +47,7 @@ var introducedIn = map[byte]int{
 	kindSelectChain:      state.Format9,
 	kindTryNow:           state.Format9,
 	kindDismiss:          state.Format9,
+	kindAdoptErrors:      state.Format11,
 }
 
 // Check is metastate.Check for a command of a partition.

@@ -237,10 +237,10 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 		if o.Attempt > 0 || f.Error == "" {
 			f.Attempts, f.StatusCode, f.Error = o.Attempt, o.StatusCode, o.Error
 		}
+		a.countFailed(o.Webhook, f.Error, 1)
 	})
 	dead := DeliveryRow{State: relay.Dead, Attempts: o.Attempt, Failure: queueIndex, Accepted: o.AcceptedAt, Job: was.Job}
 	a.set(keyDelivery(o.Sequence, o.Webhook), dead.encode())
-	a.countFailed(o.Webhook, 1)
 	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, relay.Dead, o.EventType, 1)
 }
 
@@ -288,7 +288,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	})
 	a.countState(f.Sequence, webhook, was.Accepted, relay.Dead, f.EventType, -1)
 	if was.openFailure() {
-		a.countFailed(webhook, -1)
+		a.countFailed(webhook, f.Error, -1)
 	}
 	a.result.countReplayed(f.Sequence)
 }

@@ -22,13 +22,18 @@ type Resend struct {
 	AsAccepted bool
 	Missing    bool
 	Sequences  []uint64 // ascending
+	// SkipFilter takes the webhook out of the events' FilterErrors, so that its filter doesn't run again.
+	SkipFilter bool `since:"11,gateway"`
 }
+
+// ResendOptions are the fields of Resend that a request chooses.
+type ResendOptions struct{ AsAccepted, SkipFilter bool }
 
 // Encode writes the command.
 func (r *Resend) Encode() []byte {
 	b := state.StampedCommand(kindResend, r.Stamp, 30+3*len(r.Sequences))
 	b = codec.AppendUints(b, uint64(r.Webhook), uint64(r.Revision))
-	return appendSequences(append(b, codec.Flags(r.Missing, r.AsAccepted)), r.Sequences)
+	return appendSequences(append(b, codec.Flags(r.Missing, r.AsAccepted, r.SkipFilter)), r.Sequences)
 }
 
 // appendSequences appends ascending sequences, each as the difference from the one before.
@@ -54,7 +59,7 @@ func readSequences(d *codec.Reader) []uint64 {
 
 func readResend(d *codec.Reader) *Resend {
 	c := &Resend{Stamp: d.Sint(), Webhook: d.Uint32(), Revision: d.Uint32()}
-	d.Flags(&c.Missing, &c.AsAccepted)
+	d.Flags(&c.Missing, &c.AsAccepted, &c.SkipFilter)
 	c.Sequences = readSequences(d)
 	return c
 }
@@ -83,8 +88,7 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, OrderingGroup: relay.OrderingGroup(e.OrderingKey, true)}
 	p.Job = a.job
-	target, targeted := e.TargetIndex(c.Webhook)
-	if targeted {
+	if e.HasTarget(c.Webhook) {
 		was, err := deliveryTo(a, e, c.Webhook)
 		a.setErr(err)
 		if !was.State.Terminal() || c.Missing && !was.State.Undelivered() {
@@ -95,25 +99,34 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 			p.Revision = c.Revision
 		}
 	} else {
-		revision := c.Revision &^ relay.RevisionAsAccepted
-		e.Targets = slices.Insert(e.Targets, target, relay.Target{Webhook: c.Webhook, Revision: revision})
-		a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
-		a.set(indexTerm{indexWebhook, c.Webhook, ""}.key(BlockOf(e.Sequence)), nil)
-		a.countCreated(e, e.Targets[target])
+		a.addTarget(e, relay.Target{Webhook: c.Webhook, Revision: c.Revision &^ relay.RevisionAsAccepted})
 	}
-	if f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook)); f != nil {
+	if c.SkipFilter && e.FilterFailed(c.Webhook) {
+		e.FilterErrors = slices.DeleteFunc(e.FilterErrors, func(webhook uint32) bool { return webhook == c.Webhook })
+		a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
+	}
+
+	f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook))
+	a.setErr(err)
+	if f != nil {
 		p.Failure = f.QueueIndex
 		a.setFailure(c.Webhook, f.QueueIndex, markReplaying)
-	} else {
-		a.setErr(err)
+		if f.Open() {
+			a.countFailed(c.Webhook, f.Error, -1)
+		}
 	}
-	if was, _, err := LoadDeliveryRow(a, e.Sequence, c.Webhook); was.openFailure() {
-		a.countFailed(c.Webhook, -1)
-	} else {
-		a.setErr(err)
-	}
+
 	a.writeDeliveryRow(e.Sequence, c.Webhook, p)
 	a.result.countReplayed(e.Sequence)
+}
+
+// addTarget gives a stored event a further delivery. The caller must write its row.
+func (a *applier) addTarget(e *relay.Event, t relay.Target) {
+	at, _ := e.TargetIndex(t.Webhook)
+	e.Targets = slices.Insert(e.Targets, at, t)
+	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
+	a.set(indexTerm{indexWebhook, t.Webhook, ""}.key(BlockOf(e.Sequence)), nil)
+	a.countCreated(e, t)
 }
 
 func markReplaying(f *relay.Failure) {
@@ -136,14 +149,18 @@ func deliveryTo(r state.Reader, e *relay.Event, webhook uint32) (Delivery, error
 // Missed reports whether a delivery has ended without reaching its webhook, and was not dismissed.
 func (d Delivery) Missed() bool { return d.State.Undelivered() && !d.Dismissed }
 
-// FindToResend returns a tenant's events that match and were accepted from since to until (unix ms). If an event has
-// a delivery to the webhook, again must accept that too. The events are ascending and come after the sequence after.
-// Those that have expired or lost their data are left out. It reads a few hundred events and returns the last sequence
-// that it read; 0 means that there are no more events.
+// Candidate is an event that may be resent to a webhook.
+type Candidate struct {
+	*relay.Event           // without its data
+	Delivery     *Delivery // nil: the webhook is not among its targets
+}
+
+// FindToResend returns the events that match and were accepted from since to until (unix ms). They are ascending and
+// come after the sequence after. Those that have expired or lost their data are left out. It reads a few hundred events
+// and returns the last sequence that it read; 0 means that there are no more events.
 func FindToResend(
-	r state.Reader, tenant, webhook uint32, since, until int64, after uint64,
-	match func(*relay.Event) bool, again func(Delivery) bool,
-) (sequences []uint64, last uint64, err error) {
+	r state.Reader, w *relay.Webhook, since, until int64, after uint64, match func(*relay.Event) bool,
+) (found []Candidate, last uint64, err error) {
 	status, err := LoadStatus(r)
 	if err != nil {
 		return nil, 0, err
@@ -152,27 +169,24 @@ func FindToResend(
 	if err != nil {
 		return nil, 0, err
 	}
-	var targeted []*relay.Event
+
 	scanned := 0
 	for e := range eventsBetween(r, max(first, after+1, status.ExpiredThrough+1), allEvents, &err) {
 		if e.AcceptedAt > until {
 			break
 		}
-		selected := e.Store == tenant && e.ErasedAt == 0 && match(e)
+
+		selected := e.Store == w.Store && e.ErasedAt == 0 && match(e)
 		if selected && e.Sequence <= status.BodiesEvictedThrough {
 			var readErr error
-			if _, selected, readErr = r.Get(state.KeyByNumber(tableBody, e.Sequence)); readErr != nil {
+			if selected, readErr = HasData(r, e.Sequence); readErr != nil {
 				return nil, 0, readErr
 			}
 		}
-		switch {
-		case !selected:
-		case e.HasTarget(webhook):
-			e.Targets = []relay.Target{{Webhook: webhook}}
-			targeted = append(targeted, e)
-		default:
-			sequences = append(sequences, e.Sequence)
+		if selected {
+			found = append(found, Candidate{Event: e})
 		}
+
 		if scanned++; scanned >= maxScannedEvents {
 			last = e.Sequence
 			break
@@ -181,35 +195,30 @@ func FindToResend(
 	if err != nil {
 		return nil, 0, err
 	}
-	if len(targeted) == 0 {
-		return sequences, last, nil
-	}
-	deliveries, err := deliveriesOf(r, targeted)
-	for i, e := range targeted {
-		if err == nil && again(deliveries[i][0]) {
-			sequences = append(sequences, e.Sequence)
-		}
-	}
-	slices.Sort(sequences)
-	return sequences, last, err
+	return found, last, addDeliveries(r, w.Ordinal, found)
 }
 
 // maxScannedEvents bounds the events that one call of FindToResend reads.
 const maxScannedEvents = 500
 
-// FilterByData returns those events that still have their data and that passes accepts. sequences must be ascending. It
-// loads one event at a time, because events may be large.
-func FilterByData(r state.Reader, sequences []uint64, passes func(*relay.Event) bool) (left []uint64, err error) {
-	for _, sequence := range sequences {
-		e, err := LoadEvent(r, sequence)
-		if err != nil {
-			return nil, err
-		}
-		if e != nil && e.Data != nil && passes(e) {
-			left = append(left, sequence)
+func addDeliveries(r state.Reader, webhook uint32, all []Candidate) error {
+	var events []*relay.Event
+	var targeted []*Candidate
+	for i, c := range all {
+		if c.HasTarget(webhook) {
+			events = append(events, &relay.Event{Sequence: c.Sequence, Targets: []relay.Target{{Webhook: webhook}}})
+			targeted = append(targeted, &all[i])
 		}
 	}
-	return left, nil
+	if len(events) == 0 {
+		return nil
+	}
+
+	deliveries, err := deliveriesOf(r, events)
+	for i := range deliveries {
+		targeted[i].Delivery = &deliveries[i][0]
+	}
+	return err
 }
 
 // SendsAgain returns the webhook of an encoded Replay or Resend, and how many deliveries it starts at most. n is 0 for

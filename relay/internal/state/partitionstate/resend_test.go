@@ -82,12 +82,17 @@ func TestUndeliveredEventsAreFound(t *testing.T) {
 	r.record(1200, outcomes...)
 	var got []uint64
 	for after, more := uint64(0), true; more; {
-		some, last, err := FindToResend(r.rows, 1, 7, begin+100_000, math.MaxInt64, after,
-			func(e *relay.Event) bool { return e.Type == "order.created" }, Delivery.Missed)
+		some, last, err := FindToResend(r.rows, &relay.Webhook{Store: 1, Ordinal: 7}, begin+100_000, math.MaxInt64, after,
+			func(e *relay.Event) bool { return e.Type == "order.created" })
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, after, more = append(got, some...), last, last != 0
+		for _, c := range some {
+			if c.Delivery == nil || c.Delivery.Missed() {
+				got = append(got, c.Sequence)
+			}
+		}
+		after, more = last, last != 0
 	}
 	var want []uint64
 	for s := uint64(101); s <= 1200; s++ {

@@ -27,8 +27,6 @@ type Search struct {
 	Open bool
 	// WithRow narrows Open to deliveries that have a row, such as retries and failures.
 	WithRow bool `json:",omitempty"`
-	// Counted widens Open by all events of the statistics buckets in which a webhook has one of these counters.
-	Counted map[uint32][]Counter `json:",omitempty"`
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. "": every event
 	Text string
 	// Reference selects events by one of their references. nil: every event
@@ -84,7 +82,6 @@ type searchCursor struct {
 	terms      []anyTerm
 	floor, top uint64 // the sequences to search, both included
 	cursor     uint64 // with Open: up to this event, all wanted deliveries have a row
-	counted    countedBlocks
 	cost       int
 }
 
@@ -129,9 +126,6 @@ func (c *searchCursor) bounds(before uint64) error {
 		c.top = min(c.top, slices.Max(sequences))
 	}
 
-	if err := c.findCountedBuckets(); err != nil {
-		return err
-	}
 	return c.addTerms()
 }
 
@@ -160,7 +154,8 @@ func (c *searchCursor) nextBlock(block uint64) (uint64, bool, error) {
 			agreed, block = agreed && at == block, at
 		}
 		if _, last := blockSpan(block); c.Open && last <= c.cursor {
-			at, ok, err := c.lastOpenBlock(block)
+			lower, upper := state.KeyByNumber(tableDelivery, 0), state.KeyByNumber(tableDelivery, last+1)
+			at, ok, err := lastBlock(c.r, lower, upper, block)
 			if err != nil || !ok {
 				return 0, false, err
 			}
@@ -217,11 +212,7 @@ func (c *searchCursor) visit(events []*relay.Event, fn func(*relay.Event, []Deli
 func (c *searchCursor) readBlock(block uint64) (events []*relay.Event, err error) {
 	first, last := blockSpan(block)
 	first, last = max(first, c.floor), min(last, c.top)
-	if err := c.seekCounted(block); err != nil {
-		return nil, err
-	}
-
-	if c.Open && first <= c.cursor && !c.counted.contains(block) {
+	if c.Open && first <= c.cursor {
 		if events, err = c.eventsWithRows(first, min(last, c.cursor)); err != nil {
 			return nil, err
 		}

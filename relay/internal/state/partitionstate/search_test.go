@@ -187,39 +187,3 @@ func (r *rig) matching(q Search) (ids []string) {
 	}
 	return ids
 }
-
-func TestOpenSearchAlsoReadsCountedBuckets(t *testing.T) {
-	const events, failing = 3000, 2
-
-	rng := rand.New(rand.NewPCG(testseed.New(t), 0))
-	r := newRig(t)
-	var withError []string
-	for i := range events {
-		e := r.event(fmt.Sprint("e", i))
-		if i >= events-100 {
-			e = r.event(e.Event.ID, 1)
-		}
-		if i == 255 || i == 700 || i/300 == 7 && rng.IntN(20) == 0 {
-			e.Event.FilterErrors = []uint32{failing}
-			withError = append(withError, e.Event.ID)
-		}
-		r.stamp += rng.Int64N(StatsBucketMS / 20)
-		r.accept(e)
-	}
-	r.recordSome(events, rng)
-
-	q := Search{Until: math.MaxInt64, Open: true, WithRow: true}
-	want := append(r.matching(q), withError...)
-	q.Counted = map[uint32][]Counter{failing: {{Kind: CountFilterErrors}}}
-	for _, q.Budget = range []int{1, 2000, 1 << 30} {
-		got := r.foundIn(r.rows, q, 60)
-		for _, id := range want {
-			if !slices.Contains(got, id) {
-				t.Errorf("budget %d: %s was not found", q.Budget, id)
-			}
-		}
-		if slices.Contains(got, "e1400") {
-			t.Errorf("budget %d: a block far from all errors was read", q.Budget)
-		}
-	}
-}

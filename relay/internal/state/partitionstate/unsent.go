@@ -1,8 +1,6 @@
 package partitionstate
 
 import (
-	"slices"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -32,18 +30,4 @@ func FirstEventSince(r state.Reader, at int64) (uint64, error) {
 
 	_, first, err := searchEventsByTime(r, at, status.Sequence+1)
 	return first, err
-}
-
-// BucketsWith returns the starts of a webhook's statistics buckets in which one of the counters is positive.
-func BucketsWith(r state.Reader, webhook uint32, counters []Counter) (starts []int64, err error) {
-	numbers := Counters{}
-	err = eachStoredBucket(r, webhook, func(start int64, bucket []byte) error {
-		clear(numbers)
-		err := numbers.addEncoded(bucket)
-		if slices.ContainsFunc(counters, func(c Counter) bool { return numbers[c] > 0 }) {
-			starts = append(starts, start)
-		}
-		return err
-	})
-	return starts, err
 }

@@ -30,7 +30,7 @@ export const logo = html`<svg viewBox="0 0 32 32" aria-hidden="true">
 const badgeColours = Object.fromEntries(
   Object.entries({
     good: ['active', 'output', 'finished', 'ready'],
-    warn: ['running', 'starting', 'leaving', 'drained', 'coming', 'paused'],
+    warn: ['running', 'starting', 'leaving', 'drained', 'coming', 'paused', 'unsuccessful'],
     bad: ['error', 'failing', 'quarantined', 'unreachable', 'unfit', 'no leader'],
   }).flatMap(([colour, states]) => states.map(state => [state, colour])),
 );

@@ -1,6 +1,5 @@
 // The rows of a list, newest first: pages of the API, merged with rows of the event stream. Each row is there once,
 // and none is missing in between. These functions return a new list and change nothing.
-import {hasPluginFailed} from '../text/words.js';
 
 /**
  * @typedef {{id?: string, accepted_at?: string, created_at?: string, duration_ms?: number, [field: string]: any}} Row
@@ -258,7 +257,6 @@ export function withAttempt(event, attempt) {
     ...old,
     webhook_id: attempt.webhook_id,
     status: attempt.status !== 'failed' ? attempt.status : attempt.next_attempt_at ? 'retrying' : 'dead',
-    plugin_failed: hasPluginFailed(attempt),
     attempts: attempt.attempt,
     response_code: attempt.response_code,
     last_attempt_at: attempt.created_at,

@@ -7,6 +7,7 @@ const texts = {
   connection_reset: 'Connection closed by the receiver',
   destination_refused: 'Blocked',
   dns: 'DNS',
+  filter: 'Filter error',
   given_up: 'Stopped by a person',
   internal: 'Internal error',
   mail: 'E-mail',

@@ -3,7 +3,8 @@
 
 /**
  * @typedef {{name: string, summary: string, severity: 'ok' | 'notice' | 'problem', reason: string | null,
- *   advice: string | null, since: string | null, until: string | null, event_id?: string, ordering_key?: string}} State
+ *   advice: string | null, since: string | null, until: string | null, event_id?: string, ordering_key?: string,
+ *   link?: string}} State
  * @typedef {{webhook_id: string, webhook_name: string, url: string, problem: string, message: string, since: string,
  *   next_attempt_at: string | null, pending: number, oldest_pending_at: string | null, failed_deliveries: number,
  *   unsent_events: number, state: State}} Problem
@@ -40,15 +41,14 @@ export const outcomes = {
 };
 
 /**
- * hasPluginFailed reports whether the error of a plugin is why a delivery or an attempt is filtered.
- * @param {Record<string, any>} d
+ * attemptStatus returns the status under which an attempt is shown. Only a last attempt makes its event fail.
+ * @param {{status: string, next_attempt_at?: string | null}} a
  */
-export const hasPluginFailed = d =>
-  d.plugin_failed || (d.status === 'filtered' && d.plugins?.at(-1)?.decision === 'error');
+export const attemptStatus = a => (a.status === 'failed' && a.next_attempt_at ? 'unsuccessful' : a.status);
 
 /** @type {Record<string, string>} */
 export const skipReasons = {
-  filtered: 'A plugin left the event out.',
+  filtered: 'A plugin or the filter left the event out.',
   cancelled: 'The event was erased, or the webhook was deleted.',
 };
 

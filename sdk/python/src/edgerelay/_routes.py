@@ -36,15 +36,15 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "PreviewOutcome", "PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit",
 "RateLimitWithBurst", "Receipt", "Reference", "RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair",
 "RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
-"ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInput", "RetryPreset", "Role",
-"RotateSecretKeyRequest", "RotateSecretRequest", "SchemaPreview", "SchemaPreviewReason", "SecretKeys",
-"SetReplicasRequest", "Signature", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries",
-"Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
-"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore",
-"TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents",
-"UseCurrentPluginsRequest", "Utilization", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup",
-"VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined",
-"WebhookState", "WebhookWithSecret"]
+"ReplayedByStatus", "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInput",
+"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SchemaPreview", "SchemaPreviewReason",
+"SecretKeys", "SetReplicasRequest", "Signature", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent",
+"StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest",
+"TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention",
+"TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried",
+"UnsentEvents", "UseCurrentPluginsRequest", "Utilization", "Verification", "VerificationStatus", "VerifiedDisk",
+"VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook", "WebhookChange",
+"WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -364,10 +364,14 @@ class ClusterFinding(TypedDict):
 
 class Concern(TypedDict):
     kind: Literal["receiver_down", "state", "failed_deliveries", "unsent_events", "late", "refused_events",
-    "inbound_refused", "silence", "no_webhook", "customers", "limit", "advice"]
+    "inbound_refused", "silence", "no_webhook", "switched_off", "customers", "limit", "advice"]
     severity: Literal["problem", "warning", "notice"]
     """Only a `problem` needs attention and raises an alarm. A `warning` is probably not intended."""
     message: str
+    detail: NotRequired[str]
+    """Further sentences about it."""
+    link: NotRequired[str]
+    """The path of the admin UI's page with the events, the plugin or the setting concerned."""
     remedy: str
     """What helps. It may be empty."""
     command: NotRequired[str]
@@ -444,7 +448,7 @@ class Delivery(TypedDict):
     dismissed: NotRequired[Literal[True]]
     """Present if the delivery has failed and was dismissed."""
     plugin_failed: NotRequired[Literal[True]]
-    """Present if the status is `filtered` because a plugin had an error."""
+    """Present if the delivery has failed because a plugin had an error. Not in lists."""
     attempts: int
     next_attempt_at: str | None
     response_code: int | None
@@ -972,7 +976,9 @@ class Job(TypedDict):
     done: int
     """The number processed so far."""
     replayed: int
-    """The number queued for delivery. The others were already being delivered, or have expired."""
+    """The number queued for delivery. The others were already waiting, or have expired."""
+    waiting: NotRequired[Literal[True]]
+    """Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`."""
     results: JobResults | None
     """What became of the queued deliveries. Null if that is not known: the job is past the retention or ran while a
     node had an older release, or a partition is unavailable.
@@ -1005,7 +1011,7 @@ class JobResults(TypedDict):
     failed: int
     """They used up their attempts."""
     dropped: int
-    """A plugin skipped them, their event was erased, or their webhook was deleted."""
+    """A plugin or the filter skipped them, their event was erased, or their webhook was deleted."""
     waiting: int
     """They wait for an attempt or are being sent."""
 
@@ -1903,7 +1909,7 @@ class PluginUse(TypedDict):
     config: dict[str, Any] | None
     on_error: Literal["retry", "deliver_original", "drop"]
     """What happens if the plugin fails. `retry`: the attempt fails and is retried on schedule. `deliver_original`: the
-    plugin is skipped. `drop`: the event is not delivered.
+    plugin is skipped. `drop`: the delivery fails at once.
     """
 
 
@@ -2250,8 +2256,17 @@ class Replayed(TypedDict):
     """Present if a replay for all webhooks leaves some out."""
     count: NotRequired[int]
     """With `dry_run`: the number of deliveries that would be queued."""
+    by_status: NotRequired[ReplayedByStatus]
+    """With the `dry_run` of a resend: what has become of these events so far."""
     at_least: NotRequired[Literal[True]]
     """With `dry_run`: counting stopped after 10 s, and there are more than `count`."""
+
+
+class ReplayedByStatus(TypedDict):
+    failed: int
+    waiting: int
+    skipped: int
+    delivered: int
 
 
 class ResendEventsRequest(TypedDict):
@@ -2262,12 +2277,16 @@ class ResendEventsRequest(TypedDict):
     Empty for the event without a key.
     """
     since: NotRequired[str | datetime | int]
-    """Resend events that were published from this time on."""
+    """Resend events that were published from this time on. It must not be in the future."""
     until: NotRequired[str | datetime | int]
     """By default the current time."""
     missing: NotRequired[bool]
     """Only failed and skipped events, including those from before the webhook was created. Must be true with
     `while_switched_off`.
+    """
+    waiting: NotRequired[bool]
+    """Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change
+    webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`.
     """
     while_switched_off: NotRequired[bool]
     """Only the events that were skipped because the webhook was switched off. `since` is optional then."""
@@ -2432,7 +2451,9 @@ class Stats(TypedDict):
     filtered: int
     cancelled: int
     filter_errors: int
-    """Events on which the webhook's filter failed. They were not delivered."""
+    """Events on which the webhook's filter failed when they were published. Until they are resent, they count in
+    `failed` too.
+    """
     attempts: int
     """Attempts that ended in this time range."""
     failed_attempts: int
@@ -2695,7 +2716,11 @@ class TotalsAttention(TypedDict):
     refused_events: NotRequired[int]
     """The events of `GET /api/refused-events` that need attention."""
     unsent_events: NotRequired[int]
-    """Events that failed in a filter or plugin or were skipped while their webhook was off."""
+    """Events that were skipped while their webhook was off, if it is on again."""
+    missed_while_off: NotRequired[int]
+    """At least this many events were skipped by webhooks that are still off. They need no attention, and can be
+    dismissed.
+    """
     late_webhooks: NotRequired[int]
     """The webhooks that `GET /api/problems` lists with `late`."""
     late_since: NotRequired[str | None]
@@ -2714,6 +2739,7 @@ class TotalsAttentionStore(TypedDict):
     customer_webhooks: NotRequired[int]
     silent_flows: NotRequired[int]
     unsent_events: NotRequired[int]
+    missed_while_off: NotRequired[int]
     late_webhooks: NotRequired[int]
     late_since: NotRequired[str | None]
 
@@ -2854,9 +2880,9 @@ class Warning(TypedDict):
     "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "ordering_key_missing", "out_of_order",
     "credentials_moved", "notices_with_events", "type_in_use", "type_visible", "pattern_not_checked", "sample_removed",
     "schema_refuses_events", "schema_not_previewed", "type_unknown", "api_closed", "webhook_held", "delivery_waits",
-    "past_retention", "webhook_changed", "failed_at_sender", "large_body", "plugin_unpinned", "plugin_trial_failed",
-    "plugin_trial_incomplete", "plugin_config_removed", "older_plugins", "filter_fails", "secret_replaced",
-    "secret_kept", "refresh_token_kept", "refresh_token_in_use", "tls_unused", "certificate_expires",
+    "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body", "plugin_unpinned",
+    "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "older_plugins", "filter_fails",
+    "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use", "tls_unused", "certificate_expires",
     "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed", "nested_array",
     "same_for_all_items", "not_pruned", "url_in_use", "references_missing", "reference_not_in_sample",
     "erasure_incomplete", "secret_missing", "event_id_missing", "no_recent_event_matches"]
@@ -3140,6 +3166,8 @@ class WebhookState(TypedDict):
     """When the state began. Null if that is not known."""
     until: str | None
     """When the next attempt is made. Null if that is not known."""
+    link: NotRequired[str]
+    """With a problem: the path of the admin UI's page that shows its cause."""
     event_id: NotRequired[str]
     """With `key_blocked` and `filter_failing`: an event that shows the cause."""
     ordering_key: NotRequired[str]
@@ -3685,7 +3713,8 @@ class Routes(Runner):
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event
         (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range
         (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range
-        skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago.
+        skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook`
+        if it includes events from before the webhook was created.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter
         or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets
         409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed
@@ -3846,26 +3875,25 @@ class Routes(Runner):
         return cast("DismissedEvents", self._run(self._one("DELETE", "/api/refused-events")))
 
     def get_unsent_events(self, id: str, /) -> UnsentEvents:
-        """Count the events that failed in a filter or plugin, or were skipped while off.
+        """Count the events that were skipped while the webhook was off.
 
-        Counts the events that the webhook did not get because its filter failed, a plugin with `on_error: drop` failed,
-        or it was switched off. Events that its current settings don't select are left out. The count follows changes
-        within seconds.
+        Counts the events that the webhook did not get because it was switched off, once it is on again. Events that its
+        current settings don't select are left out. The count follows changes within seconds.
         """
         return cast("UnsentEvents", self._run(self._one("GET", path("/api/webhooks/{id}/unsent", id))))
 
     def dismiss_unsent_events(self, id: str, /) -> DismissedEvents:
-        """Dismiss the events that failed in a filter or plugin, or were skipped while off.
+        """Dismiss the events that were skipped while the webhook was off.
 
         The events that were published until now no longer need attention. They can still be resent by id or time.
         """
         return cast("DismissedEvents", self._run(self._one("DELETE", path("/api/webhooks/{id}/unsent", id))))
 
     def resend_unsent_events(self, id: str, /, **body: Unpack[ResendUnsentEventsRequest]) -> Replayed:
-        """Resend the events that failed in a filter or plugin, or were skipped while off.
+        """Resend the events that were skipped while the webhook was off.
 
-        Starts a job that sends these events with the current filter and plugins. Events on which the filter still fails
-        stay failed. Safe to repeat.
+        Starts a job that sends these events with the current filter and plugins. It also sends the failed deliveries
+        whose error is from the filter or a plugin. Safe to repeat.
         """
         return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/unsent/resend", id), body=body)))
 

@@ -17,6 +17,7 @@ import {confirmedRequest} from '../../components/ask-first.js';
 import {Code, Json, Diff, Logs} from '../../components/code.js';
 import {requestCommand} from './request-command.js';
 import {errorTitle, responseExcerpt} from '../../text/delivery-error.js';
+import {attemptStatus} from '../../text/words.js';
 
 const phases = [
   ['dns_ms', 'DNS'],
@@ -146,7 +147,7 @@ function Actions({a, onEventPage}) {
 }
 
 const Summary = ({a}) => html`
-  <div class="row"><${Badge} is=${a.status}/>${a.response_code && html`<b>HTTP ${a.response_code}</b>`}
+  <div class="row"><${Badge} is=${attemptStatus(a)}/>${a.response_code && html`<b>HTTP ${a.response_code}</b>`}
     <span class="soft">attempt ${a.attempt}, ${duration(a.duration_ms)}</span></div>
   ${
     a.error &&

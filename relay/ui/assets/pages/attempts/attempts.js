@@ -18,6 +18,7 @@ import {AttemptFilters} from './attempt-filters.js';
 import {Attempt} from './attempt.js';
 import {PayloadLine} from '../../lists/excerpt.js';
 import {failureText} from '../../text/delivery-error.js';
+import {attemptStatus} from '../../text/words.js';
 
 const exactNames = ['status', 'event', 'event_id', 'response_code'];
 const noFilter = {
@@ -86,7 +87,7 @@ export function Attempts({w}) {
 
 // A row has only the first reference. An e-mail address that a plugin has removed would look as if it had been sent.
 const Row = ({a, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
-  <td><${Badge} is=${a.status}/></td>
+  <td><${Badge} is=${attemptStatus(a)}/></td>
   <td class="line"><button class="plain" aria-haspopup="dialog"><${Text}>${a.event}</></button>
     ${a.test && html` <span class="tag">test</span>`}${a.replay && html` <span class="tag">resent</span>`}
     ${a.rule && !a.error && html` <span class="tag">accepted by rule</span>`}

@@ -20,7 +20,7 @@ import {Badge, ActionButton, Loaded} from '../../components/parts.js';
 import {confirmedRequest} from '../../components/ask-first.js';
 import {Attempt} from '../attempts/attempt.js';
 import {errorTitle, failureText} from '../../text/delivery-error.js';
-import {hasPluginFailed, outcomes, skipReasons} from '../../text/words.js';
+import {attemptStatus, outcomes, skipReasons} from '../../text/words.js';
 
 const shownExcerpt = 120; // characters
 const isWaiting = d => outcomes[d.status] === outcomes.waiting;
@@ -40,13 +40,12 @@ export function Delivery({d, e, webhook, onChange}) {
     : webhook === null
       ? 'Deleted webhook'
       : d.webhook_id;
-  const pluginFailed = hasPluginFailed(d);
-  const result = (!pluginFailed && skipReasons[d.status]) || resultText(d);
+  const result = skipReasons[d.status] || resultText(d);
   const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
     <button type="button" class="summary" aria-expanded=${isOpen}
         onClick=${() => setParams({webhook: isOpen ? '' : d.webhook_id})}>
-      <${Badge} is=${pluginFailed ? 'failed' : d.status}/>
+      <${Badge} is=${d.status}/>
       <span class="story">
         <b>${name}</b>
         ${result && html`<span><${Text}>${result}</></span>`}
@@ -139,8 +138,8 @@ function Resend({d, e, onChange}) {
 }
 
 /** @type {Record<string, string>} */
-const attemptTones = {succeeded: 'good', failed: 'bad', filtered: ''};
-const attemptText = a => (a.response_code ? 'HTTP ' + a.response_code : 'Skipped by a plugin');
+const attemptTones = {succeeded: 'good', failed: 'bad', unsuccessful: 'warn', filtered: ''};
+const attemptText = a => (a.response_code ? 'HTTP ' + a.response_code : 'Skipped by a plugin or the filter');
 
 /** Attempts lists the requests of a delivery, newest first. Each opens in place; a single one is open. */
 function Attempts({d, e, webhook}) {
@@ -156,7 +155,7 @@ function Attempts({d, e, webhook}) {
     return own.map(
       a => html`<details key=${a.id} open=${own.length === 1}>
       <summary><${Time} exact at=${a.created_at}/>
-        <span class="dots"><i class=${attemptTones[a.status]}></i></span>
+        <span class="dots"><i class=${attemptTones[attemptStatus(a)]}></i></span>
         <span class="one cut"><${Text}>${a.status === 'failed' ? failureText(a) : attemptText(a)}</></span>
         <span class="soft num">${duration(a.duration_ms)}</span></summary>
       <${Attempt} a=${a} onEventPage hasPlugins=${webhook?.plugins.length > 0}/></details>`,

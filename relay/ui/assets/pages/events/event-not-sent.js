@@ -16,8 +16,12 @@ const reasons = {
   unknown: 'for which the reason is not known',
 };
 
+// A webhook whose filter has failed is shown with its delivery.
+const withoutDelivery = e =>
+  (e.not_sent || []).filter(n => !e.deliveries.some(d => d.webhook_id === n.webhook_id));
+
 /** hasNotSent reports whether an event names or counts webhooks that did not get it. */
-export const hasNotSent = e => e.not_sent?.length > 0 || Object.keys(e.not_sent_more || {}).length > 0;
+export const hasNotSent = e => withoutDelivery(e).length > 0 || Object.keys(e.not_sent_more || {}).length > 0;
 
 /** @param {{e: any, onChange: () => void}} props */
 export function NotSent({e, onChange}) {
@@ -26,7 +30,7 @@ export function NotSent({e, onChange}) {
     ([reason, n]) => `${plural(n, 'webhook')} ${reasons[reason]}`,
   );
   return html`<${Panel} title=${e.deliveries.length > 0 ? 'Other webhooks' : 'Webhooks'}><ul class="deliveries">
-    ${e.not_sent.map(n => html`<${Row} key=${n.webhook_id} n=${n} e=${e} onChange=${onChange}/>`)}
+    ${withoutDelivery(e).map(n => html`<${Row} key=${n.webhook_id} n=${n} e=${e} onChange=${onChange}/>`)}
     ${more.length > 0 && html`<${Search} more=${more} e=${e} onChange=${onChange}/>`}</ul></>`;
 }
 

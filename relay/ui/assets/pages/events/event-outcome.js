@@ -1,11 +1,11 @@
 // What became of an event at each webhook: a dot per webhook, and the whole in a few words.
 import {html, Text, plural} from '../../kit.js';
-import {hasPluginFailed, outcomes} from '../../text/words.js';
+import {outcomes} from '../../text/words.js';
 
 /**
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
  *   response_code?: number | null}} Delivery
- * @typedef {{matched: number, failed_filters?: number, deliveries?: Delivery[]}} Event
+ * @typedef {{matched: number, deliveries?: Delivery[]}} Event
  * @typedef {{name: string, state?: import('../../text/words.js').State}} Webhook
  * @typedef {{tone: string, label: string}} Dot
  * @typedef {{dots: Dot[], tone: string, text: string}} Outcome
@@ -19,14 +19,13 @@ const worstFirst = [outcomes.failed, outcomes.waiting, outcomes.delivered, outco
  * @param {Record<string, Webhook | null>} webhooks
  * @returns {Outcome}
  */
-export function outcomeOf({matched, failed_filters: failedFilters = 0, deliveries = []}, webhooks) {
+export function outcomeOf({matched, deliveries = []}, webhooks) {
   const found = deliveries.map(d => ({
-    word: hasPluginFailed(d) ? outcomes.failed : outcomes[d.status],
+    word: outcomes[d.status],
     webhook: webhooks[d.webhook_id],
   }));
   // A new event has no deliveries yet, and lists leave out those after the first 100.
   while (found.length < Math.min(matched, 100)) found.push({word: outcomes.waiting, webhook: null});
-  for (let i = 0; i < Math.min(failedFilters, 100); i++) found.push({word: outcomes.failed, webhook: null});
   if (found.length === 0) return {dots: [], tone: '', text: 'Skipped'};
 
   found.sort((a, b) => worstFirst.indexOf(a.word) - worstFirst.indexOf(b.word));

@@ -3,7 +3,10 @@
 import {html, apiRequest, hasRole, plural, ApiText, Link} from '../../kit.js';
 import {ActionButton} from '../../components/parts.js';
 
-/** @typedef {{kind: string, severity: string, message: string, remedy: string, dismiss_id?: string}} Concern */
+/**
+ * @typedef {{kind: string, severity: string, message: string, detail?: string, remedy: string, link?: string,
+ *   dismiss_id?: string}} Concern
+ */
 
 /** @param {{all?: Concern[], severity: string, onDismiss: () => void}} props */
 export function Concerns({all = [], severity, onDismiss}) {
@@ -28,10 +31,13 @@ function Line({c, onDismiss}) {
     hasRole('replay') &&
     html`<${ActionButton} class="mini" action=${() => apiRequest('DELETE', path).then(onDismiss)}>${label}</>`;
   const isRefusal = c.kind === 'refused_events' || c.kind === 'inbound_refused';
+  const more = [c.detail, c.remedy].filter(Boolean).join(' ');
 
   return html`<div class="row" data-concern=${c.kind}>
-    <p><b><${ApiText}>${c.message}</></b> ${c.remedy}</p>
-    ${c.kind === 'customers' && html`<${Link} class="button mini" href="/webhooks?status=problem">View</>`}
+    <div class="words"><b><${ApiText}>${c.message}</></b>
+      ${more && html`<details><summary>${c.remedy ? 'What to do' : 'More'}</summary><${ApiText}>${more}</></details>`}
+    </div>
+    ${c.link && html`<${Link} class="button mini" href=${c.link}>View</>`}
     ${c.dismiss_id && dismissButton('/api/attention/' + c.dismiss_id, 'Dismiss')}
     ${isRefusal && dismissButton('/api/refused-events', 'Dismiss all refusals')}</div>`;
 }

@@ -1,13 +1,13 @@
 // @ts-check
 // The notes that offer the Resend dialog.
-import {html, useApi, useEffect, useInterval, useState, apiRequest, hasRole, Text} from '../../kit.js';
+import {html, useApi, useEffect, useInterval, useState, apiRequest, hasRole, query, Text} from '../../kit.js';
 import {ActionButton, Select} from '../../components/parts.js';
-import {lastDayOf, ResendButton} from './resend.js';
+import {Confirmation, lastDayOf, requestOf, ResendButton, Started, useDryRun} from './resend.js';
 
 const countingTime = 2000; // ms until the server's count has followed a change
 
 /**
- * UnsentOffer counts the events that a webhook didn't get because it was off, or its filter or a plugin had an error.
+ * UnsentOffer counts the events that a webhook didn't get because it was off.
  * @param {{w: {id: string, updated_at: string, is_active: boolean, customer?: string}}} props
  */
 export function UnsentOffer({w}) {
@@ -40,7 +40,7 @@ export function UnsentOffer({w}) {
 }
 
 /**
- * CorrectionOffer follows a saved change that may let events pass which have failed or were skipped.
+ * CorrectionOffer follows a saved change that may let events pass which have failed, wait or were skipped.
  * @param {{webhooks: {id: string, name: string, created_at: string}[]}} props
  */
 export function CorrectionOffer({webhooks}) {
@@ -50,8 +50,25 @@ export function CorrectionOffer({webhooks}) {
 
   const choice = html`<${Select} aria-label="Resend to" value=${w.id} onChange=${setChosen}
     options=${webhooks.map(({id, name}) => [id, name])}/>`;
-  return html`<section class="note row spread" aria-label="Earlier events">
-    <p role="status">If this corrects a mistake, resend the events that <b><${Text}>${w.name}</></b> didn’t get.</p>
-    <div class="filters">${webhooks.length > 1 && choice}
-      <${ResendButton} id=${w.id} selection=${lastDayOf(w)}/></div></section>`;
+  return html`<section class="note stack tight" aria-label="Earlier events">
+    <div class="row spread">
+      <p>If this corrects a mistake, resend the events that <b><${Text}>${w.name}</></b> didn’t get.</p>
+      <div class="filters">${webhooks.length > 1 && choice}</div></div>
+    <${Repair} key=${w.id} w=${w}/></section>`;
+}
+
+/**
+ * Repair resends the recent events of a webhook with one click.
+ * @param {{w: {id: string, created_at: string}}} props
+ */
+function Repair({w}) {
+  const [job, setJob] = useState();
+  const problems = useApi(hasRole('read') ? '/api/problems' + query({webhook_id: w.id, limit: 1}) : null);
+  const problem = problems.data?.[0];
+  const selection = lastDayOf(w, problem);
+  const dryRun = useDryRun(job || problems.loading ? null : requestOf(w.id, selection));
+  if (job) return html`<${Started} job=${job} close=${() => setJob()}/>`;
+
+  return html`<${Confirmation} id=${w.id} selection=${selection} dryRun=${dryRun} onStart=${setJob}>
+    <${ResendButton} id=${w.id} selection=${selection}>Choose events</></>`;
 }

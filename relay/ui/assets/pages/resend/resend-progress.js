@@ -82,7 +82,7 @@ function Results({job: {results}}) {
 }
 
 function subjectOf(job) {
-  if (job.kind === 'resend') return job.delivered ? 'All events' : 'Failed and skipped events';
+  if (job.kind === 'resend') return job.delivered ? 'All events' : 'Events that hadn’t arrived';
   return job.dismissed ? 'Dismissed deliveries' : 'Failed deliveries';
 }
 
@@ -95,6 +95,7 @@ export function Job({job, onStop}) {
   const progress = job.count == null ? 'counting …' : `${count(job.done)} of ${count(job.count)} started`;
   const value = job.count == null ? undefined : Math.max(0, job.done - (job.results?.waiting ?? 0));
   const badge = job.status === 'cancelled' ? 'stopped' : isOpen(job) ? 'running' : 'finished';
+  const madeDue = job.waiting ? job.done - job.replayed : 0; // they are not among the results
   const cause = job.error ? errorTitle(job.error) : job.response_code && 'HTTP ' + job.response_code;
   return html`<div class="stack tight" data-job=${job.status}>
     <div class="row spread">
@@ -112,6 +113,7 @@ export function Job({job, onStop}) {
       isOpen(job) &&
       html`<progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Progress"></progress>`
     }
-    ${job.results && html`<${Results} job=${job}/>`}
+    ${job.results && (job.replayed > 0 || !madeDue) && html`<${Results} job=${job}/>`}
+    ${madeDue > 0 && html`<p data-due>${plural(madeDue, 'waiting event is', 'waiting events are')} attempted now.</p>`}
     <${LeftOut} of=${job.left_out}/></div>`;
 }

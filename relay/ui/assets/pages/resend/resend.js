@@ -39,21 +39,29 @@ import {announceResend, isOpen, Job, LeftOut} from './resend-progress.js';
  */
 
 const scopes = [
-  ['', 'Failed and skipped'],
+  ['', 'Failed, waiting and skipped'],
   ['failed', 'Only failed deliveries'],
   ['dismissed', 'Only failed ones that were dismissed'],
 ];
 const defaultRange = '24h';
+const leadTime = 60e3; // ms; an event is published a moment before it causes a problem
 const fields = ['since', 'until', 'event', 'per_second'];
 
 /**
- * lastDayOf selects the last 24 hours, but no time before the webhook existed: those events would count as skipped.
+ * lastDayOf selects the last 24 hours, or more if the webhook's problem is older. It selects no time before the webhook
+ * existed: those events would count as skipped.
  * @param {{created_at: string}} w
+ * @param {import('../../text/words.js').Problem} [problem]
  */
-export function lastDayOf(w) {
+export function lastDayOf(w, problem) {
   const lastDay = {range: defaultRange};
-  const isNew = Date.parse(w.created_at) > Date.parse(timeFilter(lastDay).since);
-  return isNew ? {since: w.created_at} : lastDay;
+  const dayAgo = Date.parse(timeFilter(lastDay).since);
+  const began = [problem?.oldest_pending_at, problem?.since]
+    .filter(Boolean)
+    .map(at => Date.parse(at) - leadTime);
+
+  const since = Math.max(Math.min(dayAgo, ...began), Date.parse(w.created_at));
+  return since === dayAgo ? lastDay : {since: new Date(since).toISOString()};
 }
 
 /**
@@ -83,7 +91,7 @@ function ResendDialog({id, selection, close, onClose}) {
  * route, which knows their causes and keeps them longer than other events.
  * @type {(id: string | undefined, selection: Selection) => {path: string, body: object} | null}
  */
-function requestOf(id, selection) {
+export function requestOf(id, selection) {
   if (selection.counted) return {path: `/api/webhooks/${id}/unsent/resend`, body: {}};
 
   const {only, event, delivered, asAccepted, per_second} = selection;
@@ -101,7 +109,7 @@ function requestOf(id, selection) {
   if (!times.since) return null;
   return {
     path: `/api/webhooks/${id}/resend`,
-    body: {...replayBody({...times, event}), missing: !delivered, ...rate},
+    body: {...replayBody({...times, event}), missing: !delivered, waiting: true, ...rate},
   };
 }
 
@@ -109,7 +117,7 @@ function requestOf(id, selection) {
  * useDryRun returns the response or the error of a request's dry run, and never that of an earlier request.
  * @type {(request: object | null) => Record<string, any>}
  */
-function useDryRun(request) {
+export function useDryRun(request) {
   const [result, setResult] = useState({key: ''});
   const key = JSON.stringify(request);
   const settled = useDebounced(key);
@@ -141,39 +149,15 @@ function Choose({id, selection, onStart}) {
     if (!only && startsAtFailure) change({only, range: 'custom', since: ''});
     else change({only, range: form.range || (only ? '' : defaultRange)});
   };
-  const request = requestOf(id, form);
-  const {data: found, warnings, error} = useDryRun(request);
+  const dryRun = useDryRun(requestOf(id, form));
+  const {error} = dryRun;
 
-  const send = async () => {
-    const {data} = await apiRequest('POST', request.path, request.body);
-    onStart(data.job);
-    announceResend();
-  };
-
-  // One event can have a delivery to each webhook.
-  const [one, many] = id ? ['event', 'events'] : ['delivery', 'deliveries'];
-  const status = () => {
-    if (error) return !fields.includes(error.field) && html`<${ErrorNote} error=${error}/>`;
-    if (!request) return html`<p class="soft">Choose a start date.</p>`;
-    if (!found) return html`<p class="soft">Counting …</p>`;
-    return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b>
-      ${` ${found.count === 1 ? one : many} will be sent.`}</p>
-      <${Warnings} all=${warnings}/><${LeftOut} of=${found.left_out}/>`;
-  };
-
-  const confirmation = html`<div class="stack tight" role="status">${status()}</div>
-    <div class="row"><${ActionButton} class="main" disabled=${!found?.count} action=${send}>
-      Resend ${found && plural(found.count, one, many)}</></div>`;
+  const confirmation = html`<${Confirmation} id=${id} selection=${form} dryRun=${dryRun} onStart=${onStart}/>`;
   if (form.counted) return confirmation;
 
-  const older = hasRole('resend') ? ' Events from before the webhook was created count as skipped.' : '';
-  const dropped =
-    id && hasRole('resend')
-      ? ' For events that the error of a filter or plugin has dropped, choose “Failed and skipped”.'
-      : '';
   const hint = form.only
-    ? `Each gets a fresh set of retries. The API calls this a replay.${dropped}`
-    : `The current filter applies, and plugins may skip events again.${older}`;
+    ? 'Each gets a fresh set of retries. The API calls this a replay.'
+    : 'The current filter applies, and plugins may skip events again.';
   const cause = form.error ? errorTitle(form.error) : form.response_code && 'HTTP ' + form.response_code;
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
   return html`
@@ -211,8 +195,47 @@ function Choose({id, selection, onStart}) {
     ${confirmation}`;
 }
 
+/** @type {(counts?: Record<string, number>) => string} */
+const byStatus = (counts = {}) =>
+  Object.entries(counts)
+    .filter(([, n]) => n > 0)
+    .map(([status, n]) => `${count(n)} ${status}`)
+    .join(', ');
+
+/**
+ * Confirmation shows the result of useDryRun for a selection, and the button that sends it. The children are further
+ * buttons.
+ * @param {{id?: string, selection: Selection, dryRun: Record<string, any>, onStart: (job: any) => void,
+ *   children?: any}} props
+ */
+export function Confirmation({id, selection, dryRun: {data: found, warnings, error}, onStart, children}) {
+  const request = requestOf(id, selection);
+  const send = async () => {
+    const {data} = await apiRequest('POST', request.path, request.body);
+    onStart(data.job);
+    announceResend();
+  };
+
+  // One event can have a delivery to each webhook.
+  const [one, many] = id ? ['event', 'events'] : ['delivery', 'deliveries'];
+  const status = () => {
+    if (error) return !fields.includes(error.field) && html`<${ErrorNote} error=${error}/>`;
+    if (!request) return html`<p class="soft">Choose a start date.</p>`;
+    if (!found) return html`<p class="soft">Counting …</p>`;
+
+    const statuses = byStatus(found.by_status);
+    return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b>
+      ${` ${found.count === 1 ? one : many} will be sent${statuses && ': ' + statuses}.`}</p>
+      <${Warnings} all=${warnings}/><${LeftOut} of=${found.left_out}/>`;
+  };
+
+  return html`<div class="stack tight" role="status">${status()}</div>
+    <div class="row"><${ActionButton} class="main" disabled=${!found?.count} action=${send}>
+      Resend ${found && plural(found.count, one, many)}</>${children}</div>`;
+}
+
 /** @param {{job: any, close: () => void}} props */
-function Started({job, close}) {
+export function Started({job, close}) {
   const {data: current = job, error, reload} = useApi('/api/jobs/' + job.id);
   useInterval(1000, reload, isOpen(current));
 

@@ -59,7 +59,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
       ${
         hasRole('replay') &&
         html`<div class="row">
-        <${ResendButton} id=${w.id} selection=${lastDayOf(w)}/>
+        <${ResendButton} id=${w.id} selection=${lastDayOf(w, status.problem)}/>
         ${hasRole('customer') && html`<${PauseButton} w=${w} onChange=${webhook.reload}/>`}
         ${hasRole('customer') && html`<button class="main" onClick=${() => setTest(test + 1)}>Send Test</button>`}
       </div>`

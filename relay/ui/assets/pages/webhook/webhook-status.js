@@ -3,12 +3,20 @@
 import {html, apiRequest, eventAddress, hasRole, plural, Age, ApiText, Link} from '../../kit.js';
 import {ActionButton, stateColours} from '../../components/parts.js';
 import {OutageActions, OutageText} from './outages.js';
-import {TryNow} from './try-now.js';
+import {lastDayOf, ResendButton} from '../resend/resend.js';
 
 /**
  * @typedef {import('../../text/words.js').Problem} Problem
  * @typedef {import('./outages.js').Outage} Outage
  */
+
+const pluginPages = '/webhooks/plugins/';
+
+// The states in which waiting events stay behind when the cause has been removed.
+const repairable = ['on_hold', 'retry_after', 'retrying', 'failing', 'plugin_failing', 'key_blocked'];
+
+/** needsResend reports whether a resend would end the wait of a webhook's events. */
+export const needsResend = w => w.pending > 0 && repairable.includes(w.state.name);
 
 /**
  * WebhookStatus draws nothing for a webhook that is well. An active webhook can have a reason too.
@@ -22,7 +30,10 @@ export function WebhookStatus({w, problem, outage, onChange}) {
   return html`<section class=${'note status ' + stateColours[state.severity === 'ok' ? 'notice' : state.severity]}
     aria-label="Status">
     ${hasReason && html`<${StateText} state=${state} pending=${w.pending} problem=${problem}/>`}
-    <${TryNow} w=${w} onChange=${onChange}/>
+    ${
+      needsResend(w) &&
+      html`<div class="row"><${ResendButton} id=${w.id} selection=${lastDayOf(w, problem)}>Resend now</></div>`
+    }
     ${
       outage &&
       html`<div class="row spread" data-outage=${w.id}><p><${OutageText} outage=${outage}/></p>
@@ -50,7 +61,7 @@ export function WebhookStatus({w, problem, outage, onChange}) {
 function StateText({state, pending, problem}) {
   const hasError =
     problem?.state.name === state.name &&
-    ['on_hold', 'failing', 'plugin_failing'].includes(state.name) &&
+    ['on_hold', 'failing', 'plugin_failing', 'filter_failing'].includes(state.name) &&
     problem.message !== problem.state.reason;
   const oldest =
     problem?.oldest_pending_at && html`, the oldest <${Age} since=${problem.oldest_pending_at}/>`;
@@ -61,7 +72,8 @@ function StateText({state, pending, problem}) {
       state.event_id &&
       hasRole('read') &&
       html`<p><${Link} href=${eventAddress(state.event_id, state.ordering_key)}>View the event</></p>`
-    }`;
+    }
+    ${state.link?.startsWith(pluginPages) && html`<p><${Link} href=${state.link}>View the plugin</></p>`}`;
 }
 
 /** @param {{plugin: string, id: string, onChange: () => void}} props */

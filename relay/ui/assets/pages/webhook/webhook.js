@@ -3,6 +3,7 @@
 import {html, useApi, useInterval, hasRole, query} from '../../kit.js';
 import {WebhookPage} from './webhook-page.js';
 import {OlderPlugins} from './older-plugins.js';
+import {needsResend} from './webhook-status.js';
 import {Overview} from './overview.js';
 import {Attempts} from '../attempts/attempts.js';
 import {Failures} from '../failures/failures.js';
@@ -28,7 +29,10 @@ export function Webhook({id, tab}) {
   useInterval(5000, webhook.reload);
   useInterval(5000, problems.reload);
   useInterval(5000, outages.reload);
+
+  // A resend switches the plugins too.
+  const offersPlugins = webhook.data?.pending > 0 && hasRole('manage') && !needsResend(webhook.data);
   return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${reload}
     problem=${problems.data?.[0]} outage=${outages.data?.[0]}>
-    ${webhook.data?.pending > 0 && hasRole('manage') && html`<${OlderPlugins} w=${webhook.data}/>`}</>`;
+    ${offersPlugins && html`<${OlderPlugins} w=${webhook.data}/>`}</>`;
 }

@@ -87,18 +87,21 @@ function Line({p, isTop}) {
         : hasFailures
           ? !(isTop && outages.loading) &&
             html`<${Link} class="button mini" href=${base + '/failures'}>View</>`
-          : p.state.event_id
-            ? html`<${Link} class="button mini"
-                href=${eventAddress(p.state.event_id, p.state.ordering_key)}>View event</>`
-            : html`<${Actions} p=${p}/>`
+          : html`<${Actions} p=${p}/>`
     }</span>
     <div class="remedy soft small"><${ApiText}>${remedyOf(p)}</></div></li>`;
 }
 
 /** @param {{p: Problem}} props */
 function Actions({p}) {
-  if (p.state.severity === 'problem') return hasRole('manage') && html`<${TestAndPause} p=${p}/>`;
-  return html`<${Link} class="button mini" href=${'/webhooks/' + p.webhook_id}>View</>`;
+  const {severity, name, link, event_id: event, ordering_key: key} = p.state;
+  const page = '/webhooks/' + p.webhook_id;
+  const view = (/** @type {string} */ href, label = 'View') =>
+    html`<${Link} class="button mini" href=${href}>${label}</>`;
+
+  if (name === 'key_blocked') return view(eventAddress(event, key), 'View event');
+  if (link && link !== page) return view(link, name === 'filter_failing' ? 'View' : 'View plugin');
+  return severity === 'problem' ? hasRole('manage') && html`<${TestAndPause} p=${p}/>` : view(page);
 }
 
 /** @param {{p: Problem}} props */

@@ -1,10 +1,9 @@
-package problems
+package attention
 
 import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -20,20 +19,20 @@ const (
 
 // judge returns a webhook with its figures, which are zero if it has no problem. Its state only adds an early warning,
 // for example of a receiver that has just begun to fail.
-func (s *Service) judge(f *Facts, w *relay.Webhook) Problem {
+func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 	c := f.StateOf(w)
 	n := f.Counts[w.Ordinal]
-	a := relay.Attention{Unsent: n.Unsent.Total(), Failed: n.Failed}
+	a := relay.Attention{Unsent: n.Unsent.Count, Failed: n.Failed}
 
-	excused := s.isPaced(f, c) && f.now-n.LateSince < longQueue.Milliseconds()
+	excused := j.isPaced(f, c) && f.now-n.LateSince < longQueue.Milliseconds()
 	isLate := n.LateSince != 0 && !excused
-	willBeLate := n.Pending > 0 && c.byPerson || timeToSend(w, n.Pending) > longQueue
+	willBeLate := n.Pending > 0 && c.ByPerson || timeToSend(w, n.Pending) > longQueue
 	if isLate || willBeLate {
 		a.Late = 1
 		a.LateSince = n.LateSince
 	}
 
-	if a.Unsent+a.Failed+a.Late > 0 || c.severity == severityProblem {
+	if a.Unsent+a.Failed+a.Late > 0 || c.Severity == relay.SeverityProblem {
 		a.Webhooks = 1
 	}
 	return Problem{c, a, c.problem, n}
@@ -41,24 +40,24 @@ func (s *Service) judge(f *Facts, w *relay.Webhook) Problem {
 
 // isPaced reports whether deliveries wait for their webhook's own rate limit, or did so until recently. So the last
 // ones of an import get the usual time for their retries.
-func (s *Service) isPaced(f *Facts, c Condition) bool {
+func (j *Judge) isPaced(f *Facts, c Condition) bool {
 	w := c.Webhook
-	if w.RateLimit == nil || w.RateLimit.PerSecond < slowestImport || c.severity == severityProblem {
+	if w.RateLimit == nil || w.RateLimit.PerSecond < slowestImport || c.Severity == relay.SeverityProblem {
 		return false
 	}
 
 	if slices.ContainsFunc(f.obstacles[w.Ordinal], func(o relay.Obstacle) bool { return o.Limit == relay.LimitRate }) {
-		s.pacedAt.Store(w.Ordinal, f.now)
+		j.pacedAt.Store(w.Ordinal, f.now)
 	}
-	at, ok := s.pacedAt.Load(w.Ordinal)
+	at, ok := j.pacedAt.Load(w.Ordinal)
 	return ok && f.now-at.(int64) < relay.LateAfter.Milliseconds()
 }
 
 // forgetPaced deletes the times of isPaced that no longer excuse anything, such as those of deleted webhooks.
-func (s *Service) forgetPaced(now int64) {
-	for ordinal, at := range s.pacedAt.Range {
+func (j *Judge) forgetPaced(now int64) {
+	for ordinal, at := range j.pacedAt.Range {
 		if now-at.(int64) >= relay.LateAfter.Milliseconds() {
-			s.pacedAt.CompareAndDelete(ordinal, at)
+			j.pacedAt.CompareAndDelete(ordinal, at)
 		}
 	}
 }
@@ -77,64 +76,71 @@ func timeToSend(w *relay.Webhook, deliveries int) time.Duration {
 	return time.Duration(min(seconds, math.MaxInt32)) * time.Second
 }
 
-// isOwn reports whether the tenant has to solve the problem. That includes the filters and plugins of its customers'
+// IsOwn reports whether the tenant has to solve the problem. That includes the filters and plugins of its customers'
 // webhooks, which customers can't see.
-func (p *Problem) isOwn() bool {
-	return p.isAllOwn() || p.Unsent > p.counts.Unsent.SwitchedOff
+func (p *Problem) IsOwn() bool {
+	return p.isAllOwn() || p.Counts.FailedAtSender > 0
 }
 
-// isAllOwn reports whether the webhook's state and deliveries are the tenant's problem, and not only its unsent events.
+// isAllOwn reports whether the webhook's state and deliveries are the tenant's problem, and not only some failures.
 func (p *Problem) isAllOwn() bool {
-	return p.Webhook.Customer == "" || p.severity == severityProblem && p.forCustomer != ""
+	return p.Webhook.Customer == "" || p.Severity == relay.SeverityProblem && p.forCustomer != ""
 }
 
-// concerns returns a concern for the webhook's state and for each of its figures, so that none hides another.
-func (p *Problem) concerns() (all []relay.Concern) {
+// Concerns returns a concern for the webhook's state and for each of its figures, so that none hides another. The problem
+// must be IsOwn.
+func (p *Problem) Concerns() (all []relay.Concern) {
 	w := p.Webhook
-	add := func(kind string, count int, text, remedy string) {
+	add := func(kind string, count int, text, remedy, link string) {
 		all = append(all, relay.Concern{
 			ConcernKey: relay.ConcernKey{Tenant: w.Store, Kind: kind, Subject: w.ID},
-			Severity:   relay.ConcernProblem,
+			Severity:   relay.SeverityProblem,
 			Count:      count,
-			Text:       strings.TrimSpace(fmt.Sprintf("%s (%s). %s", w.Name, p.summary, text)),
+			Text:       fmt.Sprintf("%s (%s): %s", w.Name, p.Summary, text),
 			Remedy:     remedy,
+			Link:       link,
+			Webhook:    w,
 		})
+	}
+
+	addFailed := func(n int) {
+		add(KindFailed, n, Counted(n, "delivery has", "deliveries have")+" failed.",
+			"Remove the cause, then resend or dismiss the events."+OrderCaution(w), failuresPage(w))
+	}
+	if !p.isAllOwn() {
+		addFailed(p.Counts.FailedAtSender)
+		all[0].Attention = relay.Attention{Webhooks: 1, Failed: p.Counts.FailedAtSender}
+		return all
 	}
 
 	atReceiver := p.Wait == relay.WaitOnHold || p.Wait == relay.WaitFailing || p.Wait == relay.WaitRetryAfter
 	switch {
-	case p.severity != severityProblem:
+	case p.Severity != relay.SeverityProblem:
 	case atReceiver && p.Plugin == "":
-		add(kindReceiverDown, 0, briefReasons[p.Wait], "Repair the receiver.")
+		add(KindReceiverDown, 0, briefReasons[p.Wait], "Repair the receiver.", p.Link())
 	default:
-		add(kindState, 0, briefReasons[p.Wait], "Follow the advice on the webhook's page.")
+		add(KindState, 0, briefReasons[p.Wait], "Follow the advice on the webhook's page.", p.Link())
 		all[0].Subject += " " + p.name
 	}
 
 	if p.Failed > 0 {
-		add(kindFailed, p.Failed, fmt.Sprintf("Failed deliveries: %d.", p.Failed),
-			"Remove the cause, then resend or dismiss the events."+orderCaution(w))
+		addFailed(p.Failed)
 	}
 	if p.Unsent > 0 {
-		add(kindUnsent, p.Unsent, describeUnsent(p.counts.Unsent),
-			"Remove the cause, then resend or dismiss the events."+orderCaution(w))
+		add(KindUnsent, p.Unsent, DescribeUnsent(p.Counts.Unsent),
+			"Resend or dismiss the events."+OrderCaution(w), webhookPage(w))
 	}
 	if p.Late > 0 {
-		add(kindLate, p.counts.Pending, p.describeLate(), "The webhook's page says why they wait.")
+		add(KindLate, p.Counts.Pending, p.DescribeLate(), "The webhook's page says why they wait.", webhookPage(w))
 	}
 
-	figures := p.Attention
-	if !p.isAllOwn() {
-		all = slices.DeleteFunc(all, func(c relay.Concern) bool { return c.Kind != kindUnsent })
-		figures = relay.Attention{Webhooks: 1, Unsent: p.Unsent}
-	}
 	if len(all) > 0 {
-		all[0].Attention = figures
+		all[0].Attention = p.Attention
 	}
 	return all
 }
 
-// briefReasons has a reason for each state that can be a problem. Unlike StateKind.Describe, they quote no event and
+// briefReasons has a reason for each state that can be a problem. Unlike Condition.Describe, they quote no event and
 // no response, because they are sent to chats.
 var briefReasons = map[relay.Wait]string{
 	relay.WaitDisabled:      "It was switched off automatically.",
@@ -160,8 +166,8 @@ func (p *Problem) stall(now time.Time) (relay.Stall, bool) {
 	return stall, failsForLong && p.LateSince != 0 && !p.Webhook.DeliveriesPaused()
 }
 
-func (p *Problem) describeLate() string {
-	if needed := timeToSend(p.Webhook, p.counts.Pending); needed > longQueue {
+func (p *Problem) DescribeLate() string {
+	if needed := timeToSend(p.Webhook, p.Counts.Pending); needed > longQueue {
 		return "At its rate limit, the waiting deliveries need " + render.Duration(needed) + "."
 	}
 	if p.LateSince == 0 {

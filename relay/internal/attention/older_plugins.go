@@ -1,4 +1,4 @@
-package problems
+package attention
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 const maxOlderPluginWarnings = 5
 
 // WarnOlderPlugins takes webhooks whose plugins change, and returns warnings about those with waiting deliveries.
-func (s *Service) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.Warning) {
+func (j *Judge) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.Warning) {
 	if len(changed) == 0 {
 		return nil
 	}
@@ -20,7 +20,7 @@ func (s *Service) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.
 	for i, w := range changed {
 		ordinals[i] = w.Ordinal
 	}
-	counts := s.Partitions.DeliveryCounts(SetOf(ordinals...))
+	counts := j.Partitions.DeliveryCounts(SetOf(ordinals...))
 
 	unnamed := 0
 	for _, w := range changed {
@@ -29,7 +29,7 @@ func (s *Service) WarnOlderPlugins(changed ...*relay.Webhook) (warnings []relay.
 		case len(warnings) == maxOlderPluginWarnings:
 			unnamed++
 		default:
-			command := remedy.CurrentPlugins(w.ID, s.KeyStore.TenantName(w.Store))
+			command := remedy.CurrentPlugins(w.ID, j.KeyStore.TenantName(w.Store))
 			message := fmt.Sprintf("the waiting deliveries of %q (%d) keep their older plugins; to move them, use the "+
 				"button on the webhook's page, or run: %s", w.Name, pending, command)
 			warnings = append(warnings, relay.Warning{Code: "older_plugins", Message: message})

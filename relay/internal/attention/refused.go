@@ -1,13 +1,16 @@
-package problems
+package attention
 
 import (
 	"context"
+	"maps"
 	"math"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
+	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Inbound knows the inbound endpoints and their last requests.
@@ -31,18 +34,20 @@ func goesOn(r relay.RefusedEvents) bool {
 }
 
 // refusedConcerns returns a concern for each count of refused events, and for each shop that is shut out.
-func (s *Service) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
-	refused, err := s.refusedOf(tenant, true)
-	shutOut := s.findShutOut(refused)
-	blocking := s.findBlocking(refused)
+func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
+	refused, err := j.RefusedOf(tenant, true)
+	shutOut := j.findShutOut(refused)
+	blocking := j.findBlocking(refused)
 
 	for _, r := range refused {
 		reason := refusalReasons[r.Reason]
 		c := relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: shownTenant(r), Kind: kindRefused, Subject: r.Reason},
-			Severity:   relay.ConcernProblem,
+			ConcernKey: relay.ConcernKey{Tenant: shownTenant(r), Kind: KindRefused, Subject: r.Reason},
+			Severity:   relay.SeverityProblem,
 			Count:      r.Count,
-			Text:       eventsWere(r.Count) + " refused, the last at " + TimeInText(r.Last) + ". " + describeRefused(r),
+			Text:       eventsWere(r.Count) + " refused, the last at " + TimeInText(r.Last) + ": " + uncapitalized(reason.text),
+			Detail:     describeSender(r),
+			Link:       reason.page,
 			Remedy:     "Remove the cause, and send the events again.",
 			Unowned:    r.Tenant == noTenant,
 		}
@@ -61,12 +66,12 @@ func (s *Service) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) 
 		case r.Reason != reasonSignature && (reason.counts == countLong || blocking[r]):
 			c.Refused = r.Count
 		case c.Unowned && goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
-			c.Severity = relay.ConcernWarning
+			c.Severity = relay.SeverityWarning
 		case r.Reason == reasonSignature && r.Count >= manyRefusals:
-			c.Severity = relay.ConcernNotice
+			c.Severity = relay.SeverityNotice
 			c.Remedy = "If they came from your provider, send them again from there."
 		default:
-			c.Severity = relay.ConcernNotice
+			c.Severity = relay.SeverityNotice
 			c.Remedy = ""
 		}
 		all = append(all, c)
@@ -75,7 +80,7 @@ func (s *Service) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) 
 }
 
 // findBlocking returns the refusals that go on while nothing is accepted.
-func (s *Service) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedEvents]bool {
+func (j *Judge) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedEvents]bool {
 	var lasting []relay.RefusedEvents
 	for _, r := range refused {
 		if goesOn(r) {
@@ -87,7 +92,7 @@ func (s *Service) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedE
 	}
 
 	// A partition that doesn't answer accepts nothing either.
-	results, _ := acceptedQuery.All(context.Background(), s.Queries, lasting)
+	results, _ := acceptedQuery.All(context.Background(), j.Queries, lasting)
 	blocking := map[relay.RefusedEvents]bool{}
 	for i, r := range lasting {
 		var sum accepted
@@ -105,11 +110,12 @@ func (s *Service) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedE
 func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Concern) {
 	for _, name := range endpoints {
 		all = append(all, relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: r.Tenant, Kind: kindInbound, Subject: name},
-			Severity:   relay.ConcernProblem,
+			ConcernKey: relay.ConcernKey{Tenant: r.Tenant, Kind: KindInbound, Subject: name},
+			Severity:   relay.SeverityProblem,
 			Count:      r.Count,
-			Text: "The inbound endpoint " + name + " refuses all requests. " + refusalReasons[r.Reason].text +
-				" In all, " + eventsWere(r.Count) + " refused for this reason.",
+			Text:       "The inbound endpoint " + name + " refuses all requests: " + uncapitalized(refusalReasons[r.Reason].text),
+			Detail:     "In all, " + eventsWere(r.Count) + " refused for this reason.",
+			Link:       inboundPage + "/" + name,
 			Remedy: "Set the secret that the provider shows, and check that the provider still sends. " +
 				"Some providers don't repeat refused requests, so send these again from there.",
 		})
@@ -120,7 +126,7 @@ func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Con
 }
 
 // findShutOut returns the names of the endpoints that refuse the signatures of their own provider, by tenant.
-func (s *Service) findShutOut(refused []relay.RefusedEvents) map[uint32][]string {
+func (j *Judge) findShutOut(refused []relay.RefusedEvents) map[uint32][]string {
 	var ids []string
 	countedSince := map[uint32]time.Time{}
 	for _, r := range refused {
@@ -129,7 +135,7 @@ func (s *Service) findShutOut(refused []relay.RefusedEvents) map[uint32][]string
 		}
 
 		countedSince[r.Tenant] = time.UnixMilli(r.Since)
-		for _, e := range s.Inbound.Endpoints.Of(r.Tenant) {
+		for _, e := range j.Inbound.Endpoints.Of(r.Tenant) {
 			ids = append(ids, e.ID)
 		}
 	}
@@ -138,17 +144,53 @@ func (s *Service) findShutOut(refused []relay.RefusedEvents) map[uint32][]string
 	}
 
 	names := map[uint32][]string{}
-	requests := s.Inbound.Requests(ids, math.MaxInt32)
+	requests := j.Inbound.Requests(ids, math.MaxInt32)
 	for _, id := range ids {
-		e := s.Inbound.Endpoints.ByID(id)
+		e := j.Inbound.Endpoints.ByID(id)
 		if e == nil {
 			continue
 		}
 
-		hasWorked := s.Inbound.Types.CountOwn(e.Store, e.Name+".") > 0 // its first event adds a type
-		if inbound.ShutsOut(requests[id], hasWorked, countedSince[e.Store], s.Now()) {
+		hasWorked := j.Inbound.Types.CountOwn(e.Store, e.Name+".") > 0 // its first event adds a type
+		if inbound.ShutsOut(requests[id], hasWorked, countedSince[e.Store], j.Now()) {
 			names[e.Store] = append(names[e.Store], e.Name)
 		}
 	}
 	return names
+}
+
+// accepted tells whether events were accepted just before a run of refusals, and in or after its last minutes.
+type accepted struct{ Before, Lately bool }
+
+var acceptedQuery = query.Define("problems.accepted",
+	func(s query.Source, runs []relay.RefusedEvents) (_ []accepted, err error) {
+		all := make([]accepted, len(runs))
+		for i, r := range runs {
+			tenant := r.Tenant
+			lately := r.Last - refusalsLast.Milliseconds()
+			if tenant == noTenant { // a stranger who has come all day is no alarm at night
+				tenant = partitionstate.AllTenants
+				lately = min(lately, r.RunSince+partitionstate.StatsBucketMS)
+			}
+
+			all[i].Before, err = hasAccepted(s, tenant, r.RunSince-refusalsLast.Milliseconds(), r.RunSince)
+			if err == nil {
+				all[i].Lately, err = hasAccepted(s, tenant, lately, r.Ends)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		return all, nil
+	})
+
+// hasAccepted reports whether the statistics of a time, in unix ms, have other events than system events.
+func hasAccepted(s query.Source, tenant uint32, from, to int64) (bool, error) {
+	totals, err := partitionstate.ReadTotals(s, tenant, from, to, partitionstate.StatsBucketMS)
+	if err != nil {
+		return false, err
+	}
+
+	maps.DeleteFunc(totals.ByEvent, func(eventType string, _ int64) bool { return relay.Reserved(eventType) })
+	return len(totals.ByEvent) > 0, nil
 }

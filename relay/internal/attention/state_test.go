@@ -1,4 +1,4 @@
-package problems
+package attention
 
 import (
 	"encoding/json"
@@ -18,7 +18,7 @@ import (
 
 // declaredWaits returns the constants of the type relay.Wait. The engine can't hold back a delivery without one.
 func declaredWaits(t *testing.T) (all []relay.Wait) {
-	paths, err := filepath.Glob("../../../*.go")
+	paths, err := filepath.Glob("../../*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,19 +64,20 @@ func withFailures(n int, err string, counts relay.DeliveryCounts) stateCase {
 	return withStreaks(relay.Streaks{Attempts: attempts, SucceededAt: 1}, counts)
 }
 
-func stateWith(r *web.Request, changes ...stateCase) (relay.Wait, *StateJSON) {
+func stateWith(r *web.Request, changes ...stateCase) (relay.Wait, ShownState) {
 	w, f := webtest.NewWebhook(), &Facts{now: stateBegan}
 	for _, change := range changes {
 		change(w, f)
 	}
 	c := f.StateOf(w)
-	return c.Wait, NewStateJSON(r, c)
+	return c.Wait, c.ShownTo(&r.Principal)
 }
 
 func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 	examples := map[relay.Wait]struct {
-		change           stateCase
-		severity, reason string
+		change   stateCase
+		severity relay.Severity
+		reason   string
 	}{
 		relay.WaitDisabled:    {func(w *relay.Webhook, _ *Facts) { w.DisabledReason = "the receiver answered 410 Gone" }, "problem", "because the receiver answered 410 Gone."},
 		relay.WaitSwitchedOff: {func(w *relay.Webhook, _ *Facts) { w.Active = false }, "notice", "is switched off."},
@@ -116,16 +117,16 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 		}
 		got, s := stateWith(admin, example.change)
 		if got != wait || s.Label == "" || s.Severity != example.severity ||
-			wait != relay.WaitTurn && (s.Reason == nil || !strings.Contains(*s.Reason, example.reason)) {
+			wait != relay.WaitTurn && (!strings.Contains(s.Reason, example.reason)) {
 			t.Errorf("%s: got %s, %s", wait, got, asText(s))
 		}
-		if (s.Severity == severityProblem) != (kindOf(wait).problem != "" && wait != relay.WaitLimit) {
+		if (s.Severity == relay.SeverityProblem) != (kindOf(wait).problem != "" && wait != relay.WaitLimit) {
 			t.Errorf("%s: the list of problems disagrees with the severity %s", wait, s.Severity)
 		}
-		if !slices.Contains(Summaries, s.Summary) || (s.Summary == summaryActive) != (s.Severity == severityOK) {
+		if !slices.Contains(Summaries, s.Summary) || (s.Summary == summaryActive) != (s.Severity == relay.SeverityOK) {
 			t.Errorf("%s: the summary is %q", wait, s.Summary)
 		}
-		if s.Severity == severityProblem && briefReasons[wait] == "" {
+		if s.Severity == relay.SeverityProblem && briefReasons[wait] == "" {
 			t.Errorf("%s needs an entry in briefReasons", wait)
 		}
 		_, s = stateWith(customer, example.change)
@@ -137,14 +138,14 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 	}
 }
 
-func asText(s *StateJSON) string {
+func asText(s ShownState) string {
 	text, _ := json.Marshal(s)
 	return string(text)
 }
 
 func TestHoldWithoutDeliveriesNamesNoAttemptInThePast(t *testing.T) {
 	_, s := stateWith(webtest.NewRequest(t), withHealth(relay.DeliveryHealth{Status: "breaker_open", NextAt: stateBegan - 1}))
-	if s.Name != "on_hold" || s.Until != nil || *s.Reason != "The receiver has failed." {
+	if s.Name != "on_hold" || s.Reason != "The receiver has failed." {
 		t.Error(asText(s))
 	}
 }
@@ -154,6 +155,9 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 	allPaused := func(_ *relay.Webhook, f *Facts) { f.pauses = &relay.Pauses{Since: stateBegan} }
 	shortPause := withHealth(relay.DeliveryHealth{Asked: true, Since: stateBegan, NextAt: stateBegan + 1000})
 	failing := withFailures(1, "status_400", relay.DeliveryCounts{Failed: 1})
+	retries := relay.Streak{N: 20, Retries: 19, Error: "plugin: a@1"}
+	withRetries := withStreaks(relay.Streaks{Attempts: retries, SucceededAt: 1}, relay.DeliveryCounts{Pending: 4})
+	heldRetries := withHealth(relay.DeliveryHealth{Status: "breaker_open", OnlyRetries: true})
 	filterErrors := func(s relay.Streak) stateCase {
 		return withStreaks(relay.Streaks{Filter: s, SucceededAt: 1}, relay.DeliveryCounts{})
 	}
@@ -168,12 +172,13 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 		"recovered, with old failures":     {[]stateCase{withStreaks(relay.Streaks{}, relay.DeliveryCounts{Failed: 9})}, "active ok"},
 		"its failures have been deleted":   {[]stateCase{withFailures(9, "status_400", relay.DeliveryCounts{})}, "active ok"},
 		"a plugin fails on one event":      {[]stateCase{withFailures(1, "plugin: a@1", relay.DeliveryCounts{Pending: 1})}, "retrying notice"},
+		"a plugin fails on retries":        {[]stateCase{withRetries, heldRetries}, "retrying notice"},
 		"a filter fails on one event":      {[]stateCase{filterErrors(relay.Streak{N: 1})}, "active ok"},
 		"a filter fails on three events":   {[]stateCase{filterErrors(relay.Streak{N: 3})}, "filter_failing problem"},
 		"an earlier filter has failed":     {[]stateCase{filterErrors(relay.Streak{N: 3}), func(w *relay.Webhook, _ *Facts) { w.Version++ }}, "active ok"},
 		"a newer node reports a new cause": {[]stateCase{withObstacle(relay.Obstacle{Wait: "new"})}, "active ok"},
 	} {
-		if _, s := stateWith(webtest.NewRequest(t), c.changes...); s.Name+" "+s.Severity != c.want {
+		if _, s := stateWith(webtest.NewRequest(t), c.changes...); s.Name+" "+string(s.Severity) != c.want {
 			t.Errorf("%s: %s, want %s", name, asText(s), c.want)
 		}
 	}
@@ -185,11 +190,19 @@ func TestHoldCausedByAPluginDoesNotBlameTheReceiver(t *testing.T) {
 		withFailures(20, "plugin: redact@1", relay.DeliveryCounts{Pending: 1}),
 	}
 	r := webtest.NewRequest(t)
-	if _, s := stateWith(r, held...); s.Name != "on_hold" || !strings.HasPrefix(*s.Reason, "Plugin redact@1 has failed") {
+	if _, s := stateWith(r, held...); s.Name != "on_hold" || !strings.HasPrefix(s.Reason, "Plugin redact@1 has failed") {
 		t.Errorf("the tenant sees %s", asText(s))
 	}
 	r.Principal.Customer = "cus_1"
-	if _, s := stateWith(r, held...); s.Name != stateAtSender || *s.Reason != senderFault {
+	if _, s := stateWith(r, held...); s.Name != stateAtSender || s.Reason != senderFault {
 		t.Errorf("a customer sees %s", asText(s))
+	}
+}
+
+func TestHoldOfRetriesSaysThatNewEventsAreSent(t *testing.T) {
+	hold := relay.DeliveryHealth{Status: "breaker_open", NextAt: stateEnds, OnlyRetries: true}
+	_, s := stateWith(webtest.NewRequest(t), withHealth(hold))
+	if !strings.Contains(s.Reason, "Next retry at") || !strings.HasPrefix(s.Advice, "New events are still sent.") {
+		t.Error(asText(s))
 	}
 }

@@ -1,4 +1,4 @@
-package problems
+package attention
 
 import (
 	"cmp"
@@ -22,10 +22,10 @@ const (
 )
 
 // customerConcerns returns one concern for each tenant whose customers have problems.
-func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
+func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
 	byTenant := map[uint32][]*Problem{}
 	for _, p := range found {
-		if !p.isOwn() || !p.isAllOwn() && p.fails() {
+		if !p.IsOwn() || !p.isAllOwn() && p.fails() {
 			byTenant[p.Webhook.Store] = append(byTenant[p.Webhook.Store], p)
 		}
 	}
@@ -34,17 +34,18 @@ func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
 		worst := theirs[0]
 		c := relay.Concern{
 			Attention:  relay.Attention{Customers: len(theirs)},
-			ConcernKey: relay.ConcernKey{Tenant: tenant, Kind: kindCustomers},
-			Severity:   relay.ConcernNotice,
+			ConcernKey: relay.ConcernKey{Tenant: tenant, Kind: KindCustomers},
+			Severity:   relay.SeverityNotice,
 			Text: fmt.Sprintf("%s a problem, such as %s of %s (%s).",
-				counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
-				worst.Webhook.ID, worst.Webhook.Customer, worst.summary),
+				Counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
+				worst.Webhook.ID, worst.Webhook.Customer, worst.Summary),
 			Remedy: "Customers can repair their webhooks in the portal.",
+			Link:   problemsPage,
 		}
 
-		c.Count = s.countFailingTogether(tenant, failingSince(theirs))
+		c.Count = j.countFailingTogether(tenant, failingSince(theirs))
 		if c.Count > 0 {
-			c.Severity = relay.ConcernProblem
+			c.Severity = relay.SeverityProblem
 			c.Text = fmt.Sprintf("The webhooks of %d customers are failing or delayed, so the cause may be yours.", c.Count)
 			c.Remedy = "Compare their errors. Check the nodes' network, and recent changes of your events."
 		}
@@ -53,7 +54,7 @@ func (s *Service) customerConcerns(found []*Problem) (all []relay.Concern) {
 	return all
 }
 
-func (p *Problem) fails() bool { return p.severity == severityProblem || p.LateSince != 0 }
+func (p *Problem) fails() bool { return p.Severity == relay.SeverityProblem || p.LateSince != 0 }
 
 // failingSince returns when the trouble of each customer began, in unix ms and in ascending order. It leaves out
 // webhooks that are stopped, or only have failures from the past.
@@ -70,17 +71,17 @@ func failingSince(problems []*Problem) []int64 {
 
 // countFailingTogether returns the number of failing customers if they are the majority, or if many began to fail at
 // about the same time. Otherwise it returns 0.
-func (s *Service) countFailingTogether(tenant uint32, starts []int64) int {
+func (j *Judge) countFailingTogether(tenant uint32, starts []int64) int {
 	if len(starts) < fewestTogether {
 		return 0
 	}
 
-	customers := s.countCustomers(tenant)
+	customers := j.countCustomers(tenant)
 	if 2*len(starts) > customers {
 		return len(starts)
 	}
 
-	old, _ := slices.BinarySearch(starts, s.Now().Add(-forgottenAfter).UnixMilli())
+	old, _ := slices.BinarySearch(starts, j.Now().Add(-forgottenAfter).UnixMilli())
 	recent := starts[old:]
 	many := min(max(fewestTogether, customers/4+1), alwaysMany)
 	for i := many - 1; i < len(recent); i++ {
@@ -91,10 +92,10 @@ func (s *Service) countFailingTogether(tenant uint32, starts []int64) int {
 	return 0
 }
 
-func (s *Service) countCustomers(tenant uint32) int {
+func (j *Judge) countCustomers(tenant uint32) int {
 	customers := map[string]bool{}
-	for _, ordinal := range s.Registry.OfTenant(tenant).Ordinals {
-		if w := s.Registry.Webhook(ordinal); w != nil && w.Customer != "" && w.HeldBy() == "" {
+	for _, ordinal := range j.Registry.OfTenant(tenant).Ordinals {
+		if w := j.Registry.Webhook(ordinal); w != nil && w.Customer != "" && w.HeldBy() == "" {
 			customers[w.Customer] = true
 		}
 	}

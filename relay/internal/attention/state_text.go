@@ -1,25 +1,17 @@
-package problems
+package attention
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
-// Values of StateJSON.Severity.
-const (
-	severityOK      = "ok"
-	severityNotice  = "notice"  // deliveries wait, but that is intended or may pass by itself
-	severityProblem = "problem" // GET /api/problems lists the webhook
-)
-
-// Values of StateJSON.Summary: the only states that people are shown. A reason tells the rest.
+// Values of ShownState.Summary: the only states that people are shown. A reason tells the rest.
 const (
 	summaryActive  = "active"
 	summaryDelayed = "delayed"
@@ -28,7 +20,7 @@ const (
 	summaryOff     = "off"
 )
 
-// Summaries has the values of StateJSON.Summary.
+// Summaries has the values of ShownState.Summary.
 var Summaries = []string{summaryActive, summaryDelayed, summaryFailing, summaryPaused, summaryOff}
 
 // stateAtSender is the name under which customers see the states whose cause is internal to the platform.
@@ -39,14 +31,13 @@ type StateKind struct {
 	wait     relay.Wait
 	rank     int    // index in stateKinds
 	name     string // "": the same as wait
-	summary  string
+	Summary  string
 	label    string // only for clients that don't know summary
-	severity string
-	byPerson bool   // somebody has stopped this webhook, which hides its problems
-	problem  string // problemJSON.Problem
-	Waiting  string // waitingJSON.Reason; "": it doesn't say why a single delivery waits
-	// Describe returns what is wrong, and what happens next or what helps.
-	Describe func(r *web.Request, c *Condition) (reason, advice string)
+	Severity relay.Severity
+	ByPerson bool   // somebody has stopped this webhook, which hides its problems
+	problem  string // Problem.Kind
+	Waiting  string // why a single delivery waits; "": the state doesn't say
+	describe func(r *access.Principal, c *Condition) (reason, advice string)
 	// forCustomer replaces the result of describe for customers; "": they may read that.
 	forCustomer string
 }
@@ -58,107 +49,113 @@ const (
 
 // stateKinds has an entry for each relay.Wait, the most important first.
 var stateKinds = []StateKind{
-	{wait: relay.WaitDisabled, name: "switched_off", summary: summaryOff, label: "Switched off", severity: severityProblem,
+	{wait: relay.WaitDisabled, name: "switched_off", Summary: summaryOff, label: "Switched off", Severity: relay.SeverityProblem,
 		problem: "disabled",
-		Waiting: WaitsInactive, Describe: func(_ *web.Request, c *Condition) (string, string) {
+		Waiting: WaitsInactive, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "The webhook was switched off because " + disabledBecause(c.Webhook) + ".",
 				"New events are skipped. Repair the receiver, switch the webhook on, then resend them."
 		}},
-	{wait: relay.WaitSwitchedOff, summary: summaryOff, label: "Switched off", severity: severityNotice,
-		byPerson: true, Waiting: WaitsInactive,
-		Describe: says("The webhook is switched off.",
+	{wait: relay.WaitSwitchedOff, Summary: summaryOff, label: "Switched off", Severity: relay.SeverityNotice,
+		ByPerson: true, Waiting: WaitsInactive,
+		describe: says("The webhook is switched off.",
 			"New events are skipped, and earlier ones wait until it is switched on.")},
-	{wait: relay.WaitPluginStopped, summary: summaryFailing, label: "Plugin stopped", severity: severityProblem,
+	{wait: relay.WaitPluginStopped, Summary: summaryFailing, label: "Plugin stopped", Severity: relay.SeverityProblem,
 		problem: "plugin_stopped",
 		Waiting: WaitsPlugin, forCustomer: "Deliveries wait until the sender has corrected a fault. Your receiver is not the cause.",
-		Describe: func(_ *web.Request, c *Condition) (string, string) {
-			return sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + c.Webhook.Quarantined[0].Reason),
+		describe: func(_ *access.Principal, c *Condition) (string, string) {
+			return Sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + c.Webhook.Quarantined[0].Reason),
 				"Deliveries wait until the webhook uses a corrected version, or the same version is tried again."
 		}},
-	{wait: relay.WaitLogin, summary: summaryFailing, label: "Login needed", severity: severityProblem,
+	{wait: relay.WaitLogin, Summary: summaryFailing, label: "Login needed", Severity: relay.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsHold,
-		Describe: says("The identity provider has refused the refresh token, so the webhook needs a new login.",
+		describe: says("The identity provider has refused the refresh token, so the webhook needs a new login.",
 			"Deliveries wait. Log in at the provider again, and enter the new refresh token in the settings.")},
-	{wait: relay.WaitPaused, summary: summaryPaused, label: "Paused", severity: severityNotice,
-		byPerson: true, Waiting: WaitsPaused,
-		Describe: says("The webhook is paused.", "Its deliveries wait until it is resumed.")},
-	{wait: relay.WaitAllPaused, summary: summaryPaused, label: "All paused", severity: severityNotice,
+	{wait: relay.WaitPaused, Summary: summaryPaused, label: "Paused", Severity: relay.SeverityNotice,
+		ByPerson: true, Waiting: WaitsPaused,
+		describe: says("The webhook is paused.", "Its deliveries wait until it is resumed.")},
+	{wait: relay.WaitAllPaused, Summary: summaryPaused, label: "All paused", Severity: relay.SeverityNotice,
 		Waiting:     WaitsAllPaused,
-		forCustomer: senderDelay, Describe: func(_ *web.Request, c *Condition) (string, string) {
-			return "All deliveries have been paused" + c.since() + ".", "They continue when an administrator resumes them."
+		forCustomer: senderDelay, describe: func(_ *access.Principal, c *Condition) (string, string) {
+			return "All deliveries have been paused" + c.SinceText() + ".", "They continue when an administrator resumes them."
 		}},
-	{wait: relay.WaitOnHold, summary: summaryFailing, label: "On hold", severity: severityProblem,
+	{wait: relay.WaitOnHold, Summary: summaryFailing, label: "On hold", Severity: relay.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsHold,
-		Describe: func(r *web.Request, c *Condition) (string, string) {
-			next := ""
-			if c.Until != 0 {
-				next = " Next attempt at " + TimeInText(c.Until) + "."
+		describe: func(r *access.Principal, c *Condition) (string, string) {
+			reason := "The receiver has failed" + c.SinceText() + c.cause(r) + "."
+			advice := "Waiting uses up no attempts. After the first success, all waiting events are sent."
+			next := " Next attempt at "
+			if c.onlyRetries {
+				advice = "New events are still sent. " + advice
+				next = " Next retry at "
 			}
-			return "The receiver has failed" + c.since() + c.cause(r) + "." + next,
-				"Waiting uses up no attempts. After the first success, all waiting events are sent."
+
+			if c.Until != 0 {
+				reason += next + TimeInText(c.Until) + "."
+			}
+			return reason, advice
 		}},
-	{wait: relay.WaitRetryAfter, summary: summaryDelayed, label: "Waiting", severity: severityProblem,
+	{wait: relay.WaitRetryAfter, Summary: summaryDelayed, label: "Waiting", Severity: relay.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsRetryAfter,
-		Describe: func(_ *web.Request, c *Condition) (string, string) {
+		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "Deliveries wait until " + TimeInText(c.Until) + ", as the receiver asked.",
 				"The receiver answered with Retry-After. Deliveries then continue by themselves."
 		}},
-	{wait: relay.WaitPluginFailing, summary: summaryFailing, label: "Plugin failing", severity: severityProblem,
+	{wait: relay.WaitPluginFailing, Summary: summaryFailing, label: "Plugin failing", Severity: relay.SeverityProblem,
 		problem:     "failing",
-		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
+		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
 			if c.OnError != relay.OnErrorDeliverOriginal {
-				effect[1] += orderCaution(c.Webhook)
+				effect[1] += OrderCaution(c.Webhook)
 			}
-			return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so " + effect[0] + ".", effect[1]
+			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".", effect[1]
 		}},
-	{wait: relay.WaitFailing, summary: summaryFailing, label: "Failing", severity: severityProblem,
+	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: relay.SeverityProblem,
 		problem: "failing",
-		Describe: func(r *web.Request, c *Condition) (string, string) {
-			return "Every attempt" + c.since() + " has failed" + c.cause(r) + ".",
-				"Remove the cause, then resend the failed events." + orderCaution(c.Webhook)
+		describe: func(r *access.Principal, c *Condition) (string, string) {
+			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".",
+				"Remove the cause, then resend the failed events." + OrderCaution(c.Webhook)
 		}},
-	{wait: relay.WaitKeyBlocked, summary: summaryFailing, label: "Key blocked", severity: severityProblem,
+	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: relay.SeverityProblem,
 		problem: "key_blocked",
-		Describe: func(_ *web.Request, c *Condition) (string, string) {
+		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return fmt.Sprintf("Event %s keeps failing, and blocks the ordering key %s.", c.EventID, c.OrderingKey),
 				"Later events of the key wait until it is delivered or has failed. Other keys may be blocked too."
 		}},
-	{wait: relay.WaitFilterFailing, summary: summaryFailing, label: "Filter failing", severity: severityProblem,
+	{wait: relay.WaitFilterFailing, Summary: summaryFailing, label: "Filter failing", Severity: relay.SeverityProblem,
 		problem:     "failing",
-		forCustomer: senderFault, Describe: func(_ *web.Request, c *Condition) (string, string) {
-			return "The filter fails on events, and has let none pass" + c.since() + ".",
+		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
+			return "The filter fails on events, and has let none pass" + c.SinceText() + ".",
 				"Correct the filter, for example with has() for optional fields, then resend the failed events."
 		}},
-	{wait: relay.WaitLeader, summary: summaryDelayed, label: "Delayed", severity: severityNotice,
+	{wait: relay.WaitLeader, Summary: summaryDelayed, label: "Delayed", Severity: relay.SeverityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
-		Describe: says("Deliveries wait for a node to take them over.",
+		describe: says("Deliveries wait for a node to take them over.",
 			"If this lasts, check that most nodes of the cluster are running.")},
-	{wait: relay.WaitRetry, summary: summaryDelayed, label: "Retrying", severity: severityNotice,
-		Describe: func(r *web.Request, c *Condition) (string, string) {
+	{wait: relay.WaitRetry, Summary: summaryDelayed, label: "Retrying", Severity: relay.SeverityNotice,
+		describe: func(r *access.Principal, c *Condition) (string, string) {
 			return "The last attempt failed" + c.cause(r) + ".",
 				"Deliveries are retried by the webhook's schedule."
 		}},
-	{wait: relay.WaitLimit, summary: summaryDelayed, label: "At its limit", severity: severityNotice,
+	{wait: relay.WaitLimit, Summary: summaryDelayed, label: "At its limit", Severity: relay.SeverityNotice,
 		problem: "limited", Waiting: WaitsQueued,
-		Describe: describeLimit},
-	{wait: relay.WaitSlowReceiver, summary: summaryDelayed, label: "Slow receiver", severity: severityNotice,
+		describe: describeLimit},
+	{wait: relay.WaitSlowReceiver, Summary: summaryDelayed, label: "Slow receiver", Severity: relay.SeverityNotice,
 		Waiting:  WaitsQueued,
-		Describe: describePace},
-	{wait: relay.WaitSlowPlugins, summary: summaryDelayed, label: "Slow plugins", severity: severityNotice,
+		describe: describePace},
+	{wait: relay.WaitSlowPlugins, Summary: summaryDelayed, label: "Slow plugins", Severity: relay.SeverityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
-		Describe: says("Deliveries wait because their plugins are slow.",
+		describe: says("Deliveries wait because their plugins are slow.",
 			"Make the plugins faster, or give the nodes more CPU.")},
-	{wait: relay.WaitBatch, name: "active", summary: summaryActive, label: "Active", severity: severityOK,
+	{wait: relay.WaitBatch, name: "active", Summary: summaryActive, label: "Active", Severity: relay.SeverityOK,
 		Waiting: WaitsQueued,
-		Describe: func(_ *web.Request, c *Condition) (string, string) {
+		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "Events wait for their batch to fill, until " + TimeInText(c.Until) + " at the latest.", ""
 		}},
-	{wait: relay.WaitTurn, summary: summaryActive, label: "Active", severity: severityOK,
-		Describe: says("", "")},
+	{wait: relay.WaitTurn, Summary: summaryActive, label: "Active", Severity: relay.SeverityOK,
+		describe: says("", "")},
 }
 
-// StateNames has the values of StateJSON.Name.
+// StateNames has the values of ShownState.Name.
 var StateNames = []string{stateAtSender}
 
 func init() {
@@ -184,8 +181,8 @@ func kindOf(wait relay.Wait) *StateKind {
 
 // heldByPlugin returns how a hold is shown if a plugin has caused it, and not the receiver.
 func heldByPlugin(hold StateKind) *StateKind {
-	hold.forCustomer, hold.Describe = senderFault, func(_ *web.Request, c *Condition) (string, string) {
-		return "Plugin " + c.Plugin + " has failed on every call" + c.since() + ", so deliveries wait.",
+	hold.forCustomer, hold.describe = senderFault, func(_ *access.Principal, c *Condition) (string, string) {
+		return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so those events wait.",
 			"Waiting uses up no attempts. Correct the plugin. The waiting events are then sent."
 	}
 	return &hold
@@ -193,20 +190,20 @@ func heldByPlugin(hold StateKind) *StateKind {
 
 // pluginErrorEffects has the effect of a plugin's errors and the advice, by the webhook's on_error.
 var pluginErrorEffects = map[string][2]string{
-	relay.OnErrorRetry: {"nothing is sent",
-		"Deliveries fail when they have used up their attempts. Correct the plugin, then resend them."},
-	relay.OnErrorDrop: {"the events fail",
+	relay.OnErrorRetry: {"those events were not sent",
+		"They fail when they have used up their attempts. Correct the plugin, then resend them."},
+	relay.OnErrorDrop: {"those events have failed",
 		"They are not retried, because on_error is drop. Correct the plugin, then resend them."},
 	relay.OnErrorDeliverOriginal: {"the events are sent without its changes",
 		"The plugin is bypassed, because on_error is deliver_original. Correct the plugin."},
 }
 
-func says(reason, advice string) func(*web.Request, *Condition) (string, string) {
-	return func(*web.Request, *Condition) (string, string) { return reason, advice }
+func says(reason, advice string) func(*access.Principal, *Condition) (string, string) {
+	return func(*access.Principal, *Condition) (string, string) { return reason, advice }
 }
 
-// since returns " since" and the time, or "" if that is not known.
-func (c *Condition) since() string {
+// SinceText returns " since" and the time, or "" if that is not known.
+func (c *Condition) SinceText() string {
 	if c.Since == 0 {
 		return ""
 	}
@@ -214,15 +211,17 @@ func (c *Condition) since() string {
 }
 
 // cause returns how the last attempt failed, to follow the word "failed", or "" if that is not known.
-func (c *Condition) cause(r *web.Request) string {
-	a := &relay.Attempt{StatusCode: c.attempts.StatusCode, Error: r.ShownError(c.attempts.Error)}
-	switch {
+func (c *Condition) cause(r *access.Principal) string {
+	a := &relay.Attempt{StatusCode: c.attempts.StatusCode, Error: c.attempts.Error}
+	switch e := relay.ParseAttemptError(a.Error); {
 	case a.Error == "":
 		return ""
-	case r.Principal.Customer != "" && relay.ParseAttemptError(c.attempts.Error).InPlugin():
+	case r.Customer != "" && e.AtSender():
 		return " at the sender"
-	case r.Principal.Customer == "" && !r.ReadsLogs():
-		a.Error = relay.ParseAttemptError(a.Error).FullCode()
+	case r.Customer != "":
+		a.Error = e.ForCustomer().String()
+	case !r.Role.Allows(relay.RoleRead):
+		a.Error = e.FullCode()
 	}
 	return WithCause(a)
 }
@@ -233,10 +232,10 @@ func disabledBecause(w *relay.Webhook) string {
 	return strings.TrimSuffix(reason, ".")
 }
 
-// shownLimit returns which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a
+// ShownLimit returns which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a
 // host that is busy tells where other tenants send to.
-func shownLimit(r *web.Request, limit relay.Limit) relay.Limit {
-	if limit == relay.LimitInFlight || limit == relay.LimitRate || r.Principal.Role == relay.RoleAdmin {
+func ShownLimit(r *access.Principal, limit relay.Limit) relay.Limit {
+	if limit == relay.LimitInFlight || limit == relay.LimitRate || r.Role == relay.RoleAdmin {
 		return limit
 	}
 	return relay.LimitShare
@@ -250,7 +249,7 @@ var slowDowns = map[relay.SlowDown]string{
 	relay.SlowDownBadGateway:  "the receiver answered 502 to a higher load",
 }
 
-func describePace(_ *web.Request, c *Condition) (reason, advice string) {
+func describePace(_ *access.Principal, c *Condition) (reason, advice string) {
 	cause, known := slowDowns[c.Pace.Cause]
 	if !known {
 		return "Deliveries wait because the receiver is slow or overloaded.", "They are sent as fast as it answers."
@@ -270,7 +269,7 @@ func describePace(_ *web.Request, c *Condition) (reason, advice string) {
 		"The pace rises by itself when the receiver can take more."
 }
 
-func describeLimit(r *web.Request, c *Condition) (reason, advice string) {
+func describeLimit(r *access.Principal, c *Condition) (reason, advice string) {
 	w, part := c.Webhook, ""
 	switch {
 	case w.Customer != "":
@@ -281,8 +280,8 @@ func describeLimit(r *web.Request, c *Condition) (reason, advice string) {
 
 	_, mails := destination.MailAddress(w.URL)
 	advice = "Look for receivers that hang."
-	switch limit := shownLimit(r, c.Limit); {
-	case r.Principal.Customer != "":
+	switch limit := ShownLimit(r, c.Limit); {
+	case r.Customer != "":
 		return "Deliveries wait, because events come faster than the limits of this webhook allow.", "They are sent in turn."
 	case limit == relay.LimitShare:
 		reason = part + "the requests that a node makes at once"
@@ -303,7 +302,7 @@ func describeLimit(r *web.Request, c *Condition) (reason, advice string) {
 	return "Deliveries wait for " + reason + ".", advice
 }
 
-// Values of waitingJSON.Reason.
+// Values of StateKind.Waiting.
 const (
 	WaitsQueued     = "queued"
 	WaitsRetry      = "retry"
@@ -315,14 +314,3 @@ const (
 	WaitsPlugin     = "plugin_stopped"
 	WaitsAllPaused  = "all_paused"
 )
-
-// TimeInText formats a time (unix ms) for a sentence.
-func TimeInText(ms int64) string { return relay.FormatTime(time.UnixMilli(ms).Unix()) }
-
-// orderCaution returns the sentence that follows any advice to send old events, or "" if the webhook is not ordered.
-func orderCaution(w *relay.Webhook) string {
-	if !w.Ordered {
-		return ""
-	}
-	return " The webhook is ordered, so check first that old events can't overwrite newer data at the receiver."
-}

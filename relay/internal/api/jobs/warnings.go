@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // WarnOrder returns the warning for sending old events to webhooks, if any of them is ordered. The events are not left
@@ -42,4 +44,36 @@ func (h Handler) warnJobOrder(w *relay.Webhook, j *relay.ReplayJob) ([]relay.War
 
 	ordered, err := h.Jobs.OrderedWebhooks(context.Background(), j)
 	return WarnOrder(ordered...), err
+}
+
+// warnBeforeWebhook warns if a resend includes events from before its webhook existed. The receiver may have got them
+// in another way.
+func (h Handler) warnBeforeWebhook(w *relay.Webhook, j *relay.ReplayJob) []relay.Warning {
+	if j.Kind != relay.JobResend || j.Unsent || j.WhileOff {
+		return nil
+	}
+
+	created, _ := w.Created()
+	since, until := j.TimeRange()
+	if since >= created {
+		return nil
+	}
+
+	earlier := *j
+	earlier.Until = min(until, created-1)
+	counting, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+
+	n, _ := h.Jobs.CountJob(counting, &earlier) // if partitions can't be read, the job reports that
+	if n.Count == 0 {
+		return nil
+	}
+
+	events := attention.Counted(n.Count, "event", "events")
+	if n.TimedOut {
+		events = "at least " + events
+	}
+	message := "this includes " + events + " from before the webhook was created; to leave those out, start at " +
+		time.UnixMilli(created).UTC().Format(time.RFC3339Nano)
+	return []relay.Warning{{Code: "before_webhook", Field: "since", Message: message}}
 }

@@ -1,4 +1,4 @@
-package problems
+package attention
 
 import (
 	"testing"
@@ -10,28 +10,27 @@ import (
 
 // A change of a disabled webhook doesn't move the time since when it has been disabled. Older releases didn't store it.
 func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
-	r := newHandler(t)
-	r.Tenant = 1
-	for disabledAt, since := range map[int64]any{1_700_000_000: "2023-11-14T22:13:20.000Z", 0: nil} {
+	r := newJudge(t)
+	for disabledAt, since := range map[int64]int64{1_700_000_000: 1_700_000_000_000, 0: 0} {
 		w := webtest.NewWebhook()
-		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, r.Tenant, "gone", disabledAt, 1_800_000_000
-		r.Node.Registry.Put(w)
-		all := r.Find(r.Tenant)
+		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, 1, "gone", disabledAt, 1_800_000_000
+		r.Registry.Put(w)
+		all := r.Find(1)
 		if len(all) != 1 {
 			t.Fatalf("%d problems", len(all))
 		}
-		if p := r.newJSON(all[0], history{}); p.Since != since {
+		if p := all[0]; p.Since != since {
 			t.Errorf("since %v, want %v", p.Since, since)
 		}
 	}
 }
 
 func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
-	r := newHandler(t)
+	r := newJudge(t)
 	for _, ordinal := range []uint32{7, 8} {
 		w := webtest.NewWebhook()
 		w.Ordinal, w.Store, w.DisabledReason = ordinal, 1, "gone"
-		r.Node.Registry.Put(w)
+		r.Registry.Put(w)
 	}
 	if own := r.Find(1, 8); len(own) != 1 || own[0].Webhook.Ordinal != 8 {
 		t.Errorf("its tenant finds %+v", own)
@@ -44,16 +43,15 @@ func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
 // BenchmarkProblems reports how much longer it takes to find no problem among 10,000 healthy webhooks than among 100.
 func BenchmarkProblems(b *testing.B) {
 	find := func(healthy int) func() {
-		r := newHandler(b)
-		r.Tenant = 1
-		webhooks := r.Node.Registry
+		r := newJudge(b)
+		webhooks := r.Registry
 		for i := range healthy {
 			w := webtest.NewWebhook()
 			w.Ordinal = uint32(i + 1)
 			webhooks.Put(w)
 		}
 		return func() {
-			if n := len(r.Find(r.Tenant)); n != 0 {
+			if n := len(r.Find(1)); n != 0 {
 				b.Fatal(n)
 			}
 		}
@@ -70,10 +68,10 @@ func BenchmarkProblems(b *testing.B) {
 	b.ReportMetric(float64(manyTook)/float64(fewTook), "times-slower")
 }
 
-// newHandler returns the handler of a request to a healthy node.
-func newHandler(t testing.TB) Handler {
+// newJudge returns the judge of a healthy node.
+func newJudge(t testing.TB) *Judge {
 	r := webtest.NewRequest(t)
-	s := &Service{
+	return &Judge{
 		Partitions: webtest.Healthy{},
 		Receivers:  webtest.Healthy{},
 		Cluster:    webtest.Healthy{},
@@ -81,11 +79,10 @@ func newHandler(t testing.TB) Handler {
 		KeyStore:   r.Node.KeyStore,
 		Now:        r.Node.Now,
 	}
-	return s.For(r)
 }
 
 func TestPacedWebhookIsForgottenWhenItsExcuseEnds(t *testing.T) {
-	r := newHandler(t)
+	r := newJudge(t)
 	now := r.Now()
 	r.pacedAt.Store(uint32(7), now.Add(-relay.LateAfter).UnixMilli())
 	r.pacedAt.Store(uint32(8), now.UnixMilli())

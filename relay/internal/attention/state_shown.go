@@ -1,0 +1,42 @@
+package attention
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
+)
+
+// ShownState is the state of a webhook as one reader may see it.
+type ShownState struct {
+	Name, Summary, Label string
+	Severity             relay.Severity
+	Reason, Advice, Link string // may be empty
+	// EventID and OrderingKey name an event that shows the cause.
+	EventID, OrderingKey string
+}
+
+// ShownTo returns the state for a reader. A customer learns nothing about plugins, filters and the cluster.
+func (c Condition) ShownTo(reader *access.Principal) ShownState {
+	s := ShownState{Name: c.name, Summary: c.Summary, Label: c.label, Severity: c.Severity}
+	isProblem := c.Severity == relay.SeverityProblem
+
+	if reader.Customer != "" && c.forCustomer != "" {
+		s.Name = stateAtSender
+		s.Reason = c.forCustomer
+		s.Label = "Delayed"
+		if isProblem {
+			s.Label = "Sender fault"
+		}
+		if c.Wait == relay.WaitAllPaused {
+			s.Summary = summaryDelayed
+		}
+		return s
+	}
+
+	s.Reason, s.Advice = c.Describe(reader)
+	s.EventID = c.EventID
+	s.OrderingKey = c.OrderingKey
+	if isProblem && reader.Customer == "" {
+		s.Link = c.Link()
+	}
+	return s
+}

@@ -1,0 +1,71 @@
+package deliver
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+)
+
+// failedFilters has the webhooks whose filter failed when an event was accepted. Each attempt of their deliveries runs
+// the current filter, so a corrected one decides about a resent event.
+type failedFilters struct {
+	webhooks []uint32 // ascending
+
+	mu    sync.Mutex
+	input *filter.Event // is shared, so that all filters together keep to the event's cost limit
+}
+
+func (f *failedFilters) contains(webhook uint32) bool {
+	if f == nil {
+		return false
+	}
+
+	_, found := slices.BinarySearch(f.webhooks, webhook)
+	return found
+}
+
+func (f *failedFilters) passes(webhooks Registry, dl *delivery) (_ bool, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	if f.input == nil {
+		f.input, err = filter.NewEvent(dl.eventType, relay.DataOfBody(dl.payload))
+		if err != nil {
+			return false, err
+		}
+	}
+	return webhooks.PassesFilter(dl.lane.webhook, f.input)
+}
+
+// stoppedByFilter runs the webhook's filter if it has failed on the event before. It reports whether that ends the
+// attempt, and completes the outcome if so.
+func (w *worker) stoppedByFilter(a attempt, webhook *sender.Webhook) bool {
+	e, dl, o := w.engine, a.dl, a.o
+	chainHasRun := dl.chain.ChainResult != nil
+	if chainHasRun || !dl.failedFilters.contains(dl.lane.webhook) {
+		return false
+	}
+
+	passes, err := dl.failedFilters.passes(e.opt.Registry, dl)
+	if passes && err == nil {
+		return false
+	}
+
+	o.Attempt = dl.attempts + 1
+	o.StartedAt = e.opt.Now().UnixMilli()
+	o.RequestVersion = webhook.Requests.Version
+	o.Details = encodeDetails(&relay.AttemptDetails{Masked: true}) // lookups and erasures find attempts by their details
+
+	if err == nil {
+		o.State = relay.Filtered
+		e.stats.filtered.Add(1)
+		return true
+	}
+
+	o.Error = relay.AttemptError{Code: relay.AttemptFilter, Quote: new(webhook.Masker.PluginText(err.Error()))}.String()
+	w.failAtSender(a, webhook.Webhook, "the filter failed")
+	return true
+}
