@@ -11,7 +11,8 @@
 //	-           the event is accepted and matches          Pending
 //	-           it is sent again to a webhook it missed    Replaying
 //	Pending     an attempt succeeds                        Succeeded
-//	Pending     a plugin drops it                          Filtered
+//	Pending     a plugin or a corrected filter drops it    Filtered
+//	Pending     the filter or a plugin with drop fails     Dead
 //	Pending     an attempt fails                           Retrying
 //	Pending     the leader changes during an attempt       Retrying
 //	Pending     the last attempt fails, a user gives up    Dead

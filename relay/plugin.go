@@ -172,6 +172,11 @@ type ChainResult struct {
 	Shared bool
 }
 
+// DroppedByError reports whether a plugin with OnErrorDrop has failed, which makes the delivery fail at once.
+func (r *ChainResult) DroppedByError() bool {
+	return r.Verdict == ChainDrop && len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Decision == DecisionError
+}
+
 // ChainAction is what a chain decided about the delivery.
 type ChainAction uint8
 

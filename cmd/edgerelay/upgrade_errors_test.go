@@ -30,7 +30,8 @@ func TestUpgrade_ErrorsOfFiltersAndPluginsBecomeFailures(t *testing.T) {
 	api.Pushed(t, "probe", "probe")
 	const dropsOnError = `,"plugins":[{"name":"probe","on_error":"drop","config":{"do":"return","code":3}}]`
 	webhooks := []string{
-		api.Subscribe(t, receiver.URL, `,"filter":"data.absent > 1"`).ID, api.Subscribe(t, receiver.URL, dropsOnError).ID,
+		api.Subscribe(t, receiver.URL, `,"filter":"data.absent > 1"`).ID,
+		api.Subscribe(t, receiver.URL, dropsOnError).ID,
 	}
 	wantAttention := func(figures ...string) {
 		servertest.Eventually(t, fmt.Sprint(figures), func() bool {

@@ -41,7 +41,8 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	f.settings(c.Nodes)
 	f.versions(c.Nodes)
 	if len(c.Nodes) == 2 {
-		f.add("cluster", relay.SeverityProblem, "with two nodes, the cluster stops when one of them fails", "add a third")
+		f.add("cluster", relay.SeverityProblem,
+			"with two nodes, the cluster stops when one of them fails", "add a third")
 	}
 
 	for i := range c.Partitions {
@@ -60,9 +61,11 @@ func (f *findings) backup(c *client.Cluster, now time.Time) {
 	switch at := c.LastBackupAt; {
 	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
 	case at == nil:
-		f.add("backup", relay.SeverityNotice, "no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
+		f.add("backup", relay.SeverityNotice,
+			"no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
 	case now.Sub(*at) > MaxBackupAge:
-		f.add("backup", relay.SeverityNotice, fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
+		f.add("backup", relay.SeverityNotice,
+			fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
 			"check the timer or CronJob that makes backups")
 	default:
 		f.add("backup", relay.SeverityOK, "the last good backup is from "+timeText(*at), "")

@@ -145,12 +145,14 @@ func (f *findings) certificates(n *client.Node, now time.Time) {
 			f.add(check, relay.SeverityProblem, "expires on "+at, "replace its files")
 		}
 		if c.Error != "" {
-			f.add(check, relay.SeverityCritical, "has new files that cannot be used: "+c.Error, "Correct them before the node restarts")
+			f.add(check, relay.SeverityCritical,
+				"has new files that cannot be used: "+c.Error, "Correct them before the node restarts")
 		}
 	}
 
 	if len(n.Distrusts) > 0 {
-		f.add("certificates", relay.SeverityCritical, n.ID+" would reject the certificate of "+strings.Join(n.Distrusts, ", "),
+		f.add("certificates", relay.SeverityCritical,
+			n.ID+" would reject the certificate of "+strings.Join(n.Distrusts, ", "),
 			"add its CA to the file of --cluster-ca")
 	}
 }

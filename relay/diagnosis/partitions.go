@@ -17,9 +17,11 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 	case p.MajorityLost != nil:
 		f.add(check, relay.SeverityCritical, "has lost its majority", LostAdvice(c, p.MajorityLost))
 	case p.Leader == "" && p.State == "coming" && len(down) == 0: // it takes no events yet
-		f.add(check, relay.SeverityNotice, "is new and has no leader yet", "if this lasts, check the network between "+replicas)
+		f.add(check, relay.SeverityNotice,
+			"is new and has no leader yet", "if this lasts, check the network between "+replicas)
 	case p.Leader == "" && len(down) == 0:
-		f.add(check, relay.SeverityCritical, "has no leader, although its nodes run", "check the network between "+replicas)
+		f.add(check, relay.SeverityCritical,
+			"has no leader, although its nodes run", "check the network between "+replicas)
 	case p.Leader == "":
 		f.add(check, relay.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
 	case p.Moving:

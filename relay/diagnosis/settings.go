@@ -46,7 +46,8 @@ func (f *findings) versions(nodes []client.Node) {
 	}
 
 	if len(versions) > 1 {
-		f.add("versions", relay.SeverityNotice, fmt.Sprintf("the nodes run %d different versions", len(versions)), "finish the upgrade")
+		f.add("versions", relay.SeverityNotice,
+			fmt.Sprintf("the nodes run %d different versions", len(versions)), "finish the upgrade")
 	}
 }
 

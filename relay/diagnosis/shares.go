@@ -38,7 +38,8 @@ func (f *findings) shares(exceeded []client.ExceededShare) {
 		what := whenExceeded[relay.Resource(e.Resource)]
 		message := "at " + timeText(e.At) + ", " + who + " exceeded its share of " + cmp.Or(what.text, e.Resource)
 		*f = append(*f, client.ClusterFinding{
-			Check: "shares", Severity: string(relay.SeverityNotice), Message: message, Remedy: what.remedy, Tenant: e.Store,
+			Check: "shares", Severity: string(relay.SeverityNotice),
+			Message: message, Remedy: what.remedy, Tenant: e.Store,
 		})
 	}
 }

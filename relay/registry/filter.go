@@ -24,9 +24,8 @@ func (l *lazyFilter) passes(e *filter.Event) (bool, error) {
 	return l.filter.Match(e)
 }
 
-// ApplyFilters returns the targets whose filters the event passes. A filter that fails counts as no match; failed has
-// the webhooks of such filters. cost is that of filter.Event. targets is not changed, because the events of a batch
-// share it.
+// ApplyFilters returns the targets whose filters the event passes. failed has the webhooks whose filter has an
+// error. cost is that of filter.Event. targets is not changed, because the events of a batch share it.
 func (r *Registry) ApplyFilters(targets []relay.Target, eventType string, data []byte) (left []relay.Target, failed []uint32, cost uint64) {
 	filters := r.filtersOf(targets)
 	if filters == nil {

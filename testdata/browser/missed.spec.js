@@ -157,7 +157,10 @@ test('a corrected filter offers the skipped events, and not the delivered ones',
   await page.getByLabel('Filter').fill('data.total > 10');
   await saveSettings(page);
   await look(page, 'corrected');
-  await page.getByRole('region', {name: 'Earlier events'}).getByRole('button', {name: 'Choose events'}).click();
+  await page
+    .getByRole('region', {name: 'Earlier events'})
+    .getByRole('button', {name: 'Choose events'})
+    .click();
 
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('2 events will be sent');
@@ -169,8 +172,9 @@ test('a corrected filter offers the skipped events, and not the delivered ones',
 });
 
 test('the reason of an active webhook is shown, and hides no problem', async ({page, node, receiver}) => {
-  await node.addWebhook({url: receiver.url, filter: 'data.total > 100'});
-  for (const total of [150, '150.00', 150]) await node.publish('order.created', {total});
+  const hook = await node.addWebhook({url: receiver.url, is_active: false});
+  await node.publish();
+  await node.must(200, 'PATCH', '/api/webhooks/' + hook, {is_active: true});
   await expect.poll(() => node.get('/api/problems')).toHaveLength(1);
 
   const [w] = await node.get('/api/webhooks');
@@ -179,7 +183,7 @@ test('the reason of an active webhook is shown, and hides no problem', async ({p
   await page.route('/api/webhooks/' + w.id, route => route.fulfill({json: {success: true, data: w}}));
 
   await page.goto('/webhooks');
-  await expect(page.getByRole('row', {name: /Orders/})).toContainText(/no ordering key.*filter failed/);
+  await expect(page.getByRole('row', {name: /Orders/})).toContainText(/no ordering key.*1 event was skipped/);
   await page.getByRole('link', {name: 'Orders'}).click();
   await expect(page.getByRole('region', {name: 'Status'})).toContainText(w.state.reason);
 });

@@ -24,7 +24,7 @@ test('an outage takes three clicks from the list of webhooks', async ({page, nod
   await screenshots(page, 'repair-outage');
   await dialog.getByRole('button', {name: 'Resend 3 events'}).click();
 
-  await expect(dialog).toContainText('3 waiting events are attempted now.');
+  await expect(dialog).toContainText('3 waiting events were brought forward.');
   await node.waitForAttempts(hook, 6);
   await expectAllRight(page);
 });
@@ -52,7 +52,9 @@ test('a wrong filter takes one click after saving', async ({page, node, receiver
 
 test('a wrong script takes one click after saving', async ({page, node, receiver}) => {
   const scriptFor = field => `export default ({data}) => ({${field}: data.order_id})`;
-  await node.must(201, 'POST', '/api/plugins?name=erp', scriptFor('wrong'), {'Content-Type': 'text/javascript'});
+  await node.must(201, 'POST', '/api/plugins?name=erp', scriptFor('wrong'), {
+    'Content-Type': 'text/javascript',
+  });
   const arrived = [];
   receiver.respond = ({body}) => (body.includes('"wrong"') ? {status: 400} : void arrived.push(body));
 
@@ -69,6 +71,7 @@ test('a wrong script takes one click after saving', async ({page, node, receiver
   await page.keyboard.press('Delete');
   await page.keyboard.insertText(scriptFor('order'));
   await page.getByRole('button', {name: 'Save'}).click();
+  await page.getByRole('button', {name: 'Use this version'}).click();
 
   const offer = page.getByRole('region', {name: 'Earlier events'});
   await expect(offer).toContainText('3 events will be sent: 1 failed, 2 waiting.');

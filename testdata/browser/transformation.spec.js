@@ -102,7 +102,10 @@ test('a script is written, tested, saved and attached', async ({
     await save.click();
     await expectMessage(/Saved as greet@2/);
     await screenshots(page, 'script-corrected');
-    await page.getByRole('region', {name: 'Earlier events'}).getByRole('button', {name: 'Choose events'}).click();
+    await page
+      .getByRole('region', {name: 'Earlier events'})
+      .getByRole('button', {name: 'Choose events'})
+      .click();
     await expect(page.getByRole('dialog')).toContainText('will be sent');
     await closeDialog(page);
     await node.publish();

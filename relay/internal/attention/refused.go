@@ -41,12 +41,16 @@ func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
 
 	for _, r := range refused {
 		reason := refusalReasons[r.Reason]
+		last := TimeInText(r.Last)
+		if r.Sender != "" {
+			last += " through " + r.Sender
+		}
+
 		c := relay.Concern{
 			ConcernKey: relay.ConcernKey{Tenant: shownTenant(r), Kind: KindRefused, Subject: r.Reason},
 			Severity:   relay.SeverityProblem,
 			Count:      r.Count,
-			Text:       eventsWere(r.Count) + " refused, the last at " + TimeInText(r.Last) + ": " + uncapitalized(reason.text),
-			Detail:     describeSender(r),
+			Text:       eventsWere(r.Count) + " refused, the last at " + last + ": " + uncapitalized(reason.text),
 			Link:       reason.page,
 			Remedy:     "Remove the cause, and send the events again.",
 			Unowned:    r.Tenant == noTenant,
@@ -113,9 +117,10 @@ func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Con
 			ConcernKey: relay.ConcernKey{Tenant: r.Tenant, Kind: KindInbound, Subject: name},
 			Severity:   relay.SeverityProblem,
 			Count:      r.Count,
-			Text:       "The inbound endpoint " + name + " refuses all requests: " + uncapitalized(refusalReasons[r.Reason].text),
-			Detail:     "In all, " + eventsWere(r.Count) + " refused for this reason.",
-			Link:       inboundPage + "/" + name,
+			Text: "The inbound endpoint " + name + " refuses all requests: " +
+				uncapitalized(refusalReasons[r.Reason].text),
+			Detail: "In all, " + eventsWere(r.Count) + " refused for this reason.",
+			Link:   inboundPage + "/" + name,
 			Remedy: "Set the secret that the provider shows, and check that the provider still sends. " +
 				"Some providers don't repeat refused requests, so send these again from there.",
 		})

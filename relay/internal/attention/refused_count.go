@@ -53,7 +53,7 @@ var refusalReasons = map[string]struct {
 	reasonPlugin:    {countLong, inboundPage, "The plugin of an inbound endpoint failed."},
 	"unknown_key":   {countShort, keysPage, "The API key or its tenant is missing or unknown, perhaps from a stranger."},
 	"overloaded":    {countShort, problemsPage, "A limit was reached, but publishers that try again lose nothing."},
-	"unavailable":   {countShort, eventsPage, "The cluster was unavailable, but publishers that try again lose nothing."},
+	"unavailable":   {countShort, eventsPage, "The cluster was unavailable, but publishers can try again."},
 
 	reasonUnknownEndpoint: {countShort, inboundPage,
 		"No inbound endpoint has this URL, but a shop may still use that of a deleted one."},
@@ -173,14 +173,11 @@ func (j *Judge) RefusedOf(tenant uint32, operator bool) (open []relay.RefusedEve
 
 // DescribeRefused says why events were refused, and who has sent the last one.
 func DescribeRefused(r relay.RefusedEvents) string {
-	return strings.TrimSpace(refusalReasons[r.Reason].text + " " + describeSender(r))
-}
-
-func describeSender(r relay.RefusedEvents) string {
-	if r.Sender == "" {
-		return ""
+	text := refusalReasons[r.Reason].text
+	if r.Sender != "" {
+		text += " The last came through " + r.Sender + "."
 	}
-	return "The last came through " + r.Sender + "."
+	return text
 }
 
 // DismissRefused ends the counts of refused events that a reader of a tenant sees.

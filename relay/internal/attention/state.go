@@ -69,7 +69,8 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	attempts := streaks.Attempts
 	add := func(o relay.Obstacle) *Condition {
 		kind := kindOf(o.Wait)
-		all = append(all, Condition{Obstacle: o, StateKind: kind, Webhook: w, Severity: kind.Severity, attempts: attempts})
+		c := Condition{Obstacle: o, StateKind: kind, Webhook: w, Severity: kind.Severity, attempts: attempts}
+		all = append(all, c)
 		return &all[len(all)-1]
 	}
 	lasts := func(s relay.Streak) bool { return s.Lasts(streaks.SucceededAt != 0) }
@@ -161,7 +162,8 @@ func onErrorOf(w *relay.Webhook, ref string) string {
 // StateOf returns the state of a webhook. A problem comes before a notice, unless a person has stopped the webhook.
 func (f *Facts) StateOf(w *relay.Webhook) Condition {
 	all := f.ConditionsOf(w)
-	if i := slices.IndexFunc(all, func(c Condition) bool { return c.ByPerson || c.Severity == relay.SeverityProblem }); i >= 0 {
+	comesFirst := func(c Condition) bool { return c.ByPerson || c.Severity == relay.SeverityProblem }
+	if i := slices.IndexFunc(all, comesFirst); i >= 0 {
 		return all[i]
 	}
 	return all[0]

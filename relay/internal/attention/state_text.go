@@ -49,8 +49,8 @@ const (
 
 // stateKinds has an entry for each relay.Wait, the most important first.
 var stateKinds = []StateKind{
-	{wait: relay.WaitDisabled, name: "switched_off", Summary: summaryOff, label: "Switched off", Severity: relay.SeverityProblem,
-		problem: "disabled",
+	{wait: relay.WaitDisabled, name: "switched_off", Summary: summaryOff, label: "Switched off",
+		Severity: relay.SeverityProblem, problem: "disabled",
 		Waiting: WaitsInactive, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "The webhook was switched off because " + disabledBecause(c.Webhook) + ".",
 				"New events are skipped. Repair the receiver, switch the webhook on, then resend them."
@@ -63,7 +63,8 @@ var stateKinds = []StateKind{
 		problem: "plugin_stopped",
 		Waiting: WaitsPlugin, forCustomer: "Deliveries wait until the sender has corrected a fault. Your receiver is not the cause.",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
-			return Sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + c.Webhook.Quarantined[0].Reason),
+			why := c.Webhook.Quarantined[0].Reason
+			return Sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + why),
 				"Deliveries wait until the webhook uses a corrected version, or the same version is tried again."
 		}},
 	{wait: relay.WaitLogin, Summary: summaryFailing, label: "Login needed", Severity: relay.SeverityProblem,
@@ -76,7 +77,8 @@ var stateKinds = []StateKind{
 	{wait: relay.WaitAllPaused, Summary: summaryPaused, label: "All paused", Severity: relay.SeverityNotice,
 		Waiting:     WaitsAllPaused,
 		forCustomer: senderDelay, describe: func(_ *access.Principal, c *Condition) (string, string) {
-			return "All deliveries have been paused" + c.SinceText() + ".", "They continue when an administrator resumes them."
+			return "All deliveries have been paused" + c.SinceText() + ".",
+				"They continue when an administrator resumes them."
 		}},
 	{wait: relay.WaitOnHold, Summary: summaryFailing, label: "On hold", Severity: relay.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsHold,
@@ -107,7 +109,8 @@ var stateKinds = []StateKind{
 			if c.OnError != relay.OnErrorDeliverOriginal {
 				effect[1] += OrderCaution(c.Webhook)
 			}
-			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".", effect[1]
+			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".",
+				effect[1]
 		}},
 	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: relay.SeverityProblem,
 		problem: "failing",

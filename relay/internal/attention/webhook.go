@@ -87,8 +87,8 @@ func (p *Problem) isAllOwn() bool {
 	return p.Webhook.Customer == "" || p.Severity == relay.SeverityProblem && p.forCustomer != ""
 }
 
-// Concerns returns a concern for the webhook's state and for each of its figures, so that none hides another. The problem
-// must be IsOwn.
+// Concerns returns a concern for the webhook's state and for each of its figures, so that none hides another. The
+// problem must be IsOwn.
 func (p *Problem) Concerns() (all []relay.Concern) {
 	w := p.Webhook
 	add := func(kind string, count int, text, remedy, link string) {

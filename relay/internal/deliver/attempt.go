@@ -38,8 +38,8 @@ var errNotLoaded = relay.AttemptError{
 	Detail: "the node could not load the webhook; the node's log says why",
 }
 
-// prepare runs a delivery's filter and plugins, if the current version of the webhook allows an attempt. If it returns a
-// webhook, the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
+// prepare runs a delivery's filter and plugins, if the current version of the webhook allows an attempt. If it returns
+// a webhook, the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
 func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	e := w.engine
 	o := &relay.Outcome{
@@ -127,7 +127,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		}
 
 		dl, o := a.dl, a.o
-		if droppedByError(dl) {
+		if dl.chain.ChainResult != nil && dl.chain.DroppedByError() {
 			w.keepDetails(o, dl, webhook, &result)
 			w.failAtSender(a, webhook.Webhook, "a plugin with on_error drop failed")
 			continue
@@ -245,7 +245,7 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 // stoppedByChain reports whether the result of the plugin chain prevents the request. If so, it records why in o.
 func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) bool {
 	switch {
-	case dl.chain.Verdict == relay.ChainFail, droppedByError(dl):
+	case dl.chain.Verdict == relay.ChainFail, dl.chain.DroppedByError():
 		o.Error = pluginError(dl.chain.StoppedBy, w.engine.maskerOf(dl, webhook).PluginText(dl.chain.StopReason))
 	case dl.chain.Verdict == relay.ChainDrop:
 		o.State = relay.Filtered
@@ -259,13 +259,6 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 		o.Error = pluginError(fmt.Sprintf("%s@%d", last.Name, last.Version), err.Error())
 	}
 	return true
-}
-
-// droppedByError reports whether a plugin with relay.OnErrorDrop has failed in the delivery's chain.
-func droppedByError(dl *delivery) bool {
-	chain := dl.chain.ChainResult
-	return chain != nil && chain.Verdict == relay.ChainDrop && len(chain.Steps) > 0 &&
-		chain.Steps[len(chain.Steps)-1].Decision == relay.DecisionError
 }
 
 func pluginError(ref, reason string) string {

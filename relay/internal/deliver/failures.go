@@ -42,7 +42,7 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 }
 
 // failAtSender makes a failure of an attempt that the filter or a plugin has ended with an error. Like a dropped event,
-// it says nothing about the receiver, so any number of them delay no other event.
+// it says nothing about the receiver, so it opens no circuit breaker and slows no other attempt down.
 func (w *worker) failAtSender(a attempt, webhook *relay.Webhook, reason string) {
 	e := w.engine
 	a.o.State = relay.Dead

@@ -16,6 +16,7 @@ type failedFilters struct {
 
 	mu    sync.Mutex
 	input *filter.Event // is shared, so that all filters together keep to the event's cost limit
+	runs  int           // with input
 }
 
 func (f *failedFilters) contains(webhook uint32) bool {
@@ -37,7 +38,14 @@ func (f *failedFilters) passes(webhooks Registry, dl *delivery) (_ bool, err err
 			return false, err
 		}
 	}
-	return webhooks.PassesFilter(dl.lane.webhook, f.input)
+
+	input := f.input
+	f.runs++
+	if f.runs == len(f.webhooks) { // the decoded data is large, and the window doesn't count it
+		f.input = nil
+		f.runs = 0
+	}
+	return webhooks.PassesFilter(dl.lane.webhook, input)
 }
 
 // stoppedByFilter runs the webhook's filter if it has failed on the event before. It reports whether that ends the

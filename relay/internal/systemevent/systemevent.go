@@ -59,7 +59,7 @@ func shownError(w *relay.Webhook, err string) string {
 	return relay.WithoutQuotes(err)
 }
 
-// Dead returns a delivery.dead event: a delivery has used up its attempts. Of its event e, only ID, Type, Store and
+// Dead returns a delivery.dead event: a delivery has failed. Of its event e, only ID, Type, Store and
 // OrderingKey are used.
 func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason string, at time.Time) *relay.Event {
 	if relay.Reserved(e.Type) {

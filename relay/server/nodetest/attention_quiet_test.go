@@ -14,14 +14,15 @@ import (
 func TestResentEventsAreNotLateAtOnce(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		settings := `,"filter":"data.sum > 1","rate_limit":{"per_second":0.01,"burst":1}`
+		settings := `,"is_active":false,"rate_limit":{"per_second":0.01,"burst":1}`
 		path := "/api/webhooks/" + n.Subscribe(t, servertest.Respond(t, 200, ""), settings).ID
+		<-time.After(time.Second)
 		for range 10 {
 			n.PublishOrder(t)
 		}
 		<-time.After(relay.LateAfter)
 
-		n.Must(t, 200, "PATCH", path, `{"filter":"true"}`)
+		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 		n.Must(t, 200, "POST", path+"/unsent/resend", "")
 		<-time.After(2 * time.Minute)
 		wantAttention(t, n, relay.Attention{})
@@ -39,16 +40,18 @@ func TestPartialRepairIsNotAnnounced(t *testing.T) {
 			alerts.Add(1)
 			return 200
 		})
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Alerts","url":"`+rc.URL+`","events":["delivery.*"]}`)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"Alerts","url":"`+rc.URL+`","events":["delivery.needs_attention"]}`)
 
-		w := n.Subscribe(t, servertest.Respond(t, 200, ""), `,"filter":"data.sum > 1","paused":true`)
+		w := n.Subscribe(t, servertest.Respond(t, 200, ""), `,"filter":"data.sum > 1"`)
 		n.PublishOrder(t)
+		<-time.After(time.Second)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"paused":true}`)
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"sum":2}}`)
 		rc.Wait(t, 1)
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"paused":false}`)
 		<-time.After(6 * time.Minute)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 1})
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 1})
 		if got := alerts.Load(); got != 1 {
 			t.Errorf("%d system events have arrived", got)
 		}
@@ -75,16 +78,25 @@ func TestManyUnsentEventsAreCountedAndDismissedByWebhook(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		url := servertest.Respond(t, 200, "")
-		own := n.Subscribe(t, url, `,"filter":"data.sum > 1"`)
-		n.Subscribe(t, url, `,"filter":"data.sum > 1","customer":"c0"`)
+		own := n.Subscribe(t, url, withSwitchOff)
+		customers := n.Subscribe(t, url, withSwitchOff+`,"customer":"c0"`)
+		<-time.After(time.Second)
 
 		for range 50 {
 			batch := servertest.Batch(100, func(i int) string { return fmt.Sprintf(`,"customer":"c%d"`, i%2) })
 			n.Must(t, 202, "POST", "/api/events/batch", batch)
 		}
-		wantAttention(t, n, relay.Attention{Webhooks: 2, Unsent: 7500})
+		for _, id := range []string{own.ID, customers.ID} {
+			n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"is_active":true}`)
+		}
+		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 5000, Customers: 1})
 
 		n.Must(t, 200, "DELETE", "/api/webhooks/"+own.ID+"/unsent", "")
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 2500})
+		<-time.After(3 * time.Second)
+		for id, want := range map[string]float64{own.ID: 0, customers.ID: 2500} {
+			if got := n.Must(t, 200, "GET", "/api/webhooks/"+id+"/unsent", "").Object(t)["count"]; got != want {
+				t.Errorf("%v events are unsent, want %v", got, want)
+			}
+		}
 	})
 }

@@ -114,7 +114,8 @@ func (w *faultyWebhook) failedEverywhere(t *testing.T, next func() servertest.AP
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	want := relay.ResendCounts{Failed: len(failed), Waiting: wanted - len(failed) - len(w.arrived)}
-	if stats.Failed != want.Failed || stats.Pending != want.Waiting || overview != want.Failed || dryRun.ByStatus != want {
+	statsAgree := stats.Failed == want.Failed && stats.Pending == want.Waiting
+	if !statsAgree || overview != want.Failed || dryRun.ByStatus != want {
 		t.Errorf("%q: want %+v; the statistics have %+v, the overview %d, and the dry run %+v",
 			w.drawn, want, stats, overview, dryRun.ByStatus)
 	}
@@ -126,7 +127,7 @@ func checkFailedMeansOneThing(t *testing.T, nodes ...servertest.API) {
 	next := func() servertest.API { return nodes[random.IntN(len(nodes))] }
 	next().Pushed(t, "probe", "probe")
 
-	webhooks := make([]*faultyWebhook, 4*len(drawnSettings))
+	webhooks := make([]*faultyWebhook, 10*len(drawnSettings))
 	for i := range webhooks {
 		w := &faultyWebhook{drawn: []string{drawnSettings[i%len(drawnSettings)]}, arrived: map[string]int{}}
 		w.id = next().Subscribe(t, servertest.NewServer(t, w).URL, w.drawn[0]).ID
@@ -145,7 +146,8 @@ func checkFailedMeansOneThing(t *testing.T, nodes ...servertest.API) {
 		}
 
 		<-time.After(time.Second)
-		for name, data := range map[string]string{"even": `"address":{"country":"DE"}`, "odd": "", "other": `"unwanted":1`} {
+		orders := map[string]string{"even": `"address":{"country":"DE"}`, "odd": "", "other": `"unwanted":1`}
+		for name, data := range orders {
 			const event = `{"id":"order-%d-%s","event":"order.created","ordering_key":%[2]q,"data":{%s}}`
 			next().Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, round, name, data))
 		}

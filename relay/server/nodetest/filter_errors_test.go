@@ -52,17 +52,21 @@ func TestOnlyDropsByAFailingPluginAreFailures(t *testing.T) {
 	})
 }
 
-func TestFloodOfErrorsAtTheSenderDelaysNoGoodEvent(t *testing.T) {
+func TestFloodOfErrorsAtTheSenderIsNotBlamedOnTheReceiver(t *testing.T) {
 	for name, settings := range map[string]string{"filter": withFailingFilter, "plugin": withFailingPlugin} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				r := newUnsentRig(t, servertest.Start(t), settings)
 				r.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(300, func(int) string { return "" }))
-				wantAttention(t, r.Node, relay.Attention{Webhooks: 1, Failed: 300})
 
-				w := r.Must(t, 200, "GET", "/api/webhooks/"+r.webhooks[0], "").Object(t)
-				if state := w["state"].(map[string]any)["name"]; w["status"] != "active" || state != name+"_failing" {
-					t.Errorf("the status is %v, and the state %v", w["status"], state)
+				for range 2 {
+					wantAttention(t, r.Node, relay.Attention{Webhooks: 1, Failed: 300})
+					w := r.Must(t, 200, "GET", "/api/webhooks/"+r.webhooks[0], "").Object(t)
+					state := w["state"].(map[string]any)["name"]
+					if w["status"] != "active" || state != name+"_failing" {
+						t.Errorf("the status is %v, and the state %v", w["status"], state)
+					}
+					r.Node = r.Restart()
 				}
 			})
 		})
@@ -72,7 +76,8 @@ func TestFloodOfErrorsAtTheSenderDelaysNoGoodEvent(t *testing.T) {
 func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		r := newUnsentRig(t, servertest.Start(t), `,"filter":"data.limits[data.shopper] > 1"`)
-		r.Must(t, 202, "POST", "/api/events", `{"id":"e","event":"order.created","data":{"limits":{},"shopper":"ada"}}`)
+		r.Must(t, 202, "POST", "/api/events",
+			`{"id":"e","event":"order.created","data":{"order_id":"4711","limits":{},"shopper":"ada"}}`)
 		<-time.After(time.Second)
 
 		path := "/api/webhooks/" + r.webhooks[0]
@@ -81,7 +86,7 @@ func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 			t.Fatal("the error doesn't quote the event")
 		}
 
-		dryRun := r.Must(t, 200, "DELETE", "/api/events/e/data?dry_run=true", "").Raw
+		dryRun := r.Must(t, 200, "POST", "/api/events/erase", `{"ref":"4711","dry_run":true}`).Raw
 		if !strings.Contains(dryRun, r.webhooks[0]) {
 			t.Errorf("the dry run doesn't name the webhook: %s", dryRun)
 		}
@@ -96,7 +101,8 @@ func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 
 func TestOnlyTheTenantGetsAnEventPastAFailingFilter(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8")
+		flags := []string{"--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8"}
+		n := servertest.Start(t, flags...)
 		rc := servertest.Receive(t, servertest.OK)
 		webhook := fmt.Sprintf(`{"name":"w","url":%q,"events":["order.*"],"customer":"c","filter":"data.public"}`, rc.URL)
 		path := "/api/webhooks/" + n.Must(t, 201, "POST", "/api/webhooks", webhook, asOperator).Object(t)["id"].(string)
@@ -104,22 +110,24 @@ func TestOnlyTheTenantGetsAnEventPastAFailingFilter(t *testing.T) {
 		_, key, _ := strings.Cut(link["url"].(string), "#")
 		asCustomer := "Authorization: Bearer " + key
 
-		const event = `{"id":%q,"event":"order.created","customer":"c","data":{%s}}`
+		const event = `{"id":%q,"event":"order.created","customer":"c","ordering_key":"of-%[1]s","data":{%s}}`
 		n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, "good", `"public":true`), asOperator)
 		n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, "e", `"margin":"confidential"`), asOperator)
 		rc.Wait(t, 1)
-		n = n.Restart()
+		<-time.After(time.Second)
+		n = n.Restart(flags...)
 
 		for _, request := range [][2]string{
 			{"/resend", `{"event_id":"e"}`}, {"/resend", `{"since":1,"missing":true}`}, {"/replay", `{"all":true}`},
-			{"/dismiss", `{"all":true}`},
 		} {
 			n.Must(t, 200, "POST", path+request[0], request[1], asCustomer)
 			wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 1}, asOperator)
 		}
+		n.Must(t, 409, "POST", path+"/dismiss", `{"all":true}`, asCustomer)
 		for _, page := range []string{"/api/events", path, path + "/logs", path + "/replay"} {
 			text := n.Must(t, 200, "GET", page, "", asCustomer).Raw
-			if strings.Contains(text, "confidential") || strings.Contains(text, "data.public") {
+			if strings.Contains(text, "confidential") || strings.Contains(text, "data.public") ||
+				strings.Contains(text, "of-e") {
 				t.Errorf("the customer sees %s", text)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // The API has many statuses. Text output shows a few words for them, and a reason.
 
 var deliveryWords = map[string]string{
-	"succeeded": "delivered", "replayed": "delivered",
+	"succeeded": "delivered", "replayed": "resent",
 	"pending": "waiting", "retrying": "waiting", "replaying": "waiting",
 	"dead": "failed", "dismissed": "failed, dismissed",
 	"filtered": "skipped", "cancelled": "skipped",

@@ -34,7 +34,8 @@ func (c *tenantCheck) concerns(ctx context.Context) error {
 			severity = relay.SeverityOK
 		}
 
-		parts := []string{cli.WithLocalTimes(concern.Message), cli.WithLocalTimes(concern.Detail), concern.Remedy, concern.Command}
+		message := cli.WithLocalTimes(strings.TrimSpace(concern.Message + " " + concern.Detail))
+		parts := []string{message, concern.Remedy, concern.Command}
 		parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 		c.add(checkOf(concern), statusOf(severity), "%s", strings.Join(parts, " "))
 	}

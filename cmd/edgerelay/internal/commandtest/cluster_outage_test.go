@@ -66,7 +66,7 @@ func TestOutage(t *testing.T) {
 		line := logged(n, w.ID, message)[0]
 		replay := strings.Fields(line["replay"].(string))[1:]
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, "7 deliveries to test failed from", "edgerelay webhooks resend "+w.ID+" --missing --since ", "2 attempts within a second outlasts a deploy of the receiver. To use one, run edgerelay webhooks update "+w.ID+" --retry 1h\n")
-		clitest.Run(t, n.URL, "doctor").Want(t, 0, "8 failed deliveries to test can be resent. To see them, run edgerelay webhooks failures "+broken.ID+"\n")
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, "8 failed deliveries to test can be resent. Remove the cause first. To see them, run edgerelay webhooks failures "+broken.ID+"\n")
 		clitest.Run(t, n.URL, replay...).Want(t, 0, "7")
 		rc.Wait(t, 1+lost)
 		if rows := outages(); len(rows) != 0 {

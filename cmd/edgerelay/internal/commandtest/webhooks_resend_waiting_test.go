@@ -17,7 +17,8 @@ func TestResendAttemptsTheWaitingEventsThatItSelects(t *testing.T) {
 		n := servertest.Start(t)
 		var status atomic.Int32
 		status.Store(500)
-		id := n.Subscribe(t, servertest.Receive(t, func(*http.Request) int { return int(status.Load()) }).URL, afterAnHour).ID
+		rc := servertest.Receive(t, func(*http.Request) int { return int(status.Load()) })
+		id := n.Subscribe(t, rc.URL, afterAnHour).ID
 		<-time.After(time.Second)
 
 		for _, event := range []string{"created", "created", "updated"} {
@@ -28,11 +29,19 @@ func TestResendAttemptsTheWaitingEventsThatItSelects(t *testing.T) {
 
 		status.Store(200)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--event", "order.created").
-			Want(t, 0, "resent 2\n2 waiting events are attempted now", "to resend: 2 events (2 waiting)")
+			Want(t, 0, "resent 2\n2 waiting events were brought forward", "to resend: 2 events (2 waiting)")
 
 		<-time.After(time.Second)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--since", "1h", "--dry-run").
 			Want(t, 0, "3 deliveries would be resent (1 waiting, 2 delivered)")
+
+		status.Store(500)
+		time.AfterFunc(time.Minute, func() { status.Store(200) })
+		clitest.Run(t, n.URL, "webhooks", "update", id, "--retry", "guide", "--max-retries", "25").Want(t, 0)
+		clitest.Run(t, n.URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--wait").Want(t, 0, "1 of 1")
+		if status.Load() != 200 {
+			t.Error("the command has ended before the event arrived")
+		}
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -183,7 +184,10 @@ func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string
 // printNotSent prints why webhooks did not get the event.
 func printNotSent(w io.Writer, e *client.Event) {
 	others := slices.DeleteFunc(slices.Clone(e.NotSent), func(n client.NotSent) bool {
-		return slices.ContainsFunc(e.Deliveries, func(d client.Delivery) bool { return d.WebhookID == n.WebhookID })
+		// The failure of a filter from before 0.6.0 has only the code of its error.
+		return slices.ContainsFunc(e.Deliveries, func(d client.Delivery) bool {
+			return d.WebhookID == n.WebhookID && d.Error != string(relay.AttemptFilter)
+		})
 	})
 	if len(others) > 0 {
 		fmt.Fprintln(w)

@@ -69,7 +69,7 @@ func resultsLine(j *client.Job) string {
 	}
 
 	if n := madeDue(j); n > 0 {
-		due := fmt.Sprintf("%d waiting %s attempted now", n, cli.Plural(n, "event is", "events are"))
+		due := fmt.Sprintf("%d waiting %s brought forward", n, cli.Plural(n, "event was", "events were"))
 		return cli.Unless(j.Replayed == 0, line+"; besides, ") + due
 	}
 	return line
@@ -108,7 +108,7 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 	defer bar.End()
 	for {
 		j, err := s.GetJob(ctx, id)
-		if err != nil || !j.Running() && (!untilSent || j.Results == nil || j.Results.Waiting == 0) {
+		if err != nil || !j.Running() && (!untilSent || !stillWaits(ctx, s, j)) {
 			bar.End()
 			return showJob(s, j, err)
 		}
@@ -127,6 +127,22 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 	}
 }
 
+// stillWaits reports whether a delivery of an ended job is known to wait.
+func stillWaits(ctx context.Context, s *cli.Session, j *client.Job) bool {
+	if j.Results != nil && j.Results.Waiting > 0 {
+		return true
+	}
+	if madeDue(j) == 0 {
+		return false
+	}
+
+	// Only a dry run knows what has become of the events that were waiting already.
+	r, err := s.Resend(ctx, j.WebhookID, client.ResendRequest{
+		Since: j.Since, Until: cmp.Or(j.Until, j.CreatedAt), Event: j.Event, Missing: true, Waiting: true, DryRun: true,
+	})
+	return err == nil && r.ByStatus != nil && r.ByStatus.Waiting > 0
+}
+
 func counted(j *client.Job) string {
 	if j.Count == nil {
 		return "?"
@@ -140,7 +156,7 @@ func showJob(s *cli.Session, j *client.Job, err error) error {
 		return err
 	}
 	return s.Print(j.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", j.Status, "resent", fmt.Sprintf("%d of %s", j.Replayed, counted(j)), "results", resultsLine(j), "processed", strconv.Itoa(j.Done),
+		cli.PrintPairs(w, "id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", j.Status, "resent", fmt.Sprintf("%d of %s", j.Replayed+madeDue(j), counted(j)), "results", resultsLine(j), "processed", strconv.Itoa(j.Done),
 			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event), "response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error), "per second", cli.OrDash(j.PerSecond), "created", cli.LocalTime(j.CreatedAt), "ended", cli.LocalTime(j.EndedAt))
 		printLeftOut(w, j.LeftOut)
 	})

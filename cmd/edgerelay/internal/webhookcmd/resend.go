@@ -28,8 +28,8 @@ type webhookResendCmd struct {
 // Help says what a resend selects.
 func (webhookResendCmd) Help() string {
 	return "The time range is when the events were published. The command first shows how many it will send. " +
-		"The webhook's current filter and plugins apply. Waiting events are attempted now, and dismissed ones are left out. " +
-		"Events from before the webhook was created count as skipped, and the command warns of them."
+		"The webhook's current filter and plugins apply. Waiting events are attempted now. " +
+		"Dismissed ones are left out. Events from before the webhook was created count as skipped, with a warning."
 }
 
 // Run resends events.

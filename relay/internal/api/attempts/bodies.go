@@ -79,7 +79,8 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 	revision, chained := ChainOf(b.Node.Registry, a, v, e)
 	// A replay may have run plugins that the webhook got after the event and no longer has.
 	mayBeMasked := chained && b.Principal.Customer != ""
-	if e != nil && !mayBeMasked && SeesPayload(b.Request, b.webhook, e) {
+	mayBeKept := unsent(a) && b.Principal.Customer != ""
+	if e != nil && !mayBeMasked && !mayBeKept && SeesPayload(b.Request, b.webhook, e) {
 		s.References = b.Node.Types.Summary(e)
 	}
 
@@ -253,11 +254,9 @@ func StepsOf(body json.RawMessage, out *relay.ChainResult) []PluginBodies {
 }
 
 // SeesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
-// has plugins, or had them when the event was accepted, because they may remove data. Neither may it if the filter
-// has failed, because that may be meant to keep the event from it.
+// has plugins, or had them when the event was accepted, because they may remove data.
 func SeesPayload(r *web.Request, w *relay.Webhook, ev *relay.Event) bool {
-	return r.Principal.Customer == "" ||
-		len(w.Plugins) == 0 && !hadPlugins(r.Node.Registry, w.Ordinal, ev) && !ev.FilterFailed(w.Ordinal)
+	return r.Principal.Customer == "" || len(w.Plugins) == 0 && !hadPlugins(r.Node.Registry, w.Ordinal, ev)
 }
 
 // hadPlugins reports whether a webhook had plugins when an event was accepted.

@@ -155,6 +155,9 @@ func (a *JSON) HideInternals(r *web.Request) *JSON {
 	a.Node = ""
 	a.Plugins = []PluginRunJSON{}
 	a.PluginBodiesMissing = ""
+	if a.Request == nil { // a filter or plugin may be meant to keep the event from the customer
+		a.OrderingKey = ""
+	}
 	if a.Error != nil {
 		a.Error = new(r.ShownError(*a.Error))
 	}

@@ -109,13 +109,16 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 		o.Outcome, o.sent = outcomeDelivered, v.requestFor(&o.chain)
 	case relay.ChainDrop:
 		o.Outcome = outcomeDropped
+		if o.chain.DroppedByError() {
+			o.Outcome = outcomeFailed
+		}
 	case relay.ChainFail:
 		o.Outcome = outcomeFailed
 	}
 	return o, nil
 }
 
-// applyFilter returns the outcome of an event that the filter drops, or nil if the event passes.
+// applyFilter returns the outcome of an event that the filter drops or fails on, or nil if the event passes.
 func (v *previewVersion) applyFilter(ctx context.Context, e *relay.Event) (dropped *previewOutcome, err error) {
 	if v.filter == nil {
 		return nil, nil
@@ -124,7 +127,7 @@ func (v *previewVersion) applyFilter(ctx context.Context, e *relay.Event) (dropp
 	err = v.Plugins.RunExclusive(ctx, v.Tenant, func() error {
 		switch passes, err := events.MatchFilter(v.filter, e.Type, e.Data); {
 		case err != nil:
-			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: filterFails + err.Error(), errors: 1}
+			dropped = &previewOutcome{Outcome: outcomeFailed, Reason: filterFails + err.Error(), errors: 1}
 		case !passes:
 			dropped = &previewOutcome{Outcome: outcomeDropped, Reason: "the filter does not match"}
 		}

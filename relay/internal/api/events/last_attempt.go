@@ -32,6 +32,9 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found) error {
 		if !h.ReadsLogs() {
 			item.hideLogs()
 		}
+		if d.State == relay.Dead && item.Error != nil {
+			item.PluginFailed = relay.ParseAttemptError(*item.Error).InPlugin()
+		}
 		item.Waiting = reasons.of(d, item, last.Attempt)
 	}
 	return nil
@@ -66,7 +69,6 @@ func (j *deliveryJSON) addLastAttempt(r *web.Request, webhook uint32, last lastA
 	if f := last.Failure; f != nil {
 		j.LastAttemptAt = web.TimeOfMS(f.FailedAt)
 		j.setResult(f.StatusCode, f.Error)
-		j.PluginFailed = relay.ParseAttemptError(f.Error).InPlugin()
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package events
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -14,10 +15,9 @@ import (
 func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJSON, []relay.Warning, error) {
 	j := h.resendJob(w, c)
 
-	var aboutPlugins []relay.Warning
 	if c.waiting {
 		var move bool
-		move, aboutPlugins = h.planMove(w)
+		move, c.Risks = h.planMove(w, j)
 		c.BeforeStart = func() error { return h.prepareWaiting(w, move) }
 	}
 
@@ -25,13 +25,20 @@ func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJ
 	if c.waiting && s.Job != nil && !s.Job.Waiting { // a node of the cluster is too old for such a job
 		h.Waits.For(h.Request).End(w)
 	}
-	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), aboutPlugins, warnings), err
+	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings), err
 }
 
 // planMove reports whether a resend moves the webhook's waiting deliveries to its current plugins, and warns of what
 // happens to them.
-func (h Handler) planMove(w *relay.Webhook) (move bool, _ []relay.Warning) {
+func (h Handler) planMove(w *relay.Webhook, j *relay.ReplayJob) (move bool, _ []relay.Warning) {
 	if h.Principal.Customer != "" || !h.Chains.HasOlderPlugins(h.Request, w) {
+		return false, nil
+	}
+
+	j.Store = h.Tenant
+	counting, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if n, err := h.Jobs.Jobs.CountJob(counting, j); err == nil && !n.TimedOut && n.ByStatus.Waiting == 0 {
 		return false, nil
 	}
 
@@ -39,7 +46,7 @@ func (h Handler) planMove(w *relay.Webhook) (move bool, _ []relay.Warning) {
 	move = h.Principal.Role.Allows(relay.RoleManage)
 	message := "all waiting events of the webhook switch to its current plugins, so removed ones no longer run"
 	if !move {
-		message = "waiting events keep their older plugins, unless these fail; a key with the role manage can switch them"
+		message = "waiting events keep their older plugins, unless these fail; the role manage can switch them"
 	}
 	return move, []relay.Warning{{Code: "older_plugins", Message: message}}
 }

@@ -63,7 +63,8 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		if last != nil && last.Error != "" {
 			message = "The last attempt failed" + attention.WithCause(last) + "."
 		}
-		return &waitingJSON{attention.WaitsRetry, message + " Next attempt at " + attention.TimeInText(d.NextAt) + ".", s.LastAttemptAt}
+		message += " Next attempt at " + attention.TimeInText(d.NextAt) + "."
+		return &waitingJSON{attention.WaitsRetry, message, s.LastAttemptAt}
 	}
 	since := w.event.AcceptedAt
 	if d.State == relay.Retrying || d.State == relay.Replaying {

@@ -88,7 +88,9 @@ func (h Handler) newJSON(f *relay.Failure, ev *relay.Event) (any, error) {
 		Status:           failureStatus(f),
 		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
 	}
-	if ev != nil {
+
+	// The filter may be meant to keep the event from the customer.
+	if ev != nil && (h.Principal.Customer == "" || !ev.FilterFailed(w.Ordinal)) {
 		s.OrderingKey = ev.OrderingKey
 		if ev.Data != nil && attempts.SeesPayload(h.Request, w, ev) {
 			s.Payload = ev.AppendBody(nil)

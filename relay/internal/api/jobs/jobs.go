@@ -4,6 +4,7 @@ package jobs
 import (
 	"context"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -66,6 +67,8 @@ type Fields struct {
 	Event              string // a type or a pattern; "": any
 	PerSecond          int
 	DryRun, AsAccepted bool
+	// Risks are warnings that a user may want to confirm.
+	Risks []relay.Warning
 	// BeforeStart, if set, is called when only the start of the job remains.
 	BeforeStart func() error
 }
@@ -166,7 +169,7 @@ func (h Handler) StartOrCount(
 	if err != nil {
 		return s, nil, err
 	}
-	warnings = append(warnings, h.warnBeforeWebhook(w, j)...)
+	warnings = slices.Concat(warnings, h.warnBeforeWebhook(w, j), f.Risks)
 
 	if f.DryRun {
 		counting, cancel := context.WithTimeout(context.Background(), countWithin)
@@ -194,7 +197,8 @@ func (h Handler) StartOrCount(
 	}
 
 	s, err = h.start(w, j)
-	if s.Replayed == 0 && s.JobID == "" {
+	madeDue := j.Waiting && s.Job != nil && s.Job.Done > 0
+	if s.Replayed == 0 && s.JobID == "" && !madeDue {
 		warnings = nil
 	}
 	return s, warnings, err

@@ -213,7 +213,7 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {enum: [conflict, id_conflict]}}}}}]}
           example: {success: false, error: {code: conflict, message: this Idempotency-Key was used for a different request in the last 24 hours; use a new one, field: Idempotency-Key}}
     Unconfirmed:
-      description: "Only with the header `Edgerelay-Ask-First: true`. The request would get the warning `out_of_order` (old events go to an ordered webhook), `before_webhook` (it gets events from before it was created) or `credentials_moved` (saved credentials go to another host). Nothing was changed. Show the message to your user, then repeat the request without the header."
+      description: "Only with the header `Edgerelay-Ask-First: true`. The request would get the warning `out_of_order` (old events go to an ordered webhook), `before_webhook` (it gets events from before it was created), `older_plugins` (a resend switches the plugins of waiting events) or `credentials_moved` (saved credentials go to another host). Nothing was changed. Show the message to your user, then repeat the request without the header."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unconfirmed}}}}}]}

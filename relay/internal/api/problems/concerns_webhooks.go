@@ -124,6 +124,7 @@ func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, out
 	if n := failed - outage.Deliveries; n > 0 && (!outage.More || outage.Deliveries == 0) {
 		item.Message = attention.Counted(n, more+"failed delivery", more+"failed deliveries") + " to " + w.Name +
 			" can be resent."
+		item.Remedy = strings.TrimSpace("Remove the cause first. " + item.Remedy)
 		item.Command = "To see them, run " + remedy.Failures(w.ID, r.tenant)
 		r.items = append(r.items, item)
 	}
@@ -132,7 +133,8 @@ func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, out
 // addOutage adds the deliveries that failed in an outage, and the settings that would have saved them.
 func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outage) {
 	item.Message = fmt.Sprintf("%s to %s failed from %s to %s, while the receiver was unavailable.",
-		attention.Counted(outage.Deliveries, "delivery", "deliveries"), w.Name, attention.TimeInText(outage.Since), attention.TimeInText(outage.Until))
+		attention.Counted(outage.Deliveries, "delivery", "deliveries"), w.Name,
+		attention.TimeInText(outage.Since), attention.TimeInText(outage.Until))
 	if outage.More {
 		item.Message = "At least " + item.Message
 	}

@@ -52,7 +52,8 @@ func (in *Input) warnFilter() {
 			spent += e.Cost() + uint64(len(t.Sample))
 		}
 		if err != nil {
-			in.warn("filter_fails", "filter", fmt.Sprintf("filter fails on the sample of %s, so events like it will fail: %s", t.Name, err))
+			in.warn("filter_fails", "filter",
+				fmt.Sprintf("filter fails on the sample of %s, so events like it will fail: %s", t.Name, err))
 		}
 		return err != nil || spent > filter.MaxEventCost
 	}

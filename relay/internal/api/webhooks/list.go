@@ -49,7 +49,8 @@ func readWebhookFilter(h Handler) (f webhookFilter, err error) {
 }
 
 func (f *webhookFilter) passes(w *relay.Webhook) bool {
-	if f.status != "" && f.status != problems.WithProblem && attention.WebhookHealth(f.Judge.Receivers, w).Status != f.status {
+	if f.status != "" && f.status != problems.WithProblem &&
+		attention.WebhookHealth(f.Judge.Receivers, w).Status != f.status {
 		return false
 	}
 	if f.state != "" && f.facts.StateOf(w).ShownTo(&f.Principal).Name != f.state {

@@ -133,7 +133,7 @@ func (l *List[T]) read(readers Readers, w web.Window) (results query.Results[web
 	return results, err
 }
 
-// Healthy implements attention.Counters, attention.Receivers and attention.Cluster for a cluster in which nothing waits.
+// Healthy implements the Counters, Receivers and Cluster of package attention for a cluster in which nothing waits.
 type Healthy struct{}
 
 func (Healthy) DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts { return nil }

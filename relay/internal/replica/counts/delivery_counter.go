@@ -239,7 +239,7 @@ func (d *deliveryCounter) byWebhook(webhooks relay.WebhookSet) map[uint32]relay.
 	}
 	for webhook, n := range relay.Among(webhooks, d.failed) {
 		if n > 0 {
-			all[webhook] = relay.DeliveryCounts{Pending: all[webhook].Pending, Failed: n, FailedAtSender: d.atSender[webhook]}
+			all[webhook] = all[webhook].Plus(relay.DeliveryCounts{Failed: n, FailedAtSender: d.atSender[webhook]})
 		}
 	}
 	return all

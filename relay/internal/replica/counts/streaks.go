@@ -11,7 +11,7 @@ import (
 )
 
 // streakCounter knows what has gone wrong for the webhooks of a partition since their last success. Every replica
-// derives that from the log entries. Errors of filters are forgotten at a restart.
+// derives that from the log entries.
 type streakCounter struct {
 	mu        sync.Mutex
 	streaks   map[uint32]relay.Streaks // only webhooks with errors
@@ -31,13 +31,18 @@ func (c *streakCounter) addStored(stored map[uint32]relay.Streaks, webhooks *reg
 	defer c.mu.Unlock()
 
 	for webhook, earlier := range stored {
-		if c.succeeded[webhook] > earlier.SucceededAt || webhooks.Webhook(webhook) == nil {
+		w := webhooks.Webhook(webhook)
+		if c.succeeded[webhook] > earlier.SucceededAt || w == nil {
 			continue
 		}
 
 		c.succeeded[webhook] = earlier.SucceededAt
 		s := c.streaks[webhook]
 		s.Attempts.Add(earlier.Attempts)
+		if earlier.Filter.Last/1000 > w.UpdatedAt {
+			earlier.Filter.Version = w.Version
+			s.Filter.Add(earlier.Filter)
+		}
 		c.put(webhook, s)
 	}
 }
@@ -63,7 +68,11 @@ func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 			}
 			return false
 		case sameRequest:
-		case a.Error != "" && a.Attempt > 0 && !inFilter(a.Error):
+		case inFilter(a.Error):
+			if s.Attempts.N == 0 { // otherwise a later event has passed the filter
+				s.Filter.Add(relay.Streak{N: 1, First: a.StartedAt, Last: a.StartedAt})
+			}
+		case a.Error != "" && a.Attempt > 0:
 			if s.Attempts.N == 0 && refusedItem(a.Error) {
 				lastRefused = a.Batch
 			}
@@ -80,7 +89,7 @@ func refusedItem(err string) bool {
 	return rule == relay.RuleItemSuccess || rule == relay.RuleItemGiveUp
 }
 
-// inFilter reports whether an error belongs to Streaks.Filter, which has counted it when its event was accepted.
+// inFilter reports whether an error belongs to Streaks.Filter, which counts it when its event is accepted.
 func inFilter(err string) bool { return relay.ParseAttemptError(err).Code == relay.AttemptFilter }
 
 func failedAttempt(at int64, number, statusCode int, err string, next relay.State) relay.Streak {

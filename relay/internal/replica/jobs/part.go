@@ -35,6 +35,7 @@ type part struct {
 
 	readAtRevision uint32 // of the plugins when pending was read; only in a customer's job
 
+	ahead    *part // a further cursor; nil until waitingAhead
 	counting *part // a second cursor for counting; nil until countSome
 	counted  int
 

@@ -23,7 +23,8 @@ func (p *part) fillFromEvents() error {
 		removal = p.registry.LastPluginRemoval(w.Ordinal)
 	}
 	match := func(e *relay.Event) bool {
-		return p.matchesType(e.Type) && registry.Matches(w, e.Type, e.Channels, e.Customer) && p.registry.Offers(w, e.Type) &&
+		return p.matchesType(e.Type) &&
+			registry.Matches(w, e.Type, e.Channels, e.Customer) && p.registry.Offers(w, e.Type) &&
 			(p.selects(w, e, registry.SwitchedOff) || p.needsData(w) && p.selects(w, e, registry.Unknown)) &&
 			!p.keptFromCustomer(w, e) && !removal.Follows(e)
 	}
@@ -85,7 +86,7 @@ func (p *part) resends(w *relay.Webhook, c partitionstate.Candidate) (bool, erro
 	}
 
 	switch d := c.Delivery; {
-	case d == nil:
+	case d == nil: // it was skipped, so only the filter decides
 	case !d.State.Terminal():
 		return p.job.Waiting, nil
 	case !p.sendsAgain(*d):
@@ -101,8 +102,12 @@ func (p *part) resends(w *relay.Webhook, c partitionstate.Candidate) (bool, erro
 	if e == nil || e.Data == nil {
 		return false, err
 	}
-	passed, _, _ := p.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
-	return len(passed) > 0 && p.selects(w, e, registry.SwitchedOff), err
+
+	// A failed delivery has passed the filter of its time, so an error of a later filter doesn't hold it back.
+	passed, broken, _ := p.registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
+	hasFailed := c.Delivery != nil && c.Delivery.State == relay.Dead
+	wanted := len(passed) > 0 || hasFailed && len(broken) > 0
+	return wanted && p.selects(w, e, registry.SwitchedOff), err
 }
 
 // isUnsent reports whether a job with Unsent includes an event. Programs also use such a job after they have corrected
@@ -115,7 +120,8 @@ func (p *part) isUnsent(w *relay.Webhook, c partitionstate.Candidate) (bool, err
 		return false, nil
 	}
 
-	f, err := partitionstate.LoadFailure(p.p.Reader(), w.Ordinal, relay.FailureID(c.Store, c.OrderingKey, c.ID, w.Ordinal))
+	id := relay.FailureID(c.Store, c.OrderingKey, c.ID, w.Ordinal)
+	f, err := partitionstate.LoadFailure(p.p.Reader(), w.Ordinal, id)
 	return f != nil && relay.ParseAttemptError(f.Error).AtSender(), err
 }
 
@@ -164,4 +170,21 @@ func (p *part) waitingAmong(sequences []uint64) []uint64 {
 		_, waits := slices.BinarySearch(p.waiting, sequence)
 		return !waits
 	})
+}
+
+// waitingAhead returns further waiting events of the job, whatever its steps have reached.
+func (p *part) waitingAhead() ([]uint64, error) {
+	if p.ahead == nil {
+		p.ahead = newPart(p.registry, p.p, p.job, p.row)
+	}
+
+	var found []uint64
+	for scans := 0; scans < maxScansPerTurn && found == nil && !p.ahead.complete; scans++ {
+		p.ahead.pending = nil
+		if err := p.ahead.fillFromEvents(); err != nil {
+			return nil, err
+		}
+		found = p.ahead.waiting
+	}
+	return found, nil
 }

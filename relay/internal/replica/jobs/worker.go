@@ -179,6 +179,12 @@ func (w *worker) step(
 		if complete, err := s.countSome(ctx); err != nil || !complete {
 			return 0, w.resetOnError(j, err)
 		}
+		if j.Waiting && s.counting.byStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
+			if err := w.tryNow(ctx, j, nil); err != nil {
+				return 0, err
+			}
+		}
+
 		c.Counted, c.Count = true, s.counted
 		return 0, w.propose(ctx, c)
 	}
@@ -195,6 +201,15 @@ func (w *worker) step(
 		return time.Second / stepsPerSecond, nil
 	}
 
+	// Waiting deliveries need no room, and only their end makes room for the others.
+	if j.Waiting && w.p.Counts.RoomForJob(j.Webhook) == 0 {
+		waiting, err := s.waitingAhead()
+		if len(waiting) > 0 {
+			err = w.tryNow(ctx, j, waiting)
+		}
+		return jobRetryEvery, w.resetOnError(j, err)
+	}
+
 	take := s.take
 	if j.AllWebhooks {
 		take = s.takeOfAll
@@ -204,9 +219,7 @@ func (w *worker) step(
 		return jobRetryEvery, w.resetOnError(j, err) // the job continues when the owner has fewer pending deliveries
 	}
 	if waiting := s.waitingAmong(c.Sequences); len(waiting) > 0 {
-		// With the job's time, all steps count as one request, and end a hold only once.
-		due := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: j.Webhook, Sequences: waiting}
-		if _, err := w.p.Propose(ctx, due.Encode()); err != nil {
+		if err := w.tryNow(ctx, j, waiting); err != nil {
 			return 0, w.resetOnError(j, err)
 		}
 	}
@@ -214,6 +227,14 @@ func (w *worker) step(
 	_, rest := batchAndPause(j.PerSecond, pace.partitions, len(c.Sequences)+len(c.Deliveries))
 	c.Due = w.jobs.stamp() + (rest - late).Milliseconds()
 	return 0, w.resetOnError(j, w.propose(ctx, c)) // after an error, the state says whether the step was applied
+}
+
+// tryNow makes waiting deliveries of a job due. With the job's time, all calls count as one request, and end a hold or
+// a Retry-After only once.
+func (w *worker) tryNow(ctx context.Context, j *relay.ReplayJob, sequences []uint64) error {
+	c := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: j.Webhook, Sequences: sequences}
+	_, err := w.p.Propose(ctx, c.Encode())
+	return err
 }
 
 // resetOnError discards the cached progress after an error, because it may be incomplete. The part is then read again

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // This file finds the errors for partitionstate.AdoptErrors, so that they are kept like other failures.
@@ -128,7 +129,7 @@ func (k *Keeper) adoptBucket(p *partition.Partition, start int64, webhooks []*re
 }
 
 // oldError returns the error of a webhook's filter or plugins on an event, or nil. It is dismissed if it needed no
-// attention before: because somebody had dismissed it, or because the current filter rejects the event.
+// attention before: because somebody had dismissed it, or because the webhook no longer wants the event.
 func (k *Keeper) oldError(r state.Reader, w *relay.Webhook, e *relay.Event) (*partitionstate.OldError, error) {
 	failedAt := e.AcceptedAt
 	switch {
@@ -147,11 +148,13 @@ func (k *Keeper) oldError(r state.Reader, w *relay.Webhook, e *relay.Event) (*pa
 		return nil, err
 	}
 
+	subscribes := registry.Matches(w, e.Type, e.Channels, e.Customer) && k.Registry.Offers(w, e.Type)
+	wanted := subscribes && !k.Registry.FiltersOut(w.Ordinal, e.Type, data)
 	return &partitionstate.OldError{
 		Sequence:  e.Sequence,
 		Webhook:   w.Ordinal,
 		Revision:  k.Registry.Revision(w.Ordinal),
-		Dismissed: failedAt <= w.UnsentDismissedAt || k.Registry.FiltersOut(w.Ordinal, e.Type, data),
+		Dismissed: failedAt <= w.UnsentDismissedAt || !wanted,
 	}, nil
 }
 

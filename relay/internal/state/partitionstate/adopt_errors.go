@@ -69,11 +69,12 @@ func (a *applier) adoptError(stamp int64, old OldError, ends *finalOutcomes) {
 	o := &relay.Outcome{
 		Sequence: e.Sequence, Webhook: old.Webhook, EventType: e.Type, AcceptedAt: e.AcceptedAt, State: relay.Dead,
 	}
-	switch was, err := deliveryTo(a, e, old.Webhook); {
-	case err != nil:
-		a.setErr(err)
-		return
-	case e.FilterFailed(old.Webhook) && !e.HasTarget(old.Webhook):
+	was, err := deliveryTo(a, e, old.Webhook)
+	a.setErr(err)
+
+	lacksDelivery := !e.HasTarget(old.Webhook)
+	switch {
+	case lacksDelivery && e.FilterFailed(old.Webhook):
 		a.addTarget(e, relay.Target{Webhook: old.Webhook, Revision: old.Revision})
 		o.Error = string(relay.AttemptFilter)
 	case was.State == relay.Filtered:

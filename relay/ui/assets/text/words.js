@@ -32,7 +32,7 @@ export const outcomes = {
   replaying: waiting,
   delivered,
   succeeded: delivered,
-  replayed: delivered,
+  replayed: {label: 'Resent', tone: 'good'}, // it was delivered, or a corrected filter or plugin skipped it
   skipped,
   filtered: skipped,
   cancelled: skipped,

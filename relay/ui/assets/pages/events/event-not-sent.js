@@ -16,9 +16,11 @@ const reasons = {
   unknown: 'for which the reason is not known',
 };
 
-// A webhook whose filter has failed is shown with its delivery.
+// A webhook whose filter has failed is shown with its delivery, unless that is too old to have the error's text.
 const withoutDelivery = e =>
-  (e.not_sent || []).filter(n => !e.deliveries.some(d => d.webhook_id === n.webhook_id));
+  (e.not_sent || []).filter(
+    n => !e.deliveries.some(d => d.webhook_id === n.webhook_id && d.error !== 'filter'),
+  );
 
 /** hasNotSent reports whether an event names or counts webhooks that did not get it. */
 export const hasNotSent = e => withoutDelivery(e).length > 0 || Object.keys(e.not_sent_more || {}).length > 0;

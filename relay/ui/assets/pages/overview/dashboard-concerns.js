@@ -34,7 +34,7 @@ function Line({c, onDismiss}) {
   const more = [c.detail, c.remedy].filter(Boolean).join(' ');
 
   return html`<div class="row" data-concern=${c.kind}>
-    <div class="words"><b><${ApiText}>${c.message}</></b>
+    <div class="sentence"><b><${ApiText}>${c.message}</></b>
       ${more && html`<details><summary>${c.remedy ? 'What to do' : 'More'}</summary><${ApiText}>${more}</></details>`}
     </div>
     ${c.link && html`<${Link} class="button mini" href=${c.link}>View</>`}
