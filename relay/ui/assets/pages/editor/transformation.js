@@ -201,7 +201,7 @@ function Editor({reference, openedSource}) {
       ${name && !target.inbound && html`<${PreviewButton} name=${name} source=${values.source}/>`}
       <${SubmitButton} form=${form} formId="transformation">Save</>
     </div>
-    <${Warnings} all=${warnings}/>
+    <${Warnings} all=${warnings?.filter(w => w.code !== 'older_plugins' || affected.length === 0)}/>
     <${CorrectionOffer} webhooks=${affected}/>
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
     <div class="writing">
