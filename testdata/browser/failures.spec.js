@@ -51,7 +51,7 @@ test.describe(() => {
     const statuses = async () => (await node.get(`/api/webhooks/${hook}/replay`)).map(f => f.status);
     await expect.poll(statuses).toEqual(Array(17).fill('replayed'));
     await page.getByRole('combobox', {name: 'Status'}).selectOption('any');
-    await expect(page.getByRole('row', {name: /Delivered/})).toHaveCount(17);
+    await expect(page.getByRole('row', {name: /Resent/})).toHaveCount(17);
     await page.getByLabel('Time range').selectOption('15m');
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
   });
