@@ -13,7 +13,11 @@ func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
 	r := newJudge(t)
 	for disabledAt, since := range map[int64]int64{1_700_000_000: 1_700_000_000_000, 0: 0} {
 		w := webtest.NewWebhook()
-		w.Ordinal, w.Store, w.DisabledReason, w.DisabledAt, w.UpdatedAt = 7, 1, "gone", disabledAt, 1_800_000_000
+		w.Ordinal = 7
+		w.Store = 1
+		w.DisabledReason = "gone"
+		w.DisabledAt = disabledAt
+		w.UpdatedAt = 1_800_000_000
 		r.Registry.Put(w)
 		all := r.Find(1)
 		if len(all) != 1 {
@@ -29,7 +33,9 @@ func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
 	r := newJudge(t)
 	for _, ordinal := range []uint32{7, 8} {
 		w := webtest.NewWebhook()
-		w.Ordinal, w.Store, w.DisabledReason = ordinal, 1, "gone"
+		w.Ordinal = ordinal
+		w.Store = 1
+		w.DisabledReason = "gone"
 		r.Registry.Put(w)
 	}
 	if own := r.Find(1, 8); len(own) != 1 || own[0].Webhook.Ordinal != 8 {

@@ -242,6 +242,11 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 	}
 }
 
+// chainAllowsRequest reports whether a delivery has no plugin chain, or one that has neither dropped nor failed it.
+func (dl *delivery) chainAllowsRequest() bool {
+	return dl.chain.ChainResult == nil || dl.chain.Verdict == relay.ChainDeliver
+}
+
 // stoppedByChain reports whether the result of the plugin chain prevents the request. If so, it records why in o.
 func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.Webhook) bool {
 	switch {

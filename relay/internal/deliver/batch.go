@@ -104,7 +104,7 @@ func (w *worker) deliverBatch(dl *delivery) *delivery {
 func (w *worker) offer(a attempt, webhook *sender.Webhook) (fits bool) {
 	switch chain := a.dl.chain.ChainResult; {
 	case webhook == nil:
-	case chain != nil && chain.Verdict != relay.ChainDeliver:
+	case !a.dl.chainAllowsRequest():
 		w.complete(webhook, a)
 	default:
 		if chain == &w.chainResult { // the next chain needs other memory
@@ -130,6 +130,8 @@ func (w *worker) sendBatch(l *lane, b *batch) {
 	})
 	if len(send) > 0 {
 		w.complete(b.webhook, send...)
+	} else {
+		l.endpoint.limits.ReturnPermit(b.opened)
 	}
 	for _, a := range b.attempts {
 		w.report(a.o, a.dl)

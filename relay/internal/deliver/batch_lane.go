@@ -155,7 +155,7 @@ func (l *lane) countMemory(b *batch, bytes int) {
 }
 
 // openBatch starts a batch with the first delivery of the queue, if the webhook has batches.
-func (l *lane) openBatch(first *delivery) {
+func (l *lane) openBatch(first *delivery, now time.Time) {
 	limits := l.batching.limits
 	if first.batch = nil; limits == nil {
 		return
@@ -167,7 +167,7 @@ func (l *lane) openBatch(first *delivery) {
 		maxBytes:  l.maxBytes(),
 		part:      part,
 		size:      render.BatchOverhead(limits),
-		opened:    l.d.engine.opt.Now(),
+		opened:    now,
 		owner:     first.slot.owner,
 	}
 	if first.inHold { // a bad event must not hide that the receiver works

@@ -51,7 +51,10 @@ func (f *failedFilters) passes(webhooks Registry, dl *delivery) (_ bool, err err
 // stoppedByFilter runs the webhook's filter if it has failed on the event before. It reports whether that ends the
 // attempt, and completes the outcome if so.
 func (w *worker) stoppedByFilter(a attempt, webhook *sender.Webhook) bool {
-	e, dl, o := w.engine, a.dl, a.o
+	e := w.engine
+	dl := a.dl
+	o := a.o
+
 	chainHasRun := dl.chain.ChainResult != nil
 	if chainHasRun || !dl.failedFilters.contains(dl.lane.webhook) {
 		return false

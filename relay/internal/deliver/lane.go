@@ -264,7 +264,7 @@ func (l *lane) take() *delivery {
 	}
 	l.endpoint.order.Served(l.rankOf(dl).Class)
 	l.queue.Served(dl.source)
-	l.openBatch(dl)
+	l.openBatch(dl, now)
 	l.startFirst(now)
 	return dl
 }

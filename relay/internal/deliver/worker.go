@@ -34,6 +34,9 @@ func (w *worker) deliver(dl *delivery) *delivery {
 	if ready != nil {
 		w.complete(ready, attempt{dl, o})
 	}
+	if ready == nil || !dl.chainAllowsRequest() {
+		dl.lane.endpoint.limits.ReturnPermit(dl.since)
+	}
 	w.report(o, dl)
 	return dl
 }

@@ -154,3 +154,62 @@ func TestSavingAFilterWarnsOfEachRecentEventThatItFailsOn(t *testing.T) {
 		}
 	})
 }
+
+// At two requests a second, the flood would take 300 s.
+func checkFloodUsesNoRateLimit(t *testing.T, api servertest.API, settings string) {
+	api.Pushed(t, "probe", "probe")
+	rc := servertest.Receive(t, servertest.OK)
+	path := "/api/webhooks/" + api.Subscribe(t, rc.URL, `,"rate_limit":{"per_second":2,"burst":1}`+settings).ID
+
+	ownKey := func(i int) string { return fmt.Sprintf(`,"ordering_key":"%d"`, i) }
+	api.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(600, ownKey))
+	<-time.After(15 * time.Second)
+
+	var stats struct{ Pending int }
+	api.Must(t, 200, "GET", path+"/stats", "").Into(t, &stats)
+	if stats.Pending > 0 {
+		t.Fatalf("%d events wait for the rate limit, although they need no request", stats.Pending)
+	}
+
+	api.Must(t, 200, "PATCH", path, `{"filter":"true","plugins":[]}`)
+	start := time.Now()
+	api.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(11, ownKey))
+	rc.Wait(t, 11)
+	if took := time.Since(start); took < 5*time.Second {
+		t.Errorf("11 requests took only %s", took)
+	}
+}
+
+func TestEventsThatNeedNoRequestUseNoRateLimit(t *testing.T) {
+	for name, settings := range map[string]string{
+		"failing filter":  withFailingFilter,
+		"failing plugin":  withFailingPlugin,
+		"dropping plugin": withDroppingPlugin,
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) { checkFloodUsesNoRateLimit(t, servertest.Start(t).API, settings) })
+		})
+	}
+
+	t.Run("grown cluster", func(t *testing.T) {
+		servertest.Run(t, func(t *testing.T) {
+			checkFloodUsesNoRateLimit(t, servertest.GrowCluster(t, 5).APIs()[0], withFailingFilter)
+		})
+	})
+}
+
+func TestBatchOfOnlyFailedEventsUsesNoRateLimit(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		settings := `,"rate_limit":{"per_second":0.1,"burst":1},"batch":{"max_wait_ms":10}`
+		r := newUnsentRig(t, servertest.Start(t), withFailingFilter+settings)
+		r.PublishOrder(t)
+		<-time.After(time.Second)
+
+		start := time.Now()
+		r.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"absent":2}}`)
+		r.receiver.Wait(t, 1)
+		if took := time.Since(start); took > time.Second {
+			t.Errorf("the good event has waited for %s", took)
+		}
+	})
+}

@@ -377,12 +377,12 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 	// had counts even if the quota is void: an attempt may have ended after a full sync reported it.
 	borrowed, had := limits.borrowed, limits.borrowed.slots
 	if borrowed.generation != shard.generation {
-		borrowed.permits.runs = nil
+		borrowed.permits = permits{}
 	}
 	borrowed.generation, borrowed.slots = shard.generation, g.slots
 	borrowed.needsPermits, borrowed.raisesFailing = g.needsPermits, g.raisesFailing
 	if g.clear || !borrowed.needsPermits {
-		borrowed.permits.runs = nil
+		borrowed.permits = permits{}
 	}
 	if g.permits.left > 0 && g.permits.spacing > 0 {
 		borrowed.permits.add(g.permits, now.Sub(sentAt))

@@ -24,6 +24,7 @@ type Limits struct {
 	rateWasFound bool            // receiver.Pace has lowered rateLimit
 
 	startedAt  time.Time     // of the last attempt on this node
+	lastPermit usedPermit    // of that attempt
 	latest     health.Latest // on this node
 	lastTryNow int64         // the request that Manager.TryNow has last applied
 
@@ -96,14 +97,7 @@ func (l *Limits) Start(now time.Time, sends bool) (ok bool, hold health.Hold) {
 	l.startedAt = now
 	l.demand.Ready = max(0, l.demand.Ready-1)
 	l.asked++
-	switch {
-	case l.lent != nil && l.lent.ownPermits.left() > 0:
-		l.lent.ownPermits.take()
-	case l.borrowed == nil:
-		l.rate.Take(1, now)
-	case l.needsPermits() && l.borrowed.permits.left() > 0: // there may be none if the webhook was deleted
-		l.borrowed.permits.take()
-	}
+	l.lastPermit = l.usePermit(now)
 	return true, l.receiver.Breaker.Hold
 }
 

@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
@@ -182,7 +183,8 @@ func (l *Limits) nextOwnStart(now time.Time) time.Time {
 
 // permits are start times for attempts, taken from the owner's rate limiter. No two nodes get the same one.
 type permits struct {
-	runs []permitRun
+	runs  []permitRun
+	taken permitRun // the permit that was used last
 }
 
 // permitRun is a series of permits with equal spacing. Each is valid for one attempt, from early before its time until
@@ -225,8 +227,15 @@ func (p *permits) next(now time.Time) (from time.Time, ok bool) {
 // take uses the next permit, which must be valid now.
 func (p *permits) take() {
 	r := &p.runs[0]
-	r.first, r.left = r.first.Add(r.spacing), r.left-1
+	p.taken = *r
+	p.taken.left = 1
+
+	r.first = r.first.Add(r.spacing)
+	r.left--
 }
+
+// putBack undoes take. The permit keeps its time, so it may have expired.
+func (p *permits) putBack() { p.runs = slices.Insert(p.runs, 0, p.taken) }
 
 func (p *permits) left() (n int) {
 	for _, r := range p.runs {

@@ -114,6 +114,10 @@ export function Job({job, onStop}) {
       html`<progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Progress"></progress>`
     }
     ${job.results && (job.replayed > 0 || !madeDue) && html`<${Results} job=${job}/>`}
-    ${madeDue > 0 && html`<p data-due>${plural(madeDue, 'waiting event was', 'waiting events were')} brought forward.</p>`}
+    ${madeDue > 0 && html`<p data-due>${describeMadeDue(madeDue)}</p>`}
     <${LeftOut} of=${job.left_out}/></div>`;
+}
+
+function describeMadeDue(n) {
+  return `${plural(n, 'waiting event was', 'waiting events were')} brought forward.`;
 }
