@@ -70,7 +70,7 @@ func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
 	}
 
 	attempt := dl.describe(o, result)
-	attempt.Batch = o.Batch.Shared()
+	attempt.Batch = o.Batch != nil
 	attempt.WaitingSince = time.UnixMilli(dl.acceptedAt)
 	if dl.replayed {
 		attempt.WaitingSince = time.UnixMilli(dl.waitsSince)

@@ -100,6 +100,28 @@ func TestBatchesThatComeTooFastBeforeTheFirstSuccessUseNoAttempt(t *testing.T) {
 	}
 }
 
+func TestEventThatLeavesItsFailedBatchTooFastUsesNoAttempt(t *testing.T) {
+	t.Parallel()
+	withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
+		var alone atomic.Int32
+		n.status = func(ids []string) int {
+			switch {
+			case len(ids) > 1:
+				return 500
+			case alone.Add(1) <= 2:
+				return 429
+			}
+			return 200
+		}
+		ids := n.publish(2, n.webhook)
+		n.after(5 * time.Minute)
+
+		for _, id := range ids {
+			n.wantState(id, relay.Succeeded)
+		}
+	})
+}
+
 func isBadInEachBatch(id string) bool {
 	return strings.HasSuffix(id, "2") || strings.HasSuffix(id, "9")
 }

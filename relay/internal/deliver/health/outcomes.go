@@ -63,7 +63,7 @@ type Attempt struct {
 	TooFast         bool // the result of Pace.TooFast
 
 	// Only Pace.TooFast needs these fields.
-	Batch        bool      // the request had several events
+	Batch        bool      // its webhook sends batches, although this one may have had a single event
 	WaitingSince time.Time // the acceptance of its event, or the time of its resend
 	TimedOutAt   time.Time // start of the delivery's previous attempt that has timed out; zero: none has
 }
