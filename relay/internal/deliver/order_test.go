@@ -187,6 +187,78 @@ func overtakeAfter(t *testing.T, searchTakes time.Duration, switches func(setOrd
 	})
 }
 
+// slowRewrites takes half a second to record the outcome of a delivery that has a row.
+type slowRewrites struct{ partitionstate.Leader }
+
+func (s slowRewrites) RecordOutcome(o *relay.Outcome) {
+	if !o.HadRow {
+		s.Leader.RecordOutcome(o)
+		return
+	}
+	time.AfterFunc(500*time.Millisecond, func() { s.Leader.RecordOutcome(o) })
+}
+
+// An event was read from its row, and a pause sends it back. The webhook becomes ordered before the commit.
+func TestEventReturningToItsRowWhenWebhookBecomesOrderedIsNotOvertaken(t *testing.T) {
+	t.Parallel()
+	overtakeRewrittenRow(t, func(l *life, w *relay.Webhook) {
+		l.receiver(w, "hangs") // the event without a key keeps the only slot
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })
+		synctest.Wait()
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = true })
+	})
+}
+
+// An event was read from its row, and its attempt has failed. The webhook becomes ordered before the commit.
+func TestFailureBeingRecordedWhenWebhookBecomesOrderedIsNotOvertaken(t *testing.T) {
+	t.Parallel()
+	overtakeRewrittenRow(t, func(l *life, w *relay.Webhook) {
+		l.receiver(w, "down")
+		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })
+		time.Sleep(200 * time.Millisecond)
+	})
+}
+
+// overtakeRewrittenRow gives rows to an event without a key and to one with a key, and calls rewrite. Then it makes the
+// webhook ordered and publishes another event of that key, which must wait for the first.
+func overtakeRewrittenRow(t *testing.T, rewrite func(*life, *relay.Webhook)) {
+	synctest.Test(t, func(t *testing.T) {
+		l, w := keyedLife(t, func(w *relay.Webhook) {
+			w.Ordered = false
+			w.Paused = true
+			w.MaxInFlight = 1
+		})
+		defer l.Close(t)
+		l.wrapPartition = func(p partitionstate.Leader) partitionstate.Leader { return slowRewrites{p} }
+		l.stop()
+		l.keyed(w, 0, 1, "", "k")
+		l.awaitState("evt_2", relay.Backlog)
+
+		rewrite(l, w)
+		synctest.Wait()
+
+		l.receiver(w, "down")
+		l.change(w.Ordinal, func(w *relay.Webhook) {
+			w.Ordered = true
+			w.Paused = false
+			w.MaxInFlight = 8
+		})
+		synctest.Wait()
+		l.keyed(w, 1, 1, "k")
+
+		time.Sleep(10 * time.Second)
+		first, second := l.states("evt_2")[0], l.states("evt_3")[0]
+		if first.State != relay.Retrying || second.State == relay.Retrying {
+			t.Errorf("only the first event of the key may have an attempt: %+v, %+v", first, second)
+		}
+
+		l.receiver(w, "well")
+		time.Sleep(time.Minute)
+		l.awaitState("evt_2", relay.Succeeded)
+		l.awaitState("evt_3", relay.Succeeded)
+	})
+}
+
 // A leader dies after it has written a row for the second event of a key. The next leader does not find the first event
 // in its first read, and must still send it first.
 func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {

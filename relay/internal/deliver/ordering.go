@@ -88,19 +88,28 @@ func (l *lane) setOrdered(ordered bool) {
 	}
 }
 
-// awaitRowsBeingWritten lets keys wait for the new deliveries that have left the lane's memory, but whose outcome is
-// not committed yet. A search for rows may miss them.
+// awaitRowsBeingWritten lets keys wait for the deliveries that have left the lane's queue, but whose outcome is not
+// committed yet. A read of a key's rows would miss the new ones among them, and skip the parked ones.
 func (o *orderQueues) awaitRowsBeingWritten() {
 	inFlight := map[uint64]bool{}
 	for _, dl := range o.lane.inFlight {
 		inFlight[dl.sequence] = true
 	}
 
-	for _, open := range o.lane.position.open {
-		_, known := o.groupOf[open.sequence]
-		if open.event != nil && open.event.orderingGroup != 0 && !known && !inFlight[open.sequence] {
-			o.markSpilling(open.sequence, open.event.orderingGroup)
+	await := func(sequence, group uint64) {
+		_, known := o.groupOf[sequence]
+		if group != 0 && !known && !inFlight[sequence] {
+			o.markSpilling(sequence, group)
 		}
+	}
+
+	for _, open := range o.lane.position.open {
+		if open.event != nil {
+			await(open.sequence, open.event.orderingGroup)
+		}
+	}
+	for _, dl := range o.lane.parked {
+		await(dl.sequence, dl.orderingGroup)
 	}
 }
 
