@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -86,7 +87,7 @@ func (f *flusher) run() {
 			continue
 		case <-tick.C:
 			f.node.ballast.Ensure()
-			if f.bytes.Load() == 0 {
+			if f.bytes.Load() == 0 && !f.hasKeptEntries() {
 				continue
 			}
 		case <-f.kick:
@@ -98,17 +99,29 @@ func (f *flusher) run() {
 		}
 		written := f.bytes.Swap(0)
 		f.state.Store(0)
+		hadKeptEntries := f.hasKeptEntries()
 		f.followDataDuring(f.snapshotAll)
 
 		// Nearly all entries in the log's memtable are deleted now, so a flush writes little. After few writes no flush
-		// is needed, because the memtable has room for FlushBytes more.
-		if written >= f.node.opt.FlushBytes/8 {
+		// is needed, because the memtable has room for FlushBytes more. Kept entries are in tables, which leave the
+		// disk only after their deletion is flushed.
+		if written >= f.node.opt.FlushBytes/8 || hadKeptEntries {
 			if _, err := f.node.log.AsyncFlush(); err != nil {
 				f.node.opt.Fatal(fmt.Errorf("flush log: %w", err))
 			}
 		}
 		f.rounds.Add(1)
 	}
+}
+
+func (f *flusher) groups() []*Group {
+	f.node.mu.Lock()
+	defer f.node.mu.Unlock()
+	return slices.Clone(f.node.groups)
+}
+
+func (f *flusher) hasKeptEntries() bool {
+	return slices.ContainsFunc(f.groups(), (*Group).hasKeptEntries)
 }
 
 // followInterval is how often the cache is resized during a flush.
@@ -136,19 +149,21 @@ func (f *flusher) followDataDuring(flush func()) {
 
 // snapshotAll takes a snapshot of every group at the same time, so that they share a flush.
 func (f *flusher) snapshotAll() {
-	f.node.mu.Lock()
-	groups := append([]*Group(nil), f.node.groups...)
-	f.node.mu.Unlock()
+	groups := f.groups()
+	f.node.askLogEnds(groups)
+
+	how := truncateUnneeded
+	if used, limit := f.node.logSpace(); used > limit {
+		how = truncateForSpace
+	}
+
 	var wg sync.WaitGroup
 	for _, g := range groups {
 		wg.Go(func() {
 			if err := f.node.bulk.Seal(f.node.state, g.id); err != nil {
 				f.node.opt.Logger.Warn("failed to measure the newest tables", "group", g.id, "error", err)
 			}
-			if g.mustKeepLog() || g.applied.Load() <= g.snapshots.applied() {
-				return
-			}
-			if err := g.snapshot(truncateUnneeded); err != nil {
+			if err := g.truncate(how); err != nil {
 				f.node.opt.Logger.Warn("snapshot failed", "group", g.id, "error", err)
 			}
 		})

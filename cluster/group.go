@@ -47,20 +47,16 @@ type Group struct {
 	removedEnd  logEnd      // where the log ended when the replica was last removed, or its generation began
 	rejoining   atomic.Bool // the log ends before removedEnd: see allowElection
 	waiters     applyWaiters
-	catchingUp  catchingUp
+	kept        keptLog
 	incoming    atomic.Pointer[snapshotProgress] // nil unless another node is sending a snapshot
 	pushedIndex atomic.Uint64                    // replicas were notified of commits up to here
 	ctx         context.Context
 	cancel      context.CancelFunc
 
-	// snapshotting is held while a snapshot is taken, because raft's TrailingLogs and keepAfter are set just before it.
+	// snapshotting is held while a snapshot is taken, because raft's TrailingLogs and kept.truncation are set just before it.
 	// It is a channel because the holder waits for the disk: tests run in virtual time, which stops while a goroutine
 	// waits for a sync.Mutex.
 	snapshotting chan struct{}
-	// earlierSnapshots has the indexes of the last snapshots, oldest first. It is guarded by snapshotting.
-	earlierSnapshots [keptSnapshots]uint64
-	// keepAfter limits the log that is kept for other replicas. It is written by snapshot and read by raft's goroutine.
-	keepAfter atomic.Uint64
 
 	gate proposalGate
 
@@ -92,6 +88,7 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 		return nil, fmt.Errorf("group %d runs already", id)
 	}
 	g := &Group{id: id, node: n, machine: m, notify: make(chan bool, 16), stop: make(chan struct{}), snapshotting: make(chan struct{}, 1), gate: proposalGate{empty: make(chan struct{})}}
+	g.kept.reported = map[string]uint64{}
 	g.ctx, g.cancel = context.WithCancel(n.ctx)
 	if err := n.continueAfterState(id, voters); err != nil {
 		return nil, fmt.Errorf("open group %d: %w", id, err)
@@ -268,7 +265,7 @@ func (g *Group) raftConfig() *raft.Config {
 	c.NoLegacyTelemetry = true
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already: DESIGN.md
 	c.BatchApplyCh = true
-	c.MaxAppendEntries = 64
+	c.MaxAppendEntries = maxAppendEntries
 	c.SnapshotThreshold = 1 << 62 // the flusher takes the snapshots
 	c.SnapshotInterval = 24 * time.Hour
 	c.TrailingLogs = 0

@@ -37,6 +37,7 @@ type logStore struct {
 	mu          sync.Mutex
 	first, last uint64 // both are 0 if the log is empty
 	tail        tail
+	sentBase    logEnd // see keepTermOf
 	closed      bool
 	reads       sync.WaitGroup // calls of GetLog in progress
 }
@@ -118,6 +119,7 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 	s.reads.Add(1)
 	defer s.reads.Done()
 	cached := s.tail.get(index)
+	sentBase := s.sentBase
 	s.mu.Unlock()
 	if cached != nil {
 		*l = *cached
@@ -130,7 +132,11 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 	if !ok {
 		// Raft reads the entry before those that a leader sends. If the follower's log equals the leader's only up to
 		// its snapshot, that entry has been deleted. Without its term the leader would keep searching at lower indexes.
-		if at, term := s.base(); index == at && index > 0 {
+		at, term := s.base()
+		if index == sentBase.index {
+			at, term = sentBase.index, sentBase.term
+		}
+		if index == at && index > 0 {
 			*l = raft.Log{Index: at, Term: term, Type: raft.LogNoop}
 			return nil
 		}
@@ -143,6 +149,16 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 
 	l.Extensions = nil // a stored block must not be sent: see encodeForDisk
 	return nil
+}
+
+// keepTermOf remembers the last entry of a snapshot that is being sent, if the log no longer has it. The receiver
+// continues from that entry, although there may be newer snapshots by then.
+func (s *logStore) keepTermOf(base logEnd) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.first == 0 || base.index < s.first {
+		s.sentBase = base
+	}
 }
 
 func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
@@ -245,13 +261,6 @@ func (s *logStore) dropTail() {
 
 // IsMonotonic tells raft that the log has no gaps.
 func (s *logStore) IsMonotonic() bool { return true }
-
-// recentCount returns how many entries the in-memory tail holds.
-func (s *logStore) recentCount() uint64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return uint64(len(s.tail.logs))
-}
 
 func (s *logStore) Set(key, value []byte) error {
 	b := s.db.NewBatch()

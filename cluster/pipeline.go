@@ -24,6 +24,8 @@ type pipeline struct {
 	// What the last request contained. Only raft's sending goroutine uses these fields.
 	sentIndex, sentCommit uint64
 	sentAt                time.Time
+	sentBacklog           bool
+	sentReady             chan struct{} // closed when it is answered
 }
 
 const (
@@ -57,14 +59,43 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 		last == p.sentIndex && args.LeaderCommitIndex == p.sentCommit && now.Sub(p.sentAt) < repeatInterval {
 		return nil, nil
 	}
+
+	// Raft sends one request of a pipeline for each new entry, or every CommitTimeout. In a quiet group, a long backlog
+	// would take hours that way. Without a pipeline, raft sends request after request.
+	backlog := isBacklog(args)
+	if backlog && last < args.LeaderCommitIndex && p.sentBacklog && p.unanswered.Load() == 0 {
+		return nil, errPipelineClosed
+	}
+	if backlog != p.sentBacklog { // the request takes another connection, and must not overtake earlier ones
+		if err := p.waitAnswered(); err != nil {
+			return nil, err
+		}
+	}
+
 	p.sentIndex, p.sentCommit, p.sentAt = last, args.LeaderCommitIndex, now
+	p.sentBacklog = backlog
 	p.unanswered.Add(1)
 	f := p.t.send(p.ctx, p.to, args, resp)
+	p.sentReady = f.ready
 	select {
 	case p.inFlight <- f:
 		return f, nil
 	case <-p.ctx.Done():
 		return nil, errPipelineClosed
+	}
+}
+
+// waitAnswered waits for the answer to the last request.
+func (p *pipeline) waitAnswered() error {
+	if p.sentReady == nil {
+		return nil
+	}
+
+	select {
+	case <-p.sentReady:
+		return nil
+	case <-p.ctx.Done():
+		return errPipelineClosed
 	}
 }
 

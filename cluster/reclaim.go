@@ -20,6 +20,13 @@ type Usage struct {
 	Pinned bool
 }
 
+// maxCountedLog is more than the log takes unless it is kept for another node.
+const maxCountedLog = 64 << 20
+
+// Counted returns the bytes that count towards a limit of the data. A log that is kept for another node is no reason to
+// delete or move data.
+func (u Usage) Counted() int64 { return u.State + min(u.Log, maxCountedLog) }
+
 // Usage measures the databases.
 func (n *Node) Usage() Usage {
 	state := n.state.Metrics()

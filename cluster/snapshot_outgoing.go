@@ -24,8 +24,7 @@ type outgoingSnapshot struct {
 	close       func()
 }
 
-// Read fails after the leader's term. The next leader keeps no log for this snapshot, and the receiver can't vote or
-// follow that leader while it reads.
+// Read fails after the leader's term, because the receiver can't vote or follow the next leader while it reads.
 func (o *outgoingSnapshot) Read(p []byte) (int, error) {
 	if o.deposed() {
 		return 0, errSnapshotOutdated
@@ -33,8 +32,8 @@ func (o *outgoingSnapshot) Read(p []byte) (int, error) {
 	return o.data.Read(p)
 }
 
-// openSnapshot opens the stream for a request of raft, and keeps the log for its receiver. For an older receiver, it
-// reads the whole state to find the exact size. The caller must close the result.
+// openSnapshot opens the stream for a request of raft. For an older receiver, it reads the whole state to find the
+// exact size. The caller must close the result.
 func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
 	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
 	// and the network with requests.
@@ -52,11 +51,8 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 		return nil, errSnapshotOutdated
 	}
 
-	end := g.catchingUp.begin(string(server), request.LastLogIndex)
-	release := func() {
-		end()
-		<-g.node.sendSlots
-	}
+	release := func() { <-g.node.sendSlots }
+	g.logs.keepTermOf(logEnd{request.LastLogTerm, request.LastLogIndex})
 
 	framed := g.node.decompresses(nodeOf(server))
 	sizeOf := g.measureStream

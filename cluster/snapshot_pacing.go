@@ -3,19 +3,14 @@ package cluster
 import (
 	"context"
 	"io"
-	"sync"
 	"time"
 )
 
 // Sending a snapshot competes with publishers for disk and network, so its rate is limited. That makes it take longer.
 // Entries committed meanwhile must still be in the log when it has arrived, otherwise another snapshot would have to
-// follow, and so on. So the log is not truncated meanwhile.
+// follow, and so on. So the log is kept meanwhile, as for any member that lacks entries.
 
 const (
-	// maxKeptLogBytes limits the log that is kept for replicas that are catching up.
-	maxKeptLogBytes = 2 << 30
-	// keptLogTimeout is how long the log is kept for a replica that does not answer.
-	keptLogTimeout = time.Minute
 	// minPause is the shortest pause; shorter ones are added up.
 	minPause = 2 * time.Millisecond
 	// maxCatchUp limits how much lost time a reader may make up for.
@@ -26,64 +21,11 @@ const (
 	commitStallTime = 3 * time.Second
 )
 
-// catchingUp holds the replicas that were sent a snapshot and have not caught up yet.
-type catchingUp struct {
-	mu    sync.Mutex
-	sends map[string]send
-}
-
-type send struct {
-	index uint64    // the snapshot's
-	ended time.Time // zero while the snapshot is being sent
-}
-
-// begin keeps the log after a snapshot for a server. The caller calls end when the snapshot was sent.
-func (s *catchingUp) begin(server string, index uint64) (end func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.sends == nil {
-		s.sends = map[string]send{}
-	}
-	s.sends[server] = send{index: index}
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.sends[server] = send{index, time.Now()}
-	}
-}
-
-// needsLog reports whether any replica needs the log. It forgets replicas that only need the newest entries, which are
-// in memory, and those that have not answered for too long.
-func (s *catchingUp) needsLog(members []Member, last, newest uint64, now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for server, sent := range s.sends {
-		if sent.ended.IsZero() {
-			continue
-		}
-		at, heard := sent.index, sent.ended
-		for _, m := range members {
-			if m.Server == server {
-				at, heard = max(at, m.Match), later(heard, m.LastContact)
-			}
-		}
-		if now.Sub(heard) > keptLogTimeout || at+newest >= last {
-			delete(s.sends, server)
-		}
-	}
-	return len(s.sends) > 0
-}
-
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
 	return b
-}
-
-// mustKeepLog reports whether the log must not be truncated now.
-func (g *Group) mustKeepLog() bool {
-	return int64(g.node.log.Metrics().DiskSpaceUsage()) < maxKeptLogBytes && g.catchingUp.needsLog(g.Members(), g.raft.LastIndex(), g.logs.recentCount(), time.Now())
 }
 
 func (g *Group) rateLimit(faster int64) *rateLimit {
@@ -99,7 +41,9 @@ func (g *Group) logNearlyFull() func() bool {
 		if now := g.raft.CommitIndex(); now != committed || now == g.raft.LastIndex() {
 			committed, since = now, time.Now()
 		}
-		return time.Since(since) > commitStallTime || int64(g.node.log.Metrics().DiskSpaceUsage()) > maxKeptLogBytes/2
+
+		used, limit := g.node.logSpace()
+		return time.Since(since) > commitStallTime || used > limit/2
 	}
 }
 

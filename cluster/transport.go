@@ -227,9 +227,22 @@ func (t *transport) recordAppend(to raft.ServerID, args *raft.AppendEntriesReque
 	}
 }
 
-// maxAppendFrame limits the size of the entries in one frame. Raft limits only their number, and a large frame delays
-// everything behind it.
-const maxAppendFrame = 512 << 10
+const (
+	maxAppendEntries = 64 // of one request
+	// maxAppendFrame limits the size of the entries in one frame. Raft limits only their number, and a large frame
+	// delays everything behind it.
+	maxAppendFrame = 512 << 10
+)
+
+// isBacklog reports whether a request is for a replica that is catching up: its entries were committed without that
+// replica, and they are large or many more follow.
+func isBacklog(a *raft.AppendEntriesRequest) bool {
+	last := a.PrevLogEntry + uint64(len(a.Entries))
+	if len(a.Entries) == 0 || last > a.LeaderCommitIndex {
+		return false
+	}
+	return a.LeaderCommitIndex-last >= maxAppendEntries || entryBytes(a.Entries) >= maxAppendFrame
+}
 
 // send sends an append request, in several parts if it is large. The parts are handled in order. The result is the
 // answer to the last part, or to the first one that failed.
@@ -242,12 +255,13 @@ func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.Appen
 	}
 
 	encode := t.hooks.entryEncoder(to)
+	backlog := isBacklog(args)
 	parts := splitAppend(args)
 	f.partsLeft.Store(int32(len(parts)))
 	for i := range parts {
 		part := &parts[i]
 		frame := encodeAppend(t.group, part, encode)
-		t.mesh.Send(ctx, nodeOf(to), string(to), kindRaft, frame, false, t.appendTimeout(), func(answer []byte, err error) {
+		done := func(answer []byte, err error) {
 			var r raft.AppendEntriesResponse
 			if err == nil {
 				err = decodeAnswer(answer, &r)
@@ -258,7 +272,13 @@ func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.Appen
 				t.hooks.onRefusal(to, err)
 			}
 			f.finishPart(&r, err)
-		})
+		}
+
+		if backlog {
+			t.mesh.SendBacklog(ctx, nodeOf(to), string(to), kindRaft, frame, done)
+		} else {
+			t.mesh.Send(ctx, nodeOf(to), string(to), kindRaft, frame, false, t.appendTimeout(), done)
+		}
 	}
 	return f
 }

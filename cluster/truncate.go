@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,29 +14,52 @@ type truncation int
 const (
 	// truncateUnneeded keeps the entries that another replica lacks, so that it can catch up without a snapshot.
 	truncateUnneeded truncation = iota
-	// truncateAll deletes all entries that the snapshot covers.
+	// truncateForSpace deletes those entries too. The newest ones stay in memory.
+	truncateForSpace
+	// truncateAll deletes all entries that the snapshot covers, also from memory.
 	truncateAll
 )
 
-const (
-	// keptSnapshots is for how many snapshots an entry is kept that another replica lacks.
-	keptSnapshots = 6
-	// catchUpTime is how long a node is assumed to lack entries after it has connected again.
-	catchUpTime = 10 * time.Second
-)
+// beginTruncation waits for other truncations, and tells lastUnneeded the kind of this one.
+func (g *Group) beginTruncation(how truncation) (end func()) {
+	g.snapshotting <- struct{}{}
+
+	g.kept.mu.Lock()
+	defer g.kept.mu.Unlock()
+	g.kept.truncation = how
+	if how != truncateUnneeded {
+		g.kept.cutAt = time.Now()
+	}
+	return func() { <-g.snapshotting }
+}
+
+// truncate deletes entries whose effects are on disk. It takes a snapshot first if entries were applied since the last.
+func (g *Group) truncate(how truncation) error {
+	if g.applied.Load() > g.snapshots.applied() {
+		return g.snapshot(how)
+	}
+	if !g.hasKeptEntries() || !g.gate.enter() {
+		return nil
+	}
+	defer g.gate.leave()
+	defer g.beginTruncation(how)()
+
+	first, last := g.logs.bounds()
+	covered, _ := g.snapshots.installedBase()
+	if first == 0 || covered > last { // a received snapshot replaces the log
+		return nil
+	}
+	return g.logs.DeleteRange(first, min(covered, last-1))
+}
 
 // snapshot flushes the group's state and truncates its log.
 func (g *Group) snapshot(how truncation) error {
-	g.snapshotting <- struct{}{}
-	defer func() { <-g.snapshotting }()
+	defer g.beginTruncation(how)()
+
 	c := g.raft.ReloadableConfig()
-	c.TrailingLogs = 0
-	g.keepAfter.Store(math.MaxUint64)
-	if how == truncateUnneeded {
-		c.TrailingLogs = 1 // an empty log would lose its tail in memory
-		g.keepAfter.Store(g.earlierSnapshots[0])
-		copy(g.earlierSnapshots[:], g.earlierSnapshots[1:])
-		g.earlierSnapshots[keptSnapshots-1] = g.applied.Load()
+	c.TrailingLogs = 1 // an empty log would lose its tail in memory
+	if how == truncateAll {
+		c.TrailingLogs = 0
 	}
 	if err := g.raft.ReloadConfig(c); err != nil {
 		return fmt.Errorf("set trailing logs: %w", err)
@@ -64,19 +86,4 @@ func (g *Group) truncateAfterStart() error {
 		return errors.New("the replica has just started; try again")
 	}
 	return g.logs.DeleteRange(first, covered)
-}
-
-// lastUnneeded returns the index up to which no entry is kept for other replicas. Only the leader knows what they lack.
-// A follower may become the leader, so it keeps entries while it cannot reach a member.
-func (g *Group) lastUnneeded() uint64 {
-	last := uint64(math.MaxUint64)
-	leads, peers := g.IsLeader(), g.node.Peers()
-	for _, m := range g.Members() {
-		if leads {
-			last = min(last, max(m.Match, 1)-1) // raft reads the entry before the first one that it sends
-		} else if p, ok := peers[m.Node]; ok && (!p.Connected || time.Since(p.Since) < catchUpTime) {
-			last = 0
-		}
-	}
-	return max(last, g.keepAfter.Load())
 }

@@ -14,6 +14,24 @@ type Disk struct {
 	mu      sync.Mutex
 	stalled chan struct{} // nil while syncs work
 	delay   time.Duration
+	usage   *vfs.DiskUsage // nil: unknown
+}
+
+// SetSpace makes the disk report a size and its free part, whatever is written.
+func (d *Disk) SetSpace(free, total uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.usage = &vfs.DiskUsage{AvailBytes: free, TotalBytes: total, UsedBytes: total - free}
+}
+
+// GetDiskUsage implements vfs.FS.
+func (d *Disk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.usage == nil {
+		return d.FS.GetDiskUsage(path)
+	}
+	return *d.usage, nil
 }
 
 // Slow makes every sync take a time. In virtual time, the node must write too little to start a new write-ahead log.

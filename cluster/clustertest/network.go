@@ -107,7 +107,13 @@ func (n *Network) schedule(p *pipe, size int) (at time.Time, ok, inOrder bool) {
 			delay, inOrder = delay*4, false
 		}
 	}
-	return time.Now().Add(delay + min(p.from.delay, p.to.delay)), true, inOrder
+
+	sent := time.Now()
+	if p.to.rate > 0 {
+		sent = sent.Add(max(time.Until(p.busyUntil), 0) + time.Duration(size)*time.Second/time.Duration(p.to.rate))
+		p.busyUntil = sent
+	}
+	return sent.Add(delay + min(p.from.delay, p.to.delay)), true, inOrder
 }
 
 // Host is the network of one process of a node: its listener and connections.
@@ -118,6 +124,7 @@ type Host struct {
 
 	// Network.mu guards these.
 	delay   time.Duration
+	rate    int // see SetRate
 	frozen  bool
 	written map[int64]int // bytes, by the id of the receiver
 
@@ -143,6 +150,20 @@ func (h *Host) SetDelay(delay time.Duration) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.delay = delay
+}
+
+// SetRate limits the bytes per second that each connection brings to this host. 0 ends the limit.
+func (h *Host) SetRate(perSecond int) {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.rate = perSecond
+}
+
+// Thaw ends Freeze.
+func (h *Host) Thaw() {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.frozen = false
 }
 
 // Freeze makes the host look like a stopped process: it accepts connections, but nothing passes through them.
@@ -299,10 +320,14 @@ type conn struct {
 
 func (c *conn) Read(p []byte) (int, error) { return c.in.read(p) }
 
-// The first write of a stream contains a handshake that identifies it as one.
+// The first write of a connection contains a handshake that says whether it is a stream, or carries backlogs.
 func (c *conn) Write(p []byte) (int, error) {
 	if bytes.Contains(p[:min(len(p), 400)], []byte(`"stream":true`)) {
 		c.out.stream, c.in.stream = true, true
+	}
+	if bytes.Contains(p[:min(len(p), 400)], []byte(`"backlog":true`)) {
+		c.out.stream, c.in.stream = true, true
+		c.out.breaks, c.in.breaks = true, true
 	}
 	return c.out.write(p)
 }
@@ -347,9 +372,11 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 
 // pipe is one direction of a connection.
 type pipe struct {
-	net      *Network
-	from, to *Host
-	stream   bool
+	net       *Network
+	from, to  *Host
+	stream    bool
+	breaks    bool      // at a lost write, because its long timeouts rely on TCP, which leaves no gaps
+	busyUntil time.Time // see Host.SetRate; Network.mu guards it
 
 	mu              sync.Mutex
 	changed         chan struct{} // closed and replaced at every change
@@ -435,6 +462,10 @@ func (p *pipe) write(b []byte) (int, error) {
 		return 0, io.ErrClosedPipe
 	case passed(p.writeBy):
 		return 0, os.ErrDeadlineExceeded
+	case !ok && p.breaks:
+		p.closed = true
+		p.change()
+		return 0, io.ErrClosedPipe
 	case !ok:
 		return len(b), nil
 	}

@@ -21,7 +21,6 @@ func withTruncations(t *testing.T, test func(c *Cluster, leader string, follower
 		}
 		c.Bootstrap(1, Names(3)...)
 		c.Propose(0, 0)
-		time.Sleep(time.Minute) // nodes that have just connected count as being behind
 		leader, _ := c.Leader(0)
 		test(c, leader, slices.DeleteFunc(Names(3), func(name string) bool { return name == leader }))
 	})
@@ -65,7 +64,7 @@ func TestLogsAreShortIfNoReplicaIsBehind(t *testing.T) {
 func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
-		c.writeMegabytes(11)
+		c.writeMegabytes(20)
 		c.Restart(followers[0])
 		if sent := c.snapshotsToConverge(); sent != 0 {
 			c.T.Errorf("%d snapshots", sent)
@@ -76,7 +75,7 @@ func TestLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 	withTruncations(t, func(c *Cluster, leader string, followers []string) {
 		c.Crash(followers[0], 100)
-		c.writeMegabytes(11)
+		c.writeMegabytes(20)
 		c.Crash(leader, 100)
 		c.Restart(followers[0])
 		c.Propose(0, 1000)
@@ -87,13 +86,97 @@ func TestNextLeaderKeepsEntriesForAStoppedFollower(t *testing.T) {
 	})
 }
 
-func TestLeaderKeepsOnlyALimitedLog(t *testing.T) {
+// wantShortLogs waits for some flushes, and checks that the running nodes keep no entries then.
+func (c *Cluster) wantShortLogs() {
+	c.T.Helper()
+	time.Sleep(3 * time.Minute)
+	for _, p := range c.Processes() {
+		if size := p.Metrics().LogBytes; size > 6<<20 {
+			c.T.Errorf("the log of %s has %d MB", p.Name, size>>20)
+		}
+	}
+}
+
+func TestFollowerKeepsEntriesUntilAnotherHasCaughtUpOverASlowLink(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(20)
+		c.Restart(followers[0])
+		c.Process(followers[0]).Host.SetRate(700 << 10)
+
+		c.writeMegabytes(30)
+		if err := c.Process(leader).Group(0).TransferLeadership(c.T.Context(), followers[1]); err != nil {
+			c.T.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		if sent := c.snapshotsToConverge(); sent != 0 {
+			c.T.Errorf("%d snapshots", sent)
+		}
+		c.wantShortLogs()
+	})
+}
+
+func TestFollowerCatchesUpQuicklyWithAQuietGroup(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		c.Crash(followers[0], 100)
+		for n := range uint64(5000) {
+			c.Propose(0, 1+n)
+		}
+		time.Sleep(time.Minute)
+		c.Restart(followers[0])
+
+		time.Sleep(5 * time.Second)
+		want := c.Process(leader).Group(0).AppliedIndex()
+		if got := c.Process(followers[0]).Group(0).AppliedIndex(); got != want {
+			c.T.Errorf("the follower is at %d of %d", got, want)
+		}
+	})
+}
+
+func TestKeptLogLeavesTheDiskItsReserve(t *testing.T) {
 	withTruncations(t, func(c *Cluster, _ string, followers []string) {
 		c.Crash(followers[0], 100)
-		c.writeMegabytes(17)
+		for _, p := range c.Processes() {
+			p.Disk.SetSpace(cluster.DiskReserve(1<<30)+24<<20, 1<<30)
+		}
+		c.writeMegabytes(24)
+		c.wantShortLogs()
+
 		c.Restart(followers[0])
-		if c.snapshotsToConverge() == 0 {
-			c.T.Error("the leader still had the whole log")
+		if sent := c.snapshotsToConverge(); sent != 1 {
+			c.T.Errorf("%d snapshots", sent)
+		}
+	})
+}
+
+func TestErasureEndsTheKeptLog(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(10)
+		c.truncateAll(leader)
+		c.truncateAll(followers[1])
+
+		c.writeMegabytes(10) // of no use to the follower now
+		c.wantShortLogs()
+	})
+}
+
+// The log that follows a snapshot is kept while it is sent, although the leader takes newer ones.
+func TestOneSnapshotIsEnoughUnderLoad(t *testing.T) {
+	withTruncations(t, func(c *Cluster, leader string, followers []string) {
+		c.Crash(followers[0], 100)
+		c.writeMegabytes(1)
+		c.truncateAll(leader)
+
+		c.Restart(followers[0])
+		c.Process(followers[0]).Host.SetRate(100)
+		time.Sleep(time.Second)
+		c.writeMegabytes(5)
+		c.Process(followers[0]).Host.SetRate(0)
+
+		if sent := c.snapshotsToConverge(); sent != 1 {
+			c.T.Errorf("%d snapshots", sent)
 		}
 	})
 }

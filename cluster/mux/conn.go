@@ -14,14 +14,16 @@ import (
 // conn carries the requests of the node that dialled it, and their answers. Each Write contains one or more whole
 // frames, so that the tests' network, which loses or reorders writes, loses and reorders whole frames.
 type conn struct {
-	nc     net.Conn
-	r      *bufio.Reader
-	peer   Peer
-	idle   time.Duration
-	dialer bool
-	urgent chan []byte // heartbeats, votes, answers: small, and sent first
-	bulk   chan []byte // log entries, calls
-	rtt    atomic.Int64
+	nc      net.Conn
+	r       *bufio.Reader
+	peer    Peer
+	idle    time.Duration
+	silence time.Duration // a frame that takes longer ends the connection
+	window  chan struct{} // see SendBacklog
+	dialer  bool
+	urgent  chan []byte // heartbeats, votes, answers: small, and sent first
+	bulk    chan []byte // log entries, calls
+	rtt     atomic.Int64
 
 	once sync.Once
 	dead chan struct{}
@@ -44,8 +46,13 @@ const (
 	writeBytes  = 64 << 10 // queued frames are combined up to this size
 )
 
-func newConn(nc net.Conn, r *bufio.Reader, peer Peer, dials bool, idle time.Duration) *conn {
-	return &conn{nc: nc, r: r, peer: peer, dialer: dials, idle: idle, dead: make(chan struct{}), pending: map[uint64]*request{},
+func newConn(nc net.Conn, r *bufio.Reader, peer Peer, dials bool, idle time.Duration, isBacklog bool) *conn {
+	silence := 3 * idle
+	if isBacklog {
+		silence = backlogSilence * idle
+	}
+
+	return &conn{nc: nc, r: r, peer: peer, dialer: dials, idle: idle, silence: silence, dead: make(chan struct{}), pending: map[uint64]*request{},
 		urgent: make(chan []byte, urgentQueue), bulk: make(chan []byte, bulkQueue)}
 }
 
@@ -68,12 +75,21 @@ func (c *conn) close(err error) {
 	}
 }
 
+func (c *conn) isDead() bool {
+	select {
+	case <-c.dead:
+		return true
+	default:
+		return false
+	}
+}
+
 // run reads until the connection ends. It calls request for each request, in order; request must not block.
 func (c *conn) run(request func(c *conn, kind byte, id uint64, body []byte)) {
 	var wg sync.WaitGroup
 	wg.Go(c.write)
 	for {
-		by := time.Now().Add(3 * c.idle)
+		by := time.Now().Add(c.silence)
 		if err := c.nc.SetReadDeadline(by); err != nil {
 			c.close(err)
 			break
@@ -123,7 +139,7 @@ func (c *conn) write() {
 			}
 		}
 		buf = c.addQueued(append(buf[:0], frame...))
-		if err := c.nc.SetWriteDeadline(time.Now().Add(3 * c.idle)); err != nil {
+		if err := c.nc.SetWriteDeadline(time.Now().Add(c.silence)); err != nil {
 			c.close(err)
 			return
 		}
@@ -167,7 +183,7 @@ func (c *conn) ping() {
 		if err == nil {
 			c.rtt.Store(int64(time.Since(sent)))
 		}
-	}}, 3*c.idle)
+	}}, c.silence)
 	if ok {
 		c.sendUrgent(make([]byte, Headroom), kindPing, id)
 	}

@@ -18,7 +18,7 @@ func (noDeadlineConn) SetReadDeadline(time.Time) error { return nil }
 func TestFramesFromBeforeASuspensionAreDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		here, there := net.Pipe()
-		c := newConn(noDeadlineConn{here}, bufio.NewReader(here), Peer{}, false, time.Second)
+		c := newConn(noDeadlineConn{here}, bufio.NewReader(here), Peer{}, false, time.Second, false)
 		taken := make(chan struct{}, 2)
 		go c.run(func(*conn, byte, uint64, []byte) { taken <- struct{}{} })
 		defer c.close(errClosed)

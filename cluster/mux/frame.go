@@ -111,6 +111,7 @@ type handshake struct {
 	To        string          `json:"to,omitempty"` // the node that the dialling end expects
 	Versions  []int           `json:"versions"`
 	Stream    bool            `json:"stream,omitempty"`    // the connection is for one stream, without frames
+	Backlog   bool            `json:"backlog,omitempty"`   // see backlog.go; older releases ignore it
 	Refused   string          `json:"refused,omitempty"`   // why the connection is refused
 	Testimony json.RawMessage `json:"testimony,omitempty"` // see Witness
 }

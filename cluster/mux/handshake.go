@@ -13,14 +13,23 @@ import (
 	"time"
 )
 
+// purpose says what a connection carries.
+type purpose int
+
+const (
+	forRequests purpose = iota
+	forStream
+	forBacklog
+)
+
 // dial connects to an address and exchanges handshakes. If node is not empty, that node must answer.
-func (m *Mesh) dial(ctx context.Context, self Peer, address, node string, stream bool) (*conn, error) {
+func (m *Mesh) dial(ctx context.Context, self Peer, address, node string, use purpose) (*conn, error) {
 	nc, err := m.opt.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { _ = nc.SetDeadline(time.Unix(1, 0)) })
-	c, err := m.clientHandshake(ctx, nc, self, address, node, stream)
+	c, err := m.clientHandshake(ctx, nc, self, address, node, use)
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
@@ -34,7 +43,7 @@ func (m *Mesh) dial(ctx context.Context, self Peer, address, node string, stream
 	return c, nil
 }
 
-func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, address, node string, stream bool) (*conn, error) {
+func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, address, node string, use purpose) (*conn, error) {
 	if err := nc.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err
 	}
@@ -42,7 +51,10 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, addr
 	if err != nil {
 		return nil, err
 	}
-	hello := handshake{Peer: self, To: node, Versions: versions, Stream: stream, Testimony: m.testify(Peer{Node: node})}
+	hello := handshake{
+		Peer: self, To: node, Versions: versions, Stream: use == forStream, Backlog: use == forBacklog,
+		Testimony: m.testify(Peer{Node: node}),
+	}
 	if err := writeHandshake(nc, hello, magic); err != nil {
 		return nil, fmt.Errorf("greet: %w", err)
 	}
@@ -68,7 +80,7 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, addr
 	case refusal != nil:
 		return nil, refusal
 	}
-	return newConn(nc, r, h.Peer, true, m.opt.Idle), nc.SetDeadline(time.Time{})
+	return newConn(nc, r, h.Peer, true, m.opt.Idle, hello.Backlog), nc.SetDeadline(time.Time{})
 }
 
 func (m *Mesh) testify(to Peer) json.RawMessage {
@@ -210,7 +222,7 @@ func (m *Mesh) acceptHandshake(raw net.Conn) (c *conn, stream func(Peer, net.Con
 	if p := m.peer(h.Node); p != nil && h.Address != "" {
 		p.setAddress(h.Address)
 	}
-	return newConn(nc, r, h.Peer, false, m.opt.Idle), stream, raw.SetDeadline(time.Time{})
+	return newConn(nc, r, h.Peer, false, m.opt.Idle, h.Backlog), stream, raw.SetDeadline(time.Time{})
 }
 
 // handleRequest passes a request to its handler.

@@ -300,7 +300,7 @@ func (m *Mesh) Call(ctx context.Context, node, server string, kind uint8, frame 
 func (m *Mesh) CallAddr(ctx context.Context, self Peer, address string, kind uint8, frame []byte, timeout time.Duration) (Peer, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c, err := m.dial(ctx, self, address, "", false)
+	c, err := m.dial(ctx, self, address, "", forRequests)
 	if err != nil {
 		return Peer{}, nil, notSent(err)
 	}
@@ -344,7 +344,7 @@ func (m *Mesh) Stream(ctx context.Context, node, server string) (net.Conn, error
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout) // a lost handshake would never be answered
 	defer cancel()
-	c, err := m.dial(ctx, m.Self(), p.currentAddress(), node, true)
+	c, err := m.dial(ctx, m.Self(), p.currentAddress(), node, forStream)
 	if err != nil {
 		return nil, err
 	}

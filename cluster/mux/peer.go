@@ -17,6 +17,10 @@ type peer struct {
 	cancel  context.CancelFunc
 	dialNow chan struct{} // dial without waiting for the end of the pause
 
+	// openingBacklog guards backlog. It is a channel, because its holder waits for the network.
+	openingBacklog chan struct{}
+	backlog        *conn
+
 	mu      sync.Mutex
 	address string
 	c       *conn
@@ -38,6 +42,7 @@ var errNotConnected = errors.New("not connected yet")
 
 func newPeer(m *Mesh, node, address string) *peer {
 	p := &peer{mesh: m, node: node, address: address, dialNow: make(chan struct{}, 1), up: make(chan struct{}), err: errNotConnected, since: time.Now()}
+	p.openingBacklog = make(chan struct{}, 1)
 	p.ctx, p.cancel = context.WithCancel(m.ctx)
 	return p
 }
@@ -46,7 +51,7 @@ func (p *peer) run() {
 	pause := minPause
 	for p.ctx.Err() == nil {
 		ctx, cancel := context.WithTimeout(p.ctx, dialTimeout)
-		c, err := p.mesh.dial(ctx, p.mesh.Self(), p.currentAddress(), p.node, false)
+		c, err := p.mesh.dial(ctx, p.mesh.Self(), p.currentAddress(), p.node, forRequests)
 		cancel()
 		if err == nil {
 			pause = minPause

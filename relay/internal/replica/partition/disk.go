@@ -12,9 +12,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
-// Disk watches the free space and decides how this node reacts when its disk fills up. The reserve is a twentieth of
-// the disk, but at least diskReserve or, on a small disk, a quarter of it. Outcomes, flushes and compactions still need
-// this space, and a failed write ends the process.
+// Disk watches the free space and decides how this node reacts when its disk fills up. Outcomes, flushes and
+// compactions still need cluster.DiskReserve, and a failed write ends the process.
 //
 //   - Below twice the reserve, the node has low disk space, until there is half a reserve more. It transfers its
 //     leaderships to nodes with enough space, and gets only those that no other node can take.
@@ -40,13 +39,10 @@ func NewDisk(free func() (free, total uint64, err error), logger *slog.Logger) *
 }
 
 const (
-	diskReserve = 512 << 20
 	// maxDiskPressure is the value of Disk.pressure at the reserve. It is 0 at twice the reserve.
 	maxDiskPressure = 1 << 20
 	diskEvery       = time.Second
 )
-
-func reserve(total uint64) uint64 { return max(total/20, min(diskReserve, total/4)) }
 
 // Watch checks the disk every second until ctx ends. It needs a goroutine of its own, because deleting data may take
 // minutes.
@@ -68,7 +64,7 @@ func (d *Disk) check() {
 		d.logger.Warn("failed to measure free disk space", "error", err)
 		return
 	}
-	minFree := reserve(total)
+	minFree := cluster.DiskReserve(total)
 	wasLow := d.low.Load()
 	if low := free < 2*minFree || wasLow && free < 2*minFree+minFree/2; low != wasLow {
 		d.low.Store(low)
@@ -101,7 +97,8 @@ type DiskSpace struct{ Free, Total, LowLimit, FullLimit uint64 }
 // Space measures the disk.
 func (d *Disk) Space() (DiskSpace, error) {
 	free, total, err := d.free()
-	return DiskSpace{free, total, 2 * reserve(total), reserve(total)}, err
+	reserve := cluster.DiskReserve(total)
+	return DiskSpace{free, total, 2 * reserve, reserve}, err
 }
 
 // Free returns the free space in bytes.
@@ -112,6 +109,9 @@ func (d *Disk) Free() (uint64, error) {
 
 // IsLow reports whether other nodes should lead because of the disk.
 func (d *Disk) IsLow() bool { return d.low.Load() }
+
+// IsFull reports whether the partitions that this node leads accept no events.
+func (d *Disk) IsFull() bool { return d.full.Load() }
 
 var errDiskFull = &relay.Error{
 	Code:       relay.CodeUnavailable,

@@ -14,15 +14,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-func TestDiskReserve(t *testing.T) {
-	const mb = 1 << 20
-	for _, c := range []struct{ total, want uint64 }{{100 * mb, 25 * mb}, {1000 * mb, 250 * mb}, {4000 * mb, 512 * mb}, {100_000 * mb, 5000 * mb}} {
-		if got := reserve(c.total); got != c.want {
-			t.Errorf("on a disk of %d MB the reserve is %d MB, want %d", c.total/mb, got/mb, c.want/mb)
-		}
-	}
-}
-
 // The pending limit shrinks to 0 as the disk fills, and then nothing is accepted. This starts at the second check, and
 // ends when there is space again.
 func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -23,9 +22,6 @@ const (
 	// limit.
 	retryWindow  = 10 * time.Minute
 	retryPercent = 5
-	// maxCountedLog is how much of the log counts towards the limit. The log is larger only while a replica catches up,
-	// which is no reason to delete events.
-	maxCountedLog = 64 << 20
 	// maxGrowth is more bytes than a node stores in a second. It decides how soon the size is checked again.
 	maxGrowth = 100 << 20
 	// sizeBackoff is the shortest wait after a check that could not free enough. The first check waits as long, so
@@ -68,7 +64,7 @@ var errNothingLeft = errors.New("no more data may be deleted")
 // enforceSizeLimit deletes and reclaims what is due. It returns how many bytes the data may grow before the next call.
 func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 	limit := k.nodeLimit()
-	if room := highWater(limit) - counted(k.Node.Usage()); room >= 0 {
+	if room := highWater(limit) - k.Node.Usage().Counted(); room >= 0 {
 		return room, k.reclaimAndEvict(ctx, routine)
 	}
 
@@ -86,9 +82,6 @@ func (k *Keeper) enforceSizeLimit(ctx context.Context) (room int64, err error) {
 	}
 	return 0, errNothingLeft
 }
-
-// counted returns the bytes that count towards the limit.
-func counted(u cluster.Usage) int64 { return u.State + min(u.Log, maxCountedLog) }
 
 // reclaimAndEvict keeps deleting while it reclaims, because that can take long on a busy node.
 func (k *Keeper) reclaimAndEvict(ctx context.Context, how effort) error {
@@ -113,7 +106,7 @@ func (k *Keeper) reclaimAndEvict(ctx context.Context, how effort) error {
 func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err error) {
 	limit := k.nodeLimit()
 	usage := k.Node.Usage()
-	excess := counted(usage) - highWater(limit)
+	excess := usage.Counted() - highWater(limit)
 	if excess <= 0 {
 		return nil, false, nil
 	}
@@ -130,7 +123,7 @@ func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err e
 	p.keepRecent(k.stamp()-retryWindow.Milliseconds(), limit/100*retryPercent)
 	for _, c := range p {
 		// Below the limit, there is time for a leader to be elected, or to delete the partition's share by itself.
-		if counted(usage) > limit && !k.canDelete(c) {
+		if usage.Counted() > limit && !k.canDelete(c) {
 			c.keepAll()
 		}
 	}

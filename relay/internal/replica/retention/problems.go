@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -42,12 +43,12 @@ func (k *Keeper) Reach() (partitionstate.Reach, error) {
 
 func (k *Keeper) findProblems() {
 	limit := k.nodeLimit()
-	found, err := k.forecast(k.Node.DiskUsage(), limit)
+	found, err := k.forecast(k.Node.Usage(), limit)
 	if err != nil {
 		k.Logger.Warn("failed to estimate the growth of the data", "error", err)
 	}
 
-	used := counted(k.Node.Usage())
+	used := k.Node.Usage().Counted()
 	k.roundsOverLimit++
 	if used <= limit {
 		k.roundsOverLimit = 0
@@ -74,18 +75,18 @@ func (k *Keeper) overLimitAdvice() string {
 }
 
 // forecast returns a problem if the events of a whole retention won't fit into the limit or on the disk.
-func (k *Keeper) forecast(used, limit int64) ([]relay.NodeProblem, error) {
+func (k *Keeper) forecast(usage cluster.Usage, limit int64) ([]relay.NodeProblem, error) {
 	room := highWater(limit) - limit/100*slackPercent
 	bound := "--retention-bytes"
 	advice := "finished events are deleted early: raise --retention-bytes or enlarge the disk, or lower --retention"
 	if space, err := k.Disk.Space(); err == nil {
-		if onDisk := max(0, used+int64(space.Free)-int64(space.LowLimit)); onDisk < room {
+		if onDisk := max(0, usage.State+usage.Log+int64(space.Free)-int64(space.LowLimit)); onDisk < room {
 			room = onDisk
 			bound = "the disk"
 			advice = "a full disk refuses events: enlarge it, or lower --retention or --retention-bytes"
 		}
 	}
-	if used < room/100*forecastPercent {
+	if usage.Counted() < room/100*forecastPercent {
 		return nil, nil
 	}
 
