@@ -40,6 +40,13 @@ type Placement struct {
 	Replicas int `json:"replicas,omitempty" since:"8"`
 	// ChosenPartitions is the number of open partitions that an operator has set; 0: none.
 	ChosenPartitions int `json:"chosen_partitions,omitempty" since:"10,gateway"`
+	// LeaderZones are the zones whose nodes lead while they can; none: all nodes lead.
+	LeaderZones []string `json:"leader_zones,omitempty" since:"11"`
+}
+
+// IsAway reports whether the nodes of a zone lead only in the place of others.
+func (p *Placement) IsAway(zone string) bool {
+	return p != nil && len(p.LeaderZones) > 0 && !slices.Contains(p.LeaderZones, zone)
 }
 
 // A partition has DefaultReplicas or MaxReplicas replicas, or one per node in a smaller cluster.
@@ -118,6 +125,10 @@ type NodeStatus struct {
 	// ConnectionError is why the asking node has no connection to this one, or "".
 	ConnectionError string       `json:"-"`
 	Certificates    Certificates `json:"certificates,omitzero"`
+	// Behind has the groups in which the node can't stand in for another one yet. Older releases report none.
+	Behind []uint32 `json:"behind,omitempty"`
+	// DiskFull means that the partitions that the node leads accept no events. Older releases don't report it.
+	DiskFull bool `json:"disk_full,omitempty"`
 	// NearLimit means that the node's data is close to --retention-bytes.
 	NearLimit bool `json:"near_limit,omitempty"`
 	// CatchingUp means that the node may not know all partitions yet, so Groups and Leaderless may be incomplete.

@@ -13,9 +13,18 @@ func Availability(c *client.Cluster) string {
 		return p.Leader == "" && p.State != "coming"
 	})
 
+	refusing, open := countRefusing(c)
+
 	switch lost, spare := countLost(c), spareNodes(c); {
+	case isCutOff(c):
+		return "No events are accepted at this node, because it reaches too few others. " +
+			"If only the network has failed, those may still accept events."
 	case c.MetaLeader == "":
 		return "No events are accepted."
+	case refusing > 0 && refusing == open:
+		return "No events are accepted, because the disks are full."
+	case refusing > 0:
+		return fmt.Sprintf("%d of %d open partitions accept no events, because their disks are full.", refusing, open)
 	case lost > 0:
 		return fmt.Sprintf("%d of %d partitions accept and deliver nothing.", lost, len(c.Partitions))
 	case leaderless:
@@ -29,19 +38,58 @@ func Availability(c *client.Cluster) string {
 	}
 }
 
-// spareNodes returns how many more nodes may fail in the worst case. Every missing node counts, because it may vote in
-// the metadata group, which has at least as many voters as a partition.
-func spareNodes(c *client.Cluster) int {
-	smallestGroup := len(c.Nodes)
+// isCutOff reports whether the node that has answered knows no metadata leader, and reaches no majority. It can't tell
+// whether the other nodes are down or work without it.
+func isCutOff(c *client.Cluster) bool {
+	responding := 0
+	for _, n := range c.Nodes {
+		if n.Status != "unreachable" {
+			responding++
+		}
+	}
+	return c.MetaLeader == "" && responding <= len(c.Nodes)/2
+}
+
+// countRefusing returns how many open partitions have a leader with a full disk, and how many are open.
+func countRefusing(c *client.Cluster) (refusing, open int) {
 	for _, p := range c.Partitions {
-		smallestGroup = min(smallestGroup, len(p.Replicas))
+		if p.State != "open" {
+			continue
+		}
+
+		open++
+		if slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.ID == p.Leader && n.DiskFull }) {
+			refusing++
+		}
+	}
+	return refusing, open
+}
+
+// spareNodes returns how many more nodes may fail in the worst case.
+func spareNodes(c *client.Cluster) int {
+	spare := (len(c.Nodes) - 1) / 2
+	for i := range c.Partitions {
+		spare = min(spare, spareReplicas(c, &c.Partitions[i]))
+	}
+	return spare
+}
+
+// spareReplicas is spareNodes for one partition. Every node that is not ready counts, because it may vote in the
+// metadata group, which has at least as many voters as a partition.
+func spareReplicas(c *client.Cluster, p *client.Partition) int {
+	missing, withSpace := 0, 0
+	for _, n := range c.Nodes {
+		switch {
+		case n.Status != "ready" || slices.Contains(p.Behind, n.ID):
+			missing++
+		case slices.Contains(p.Replicas, n.ID) && !n.DiskFull:
+			withSpace++
+		}
 	}
 
-	spare := (smallestGroup - 1) / 2
-	for _, n := range c.Nodes {
-		if n.Status != "ready" {
-			spare--
-		}
+	spare := (len(p.Replicas)-1)/2 - missing
+	if p.State == "open" {
+		return min(spare, withSpace-1) // one of them must lead
 	}
 	return spare
 }

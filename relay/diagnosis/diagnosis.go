@@ -5,6 +5,8 @@ package diagnosis
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -15,7 +17,8 @@ import (
 const MaxBackupAge = 26 * time.Hour
 
 // RecoverAdvice says what to do about a metadata group without a leader.
-const RecoverAdvice = "start the missing nodes. If their disks are lost, see edgerelay cluster recover --help"
+const RecoverAdvice = "ask another node, because this one may only be cut off. Otherwise start the missing nodes. " +
+	"If their disks are lost, see edgerelay cluster recover --help"
 
 type findings []client.ClusterFinding
 
@@ -26,7 +29,11 @@ func (f *findings) add(check string, severity relay.Severity, message, remedy st
 // Findings returns the results of all checks.
 func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	var f findings
-	if c.MetaLeader == "" {
+	switch {
+	case isCutOff(c):
+		f.add("cluster", relay.SeverityCritical,
+			"no metadata leader can be reached, so this node accepts nothing", RecoverAdvice)
+	case c.MetaLeader == "":
 		f.add("cluster", relay.SeverityCritical, "no metadata leader, so nothing is accepted", RecoverAdvice)
 	}
 	if c.PausedSince != nil {
@@ -40,6 +47,7 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	}
 	f.settings(c.Nodes)
 	f.versions(c.Nodes)
+	f.leaderZones(c)
 	if len(c.Nodes) == 2 {
 		f.add("cluster", relay.SeverityProblem,
 			"with two nodes, the cluster stops when one of them fails", "add a third")
@@ -55,6 +63,14 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 
 // timeText returns a time in the form that the CLI and the admin UI convert to the reader's time zone.
 func timeText(t time.Time) string { return relay.FormatTime(t.Unix()) }
+
+func (f *findings) leaderZones(c *client.Cluster) {
+	isHome := func(n client.Node) bool { return slices.Contains(c.LeaderZones, n.Zone) }
+	if len(c.LeaderZones) > 0 && !slices.ContainsFunc(c.Nodes, isHome) {
+		f.add("zone", relay.SeverityNotice, "no node is in the leader zones "+strings.Join(c.LeaderZones, ", "),
+			"name other zones with edgerelay cluster leader-zones, or run it with --any")
+	}
+}
 
 // backup gives only advice, because a cluster works without backups.
 func (f *findings) backup(c *client.Cluster, now time.Time) {

@@ -113,3 +113,28 @@ func TestAvailabilityNamesTheLargestOutage(t *testing.T) {
 	c.MetaLeader = ""
 	expect("No events are accepted")
 }
+
+func TestNodeThatIsCutOffSaysNothingAboutTheOthers(t *testing.T) {
+	c := healthy(3, 3)
+	c.MetaLeader = ""
+	c.Partitions[0].Leader = ""
+	c.Nodes[1].Status = "unreachable"
+	c.Nodes[2].Status = "unreachable"
+
+	if got := diagnosis.Availability(c); !strings.Contains(got, "at this node") {
+		t.Errorf("got %q", got)
+	}
+	for _, f := range diagnosis.Findings(c, time.Now()) {
+		if f.Check == "partition 1" || strings.Contains(f.Message, "nothing is accepted") {
+			t.Errorf("got %+v", f)
+		}
+	}
+}
+
+func TestReplicaThatIsStillCopiedCannotStandIn(t *testing.T) {
+	c := healthy(3, 3)
+	c.Partitions[0].Behind = []string{"n3"}
+	if got := diagnosis.Availability(c); !strings.Contains(got, "next failure") {
+		t.Errorf("got %q", got)
+	}
+}

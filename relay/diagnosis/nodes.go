@@ -74,14 +74,27 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 	free := fmt.Sprintf("%.1f GB", float64(n.DiskFreeBytes)/1e9)
 	cutOff, _ := splitByResponse(c, n.CannotReach) // a node that is down has its own finding
 
+	var behind []string
+	for _, p := range c.Partitions {
+		if slices.Contains(p.Behind, n.ID) {
+			behind = append(behind, fmt.Sprint(p.ID))
+		}
+	}
+
 	switch {
 	case n.Status == "unreachable" && isCertificateError(n.ConnectionError):
 		f.add(n.ID, relay.SeverityCritical, "has no connection because of a certificate: "+n.ConnectionError, "")
 	case n.Status == "unreachable":
 		f.add(n.ID, relay.SeverityCritical, "does not respond at "+n.Address, downAdvice(c, n.ID))
+	case n.DiskFull:
+		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space, so the partitions that it leads reject events",
+			"free some space, or lower --retention-bytes")
 	case n.DiskShort:
 		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
+	case n.Status != "ready" && len(behind) > 0:
+		f.add(n.ID, relay.SeverityCritical, "is not ready, because it is behind in partition "+strings.Join(behind, ", "),
+			"let it catch up before you stop another node")
 	case n.Status != "ready":
 		f.add(n.ID, relay.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")
 	case len(cutOff) > 0:
@@ -108,7 +121,7 @@ func splitByResponse(c *client.Cluster, ids []string) (up, down []string) {
 func downAdvice(c *client.Cluster, node string) string {
 	switch {
 	case c.MetaLeader == "":
-		return "start it"
+		return "start it, or check the network to it"
 	case len(c.Nodes) <= max(c.Replicas, relay.DefaultReplicas) || countLost(c) > 0:
 		return "start it. If its disk is lost, start it with an empty data directory"
 	}

@@ -16,6 +16,7 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 	switch {
 	case p.MajorityLost != nil:
 		f.add(check, relay.SeverityCritical, "has lost its majority", LostAdvice(c, p.MajorityLost))
+	case isCutOff(c): // it may have a leader beyond this node's reach
 	case p.Leader == "" && p.State == "coming" && len(down) == 0: // it takes no events yet
 		f.add(check, relay.SeverityNotice,
 			"is new and has no leader yet", "if this lasts, check the network between "+replicas)
@@ -24,6 +25,9 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 			"has no leader, although its nodes run", "check the network between "+replicas)
 	case p.Leader == "":
 		f.add(check, relay.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
+	case len(p.Behind) > 0:
+		f.add(check, relay.SeverityNotice, "is being copied to "+strings.Join(p.Behind, ", "),
+			"do not stop another node until this has finished")
 	case p.Moving:
 		f.add(check, relay.SeverityNotice, "is being copied to one of "+replicas,
 			"do not replace another node's disk until this has finished")

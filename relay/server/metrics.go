@@ -129,7 +129,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	partitions(float64(accepting.Closed), "closed")
 
 	missing := gauge("replicas_missing",
-		"Replicas that are absent, unreachable or incomplete, in the partitions that this node leads.", "state")
+		"Replicas that are absent, unreachable or far behind, in the partitions that this node leads.", "state")
 	ofOpen, ofClosed := n.replicas.Cluster.MissingReplicas()
 	missing(float64(ofOpen), "open")
 	missing(float64(ofClosed), "closed")

@@ -17,6 +17,8 @@ type Cluster struct {
 	Nodes      []Node      `json:"nodes"`
 	Partitions []Partition `json:"partitions"`
 	Replicas   int         `json:"replicas"` // that each partition has if there are enough nodes
+	// LeaderZones has the zones whose nodes lead. It is empty if all nodes do.
+	LeaderZones []string `json:"leader_zones"`
 	// PausedSince is when all deliveries were paused; nil if they are not.
 	PausedSince *time.Time `json:"deliveries_paused_since"`
 	// DeletedFailures has an entry for each reason that occurred in the last day.
@@ -70,7 +72,8 @@ type Node struct {
 	Leaders       int      `json:"leaders"` // raft groups that it leads
 	Voters        int      `json:"voters"`  // raft groups in which it votes
 	DiskFreeBytes uint64   `json:"disk_free_bytes"`
-	DiskShort     bool     `json:"disk_short"`   // low disk space: other nodes should lead; a node with a full disk accepts nothing
+	DiskShort     bool     `json:"disk_short"`   // low disk space: other nodes should lead
+	DiskFull      bool     `json:"disk_full"`    // the partitions that it leads accept no events
 	CannotReach   []string `json:"cannot_reach"` // nodes
 	Leaving       bool     `json:"leaving"`      // it is being removed from the cluster
 	// ClockOffsetMS is how far the node's clock is ahead of most others; nil if unknown.
@@ -135,9 +138,11 @@ type Partition struct {
 	// unknown.
 	BacklogSince *time.Time `json:"backlog_since"`
 	Lag          uint64     `json:"lag"`             // log entries that the slowest replica is behind
-	Moving       bool       `json:"moving"`          // replicas are being moved, added or removed
+	Moving       bool       `json:"moving"`          // replicas are being moved, added or removed, or are behind
 	Arrived      *int       `json:"arrived_percent"` // progress of copying the replica's data; nil if none is copied
 	State        string     `json:"state"`           // open; closed: only delivers its remaining events; coming: about to open
+	// Behind lists the running nodes whose replicas can't stand in for another one yet.
+	Behind []string `json:"behind"`
 	// MajorityLost is nil unless too few replicas are available to elect a leader.
 	MajorityLost *LostPartition `json:"majority_lost"`
 }
@@ -178,6 +183,13 @@ func (c *Client) Repartition(ctx context.Context, partitions int) (*Cluster, err
 // needs an admin key.
 func (c *Client) SetReplicas(ctx context.Context, replicas int) (*Cluster, error) {
 	return one[Cluster](ctx, c, call{method: http.MethodPost, path: "/api/cluster/replicas"}, map[string]int{"replicas": replicas})
+}
+
+// SetLeaderZones sets the zones whose nodes lead while they can. Without zones, all nodes lead. It returns before the
+// leaders have moved, and needs an admin key.
+func (c *Client) SetLeaderZones(ctx context.Context, zones ...string) (*Cluster, error) {
+	body := map[string][]string{"zones": append([]string{}, zones...)}
+	return one[Cluster](ctx, c, call{method: http.MethodPost, path: "/api/cluster/leader-zones"}, body)
 }
 
 // RepairCluster rebuilds each partition that has lost its majority from its most advanced replica. Events that only the

@@ -52,6 +52,7 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`POST /api/cluster/partitions/2/transfer {"to":"node-1"}`: func(ctx context.Context, c *Client) error { return second(c.TransferPartition(ctx, 2, "node-1")) },
 		`DELETE /api/cluster/nodes/node-4 `:                       func(ctx context.Context, c *Client) error { return c.RemoveNode(ctx, "node-4", false) },
 		`DELETE /api/cluster/nodes/node-4?force=true `:            func(ctx context.Context, c *Client) error { return c.RemoveNode(ctx, "node-4", true) },
+		`POST /api/cluster/leader-zones {"zones":[]}`:             func(ctx context.Context, c *Client) error { return second(c.SetLeaderZones(ctx)) },
 		`POST /api/cluster/replicas {"replicas":5}`:               func(ctx context.Context, c *Client) error { return second(c.SetReplicas(ctx, 5)) },
 		`POST /api/cluster/repair {"dry_run":true}`:               func(ctx context.Context, c *Client) error { return second(c.RepairCluster(ctx, true)) },
 		`POST /api/cluster/partitions {"partitions":8}`:           func(ctx context.Context, c *Client) error { return second(c.Repartition(ctx, 8)) },

@@ -143,6 +143,8 @@ func routes(opt *Options, s *resources) []route {
 			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.partitions"},
 		{method: "POST", path: "/api/cluster/replicas", handler: on(s.cluster, cluster.Handler.SetReplicas),
 			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.replicas"},
+		{method: "POST", path: "/api/cluster/leader-zones", handler: on(s.cluster, cluster.Handler.SetLeaderZones),
+			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.leader_zones"},
 		{method: "POST", path: "/api/cluster/repair", handler: on(s.cluster, cluster.Handler.Repair),
 			role: admin, body: web.SmallBody, types: asJSON, audit: "cluster.repair"},
 		{method: "POST", path: "/api/cluster/partitions/{id}/transfer",

@@ -70,7 +70,7 @@ func (r Results[R]) Values(yield func(R) bool) {
 // ErrIncomplete means that the newest data of a partition can't be read.
 var ErrIncomplete = &relay.Error{
 	Code:       relay.CodeUnavailable,
-	Message:    "a partition of the data has no leader at the moment",
+	Message:    "this node reaches no leader for a partition of the data at the moment",
 	RetryAfter: 1,
 }
 

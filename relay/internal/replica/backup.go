@@ -211,7 +211,7 @@ func (s *Service) exportPartitions(ctx context.Context, exports *[]*cluster.Expo
 
 // exportPartition opens a copy of the local replica, or of one on another node, once it has caught up.
 func (s *Service) exportPartition(ctx context.Context, p *partition.Partition) (*cluster.Export, error) {
-	if p.IsLocal() {
+	if p.IsCurrent() {
 		if err := p.CatchUp(ctx); err != nil {
 			return nil, err
 		}
@@ -226,7 +226,7 @@ func (s *Service) exportPartition(ctx context.Context, p *partition.Partition) (
 	}
 	return nil, &relay.Error{
 		Code:       relay.CodeUnavailable,
-		Message:    "the backup would be incomplete, because some nodes are down; start them first",
+		Message:    "the backup would be incomplete, because some nodes are down or cannot be reached; start them first",
 		RetryAfter: 5,
 	}
 }

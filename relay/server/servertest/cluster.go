@@ -33,7 +33,7 @@ func StartCluster(t testing.TB, size int, flags ...string) *Cluster {
 	return startCluster(t, size, flags)
 }
 
-func startCluster(t testing.TB, size int, flags []string) *Cluster {
+func startCluster(t testing.TB, size int, flags []string, zones ...string) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, nodes: make([]atomic.Pointer[Node], size), flags: flags}
 	addresses, nodes := make([]string, size), make([]*Node, size)
@@ -47,6 +47,9 @@ func startCluster(t testing.TB, size int, flags []string) *Cluster {
 			"--node-id", nodeName(i), "--cluster-addr", addresses[i],
 			"--join", c.join, "--bootstrap-expect", strconv.Itoa(size),
 		}, flags...))
+		if i < len(zones) {
+			nodes[i].flags = append(nodes[i].flags, "--zone", zones[i])
+		}
 	}
 	c.start(nodes)
 	return c
@@ -100,6 +103,28 @@ func (c *Cluster) Traffic() (bytes int) {
 
 // Freeze makes a node look like a stopped process to all others.
 func (n *Node) Freeze() { n.host.Freeze() }
+
+// Thaw ends Freeze.
+func (n *Node) Thaw() { n.host.Thaw() }
+
+// RestartBehindLink starts a node again whose connections bring it only a number of bytes per second. It doesn't wait until
+// the node is ready.
+func (c *Cluster) RestartBehindLink(i, bytesPerSecond int) {
+	c.t.Helper()
+	n := c.Node(i).nextRun()
+	n.host.SetRate(bytesPerSecond)
+	if err := n.start(); err != nil {
+		c.t.Fatal(err)
+	}
+	c.nodes[i].Store(n)
+}
+
+// StartInZones is StartCluster with one node for each of the zones.
+func StartInZones(t testing.TB, zones ...string) *Cluster {
+	t.Helper()
+	OnOneNode(t, OwnTopology)
+	return startCluster(t, len(zones), nil, zones...)
+}
 
 // LoseDisk kills a node, and leaves it an empty data directory for its next run.
 func (n *Node) LoseDisk() {

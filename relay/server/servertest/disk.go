@@ -11,11 +11,16 @@ import (
 type memoryDisk struct {
 	*vfs.MemFS
 	size *atomic.Uint64 // 0: 100 GiB
+	free *atomic.Uint64 // 0: 90 GiB
 }
 
 func (d memoryDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: 90 << 30, TotalBytes: cmp.Or(d.size.Load(), 100<<30), UsedBytes: 10 << 30}, nil
+	free := cmp.Or(d.free.Load(), 90<<30)
+	return vfs.DiskUsage{AvailBytes: free, TotalBytes: cmp.Or(d.size.Load(), 100<<30), UsedBytes: 10 << 30}, nil
 }
+
+// FillDisk makes the disk of a node look almost full, until the node restarts.
+func (n *Node) FillDisk() { n.diskFree.Store(1 << 30) }
 
 // ExceedSizeLimit makes the default of --retention-bytes smaller than any data, until the node restarts. The node
 // notices that within a minute.

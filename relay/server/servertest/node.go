@@ -26,6 +26,7 @@ type Node struct {
 	host     host
 	disk     *vfs.MemFS // nil: the databases are in Dir
 	diskSize atomic.Uint64
+	diskFree atomic.Uint64
 	flags    []string
 	log      logBuffer
 	stopOnce sync.Once
@@ -107,7 +108,7 @@ func (n *Node) start() error {
 		EagerCompiler: true,
 	}
 	if n.disk != nil {
-		machine.Disk = memoryDisk{n.disk, &n.diskSize}
+		machine.Disk = memoryDisk{n.disk, &n.diskSize, &n.diskFree}
 	}
 	ctx, cancel := context.WithTimeout(n.t.Context(), Timeout)
 	defer cancel()

@@ -275,6 +275,8 @@ export interface Cluster {
   availability?: string;
   /** How many replicas each partition has if there are enough nodes. */
   replicas: 3 | 5;
+  /** The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0. */
+  leader_zones?: string[];
   /**
    * When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
    * restored cluster this is the time of the backup.
@@ -1496,6 +1498,7 @@ export interface Node {
   address: string;
   api_address: string;
   version: string;
+  /** A node is also `starting` while it catches up with a partition. */
   status: 'ready' | 'starting' | 'unreachable';
   zone: string;
   /** The number of raft groups that the node leads: partitions and the metadata group. */
@@ -1505,6 +1508,8 @@ export interface Node {
   disk_free_bytes: number | null;
   /** Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events. */
   disk_short: boolean;
+  /** The partitions that the node leads accept no events. Missing up to version 0.5.0. */
+  disk_full?: boolean;
   /** The nodes to which this node has no connection. */
   cannot_reach: string[];
   /** True while the node is being removed. */
@@ -1661,8 +1666,10 @@ export interface Partition {
   backlog_since: string | null;
   /** The number of log entries that the slowest replica has not applied yet. */
   lag: number;
-  /** True while replicas are being moved, added or removed. */
+  /** True while replicas are being moved, added or removed, or are catching up. */
   moving: boolean;
+  /** The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0. */
+  behind?: string[];
   /** Progress of copying the replica's data. */
   arrived_percent: number | null;
   /**
@@ -2437,6 +2444,11 @@ export interface SecretKeys {
   old_key_ids: string[];
   /** The number of webhooks whose secrets were encrypted again. */
   webhooks: number;
+}
+
+export interface SetLeaderZonesRequest {
+  /** Each zone must have a node. */
+  zones: string[];
 }
 
 export interface SetReplicasRequest {
@@ -3723,6 +3735,16 @@ export class Routes extends Caller {
    */
   setReplicas(body: SetReplicasRequest, options?: CallOptions): Promise<Cluster> {
     return this.one('POST', '/api/cluster/replicas', {body}, options);
+  }
+
+  /**
+   * Choose the zones whose nodes lead.
+   *
+   * Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these zones
+   * can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to repeat.
+   */
+  setLeaderZones(body: SetLeaderZonesRequest, options?: CallOptions): Promise<Cluster> {
+    return this.one('POST', '/api/cluster/leader-zones', {body}, options);
   }
 
   /**

@@ -26,6 +26,7 @@ type Cluster struct {
 	Undrain      clusterUndrainCmd      `cmd:"" help:"Let a drained node lead again."`
 	Transfer     clusterTransferCmd     `cmd:"" help:"Move a partition's leadership to a node."`
 	Rebalance    clusterRebalanceCmd    `cmd:"" help:"Spread partition leaders evenly over the nodes."`
+	LeaderZones  clusterLeaderZonesCmd  `cmd:"" help:"Choose the zones whose nodes lead."`
 	Partitions   clusterPartitionsCmd   `cmd:"" help:"Change the number of partitions of the running cluster."`
 	Replicas     clusterReplicasCmd     `cmd:"" help:"Change how many nodes hold each partition: 3 or 5."`
 	ConfirmClock clusterConfirmClockCmd `cmd:"" help:"Confirm that the time is correct after a clock has jumped."`
@@ -106,6 +107,13 @@ func (clusterRebalanceCmd) Run(ctx context.Context, s *cli.Session) error {
 		return printCluster(s, now)
 	}
 	fmt.Fprintf(s.Err, "moving leaders to nodes with less load: %s\n", strings.Join(moves, ", "))
+	return waitForLeaders(ctx, s, now, "the leaders are spread evenly")
+}
+
+// waitForLeaders waits until the preferred leaders lead, and prints done and the cluster. It gives up with a notice if
+// they stop moving.
+func waitForLeaders(ctx context.Context, s *cli.Session, now *client.Cluster, done string) (err error) {
+	moves := pendingTransfers(now)
 	for moved := time.Now(); len(moves) > 0; {
 		if err := poll.Sleep(ctx, rebalanceLook); err != nil {
 			return err
@@ -123,7 +131,7 @@ func (clusterRebalanceCmd) Run(ctx context.Context, s *cli.Session) error {
 			return printCluster(s, now)
 		}
 	}
-	fmt.Fprintln(s.Err, "the leaders are spread evenly")
+	fmt.Fprintln(s.Err, done)
 	return printCluster(s, now)
 }
 
@@ -255,7 +263,11 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run %s\n",
 				cli.LocalTime(*c.PausedSince), s.Command("cluster", "resume"))
 		}
-		fmt.Fprintf(w, "\nmetadata leader: %s\n\n", cli.OrDash(cli.StripControl(c.MetaLeader)))
+		fmt.Fprintln(w)
+		if len(c.LeaderZones) > 0 {
+			fmt.Fprintf(w, "leader zones: %s\n", cli.StripControl(strings.Join(c.LeaderZones, ", ")))
+		}
+		fmt.Fprintf(w, "metadata leader: %s\n\n", cli.OrDash(cli.StripControl(c.MetaLeader)))
 		partitions := cli.NewTable(w, "PARTITION", "STATE", "LEADER", "REPLICAS", "TERM", "APPLIED", "LAG", "LOAD/MIN", "BACKLOG", "OLDEST WAITING")
 		for _, p := range c.Partitions {
 			replicas := strings.Join(p.Replicas, ",")

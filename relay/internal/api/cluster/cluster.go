@@ -2,12 +2,14 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -49,6 +51,8 @@ type Cluster interface {
 	Repartition(ctx context.Context, n int) error
 	// SetReplicas sets the number of replicas of each partition.
 	SetReplicas(ctx context.Context, n int) error
+	// SetLeaderZones sets the zones whose nodes lead while they can. Without zones, all nodes lead.
+	SetLeaderZones(ctx context.Context, zones []string) error
 	// FindLost returns the partitions that have lost their majority. Repair also rebuilds them.
 	FindLost(ctx context.Context) ([]placement.Lost, error)
 	Repair(ctx context.Context) ([]placement.Lost, error)
@@ -79,6 +83,7 @@ type nodeJSON struct {
 	Voters        int      `json:"voters"`  // groups in which it votes
 	DiskFreeBytes *uint64  `json:"disk_free_bytes"`
 	DiskShort     bool     `json:"disk_short"` // too little space is free
+	DiskFull      bool     `json:"disk_full"`
 	CannotReach   []string `json:"cannot_reach"`
 	Leaving       bool     `json:"leaving"`
 	ClockOffsetMS *int64   `json:"clock_offset_ms"` // relative to most nodes
@@ -123,7 +128,9 @@ type partitionJSON struct {
 	BacklogSince *string `json:"backlog_since"`
 	// Lag is how many log entries the slowest reachable replica is behind.
 	Lag    uint64 `json:"lag"`
-	Moving bool   `json:"moving"` // some replicas are not yet on their planned nodes
+	Moving bool   `json:"moving"` // some replicas are not yet on their planned nodes, or are behind
+	// Behind lists the running nodes whose replicas can't stand in for another one yet.
+	Behind []string `json:"behind"`
 	// Arrived is the progress of copying a replica to another node, in percent.
 	Arrived *int `json:"arrived_percent"`
 	// State is open, closed (accepts no more events) or coming (does not accept events yet).
@@ -135,10 +142,11 @@ type partitionJSON struct {
 }
 
 type clusterJSON struct {
-	MetaLeader *string         `json:"meta_leader"`
-	Nodes      []nodeJSON      `json:"nodes"`
-	Partitions []partitionJSON `json:"partitions"`
-	Replicas   int             `json:"replicas"` // that each partition should have
+	MetaLeader  *string         `json:"meta_leader"`
+	Nodes       []nodeJSON      `json:"nodes"`
+	Partitions  []partitionJSON `json:"partitions"`
+	Replicas    int             `json:"replicas"` // that each partition should have
+	LeaderZones []string        `json:"leader_zones"`
 	// PausedSince is when all deliveries were paused; null if they are not.
 	PausedSince     *string                 `json:"deliveries_paused_since"`
 	DeletedFailures []deletedFailuresJSON   `json:"deleted_failures"`
@@ -180,6 +188,7 @@ type deletedFailuresJSON struct {
 func (h Handler) Get() error {
 	nodes, placed := h.Cluster.ClusterStatus(context.Background())
 	s := clusterJSON{Nodes: []nodeJSON{}, Partitions: []partitionJSON{}, Replicas: relay.DefaultReplicas}
+	s.LeaderZones = []string{}
 	deleted, err := h.Cluster.DeletedFailures()
 	if err != nil {
 		return err
@@ -210,11 +219,14 @@ func (h Handler) Get() error {
 	s.MetaLeader = newPartitionJSON(nodes, 0).Leader
 	if placed != nil {
 		s.Replicas = placed.WantedReplicas()
+		s.LeaderZones = web.OrEmpty(placed.LeaderZones)
 		lost := placement.FindLost(nodes, placed)
 		for i, place := range placed.Partitions {
 			p := newPartitionJSON(nodes, place.Group)
 			p.Replicas = place.Replicas
-			p.Moving = p.Leader != nil && (p.settled != placed.Version || willResize(nodes, p.Replicas, s.Replicas))
+			p.Behind = nodesBehind(nodes, &place)
+			changes := p.settled != placed.Version || willResize(nodes, p.Replicas, s.Replicas)
+			p.Moving = p.Leader != nil && (changes || len(p.Behind) > 0)
 			if at := slices.IndexFunc(lost, func(l placement.Lost) bool { return l.Group == p.ID }); at >= 0 {
 				p.MajorityLost = newLostJSON(&lost[at])
 			}
@@ -252,6 +264,31 @@ func (s *clusterJSON) diagnose(now time.Time) error {
 	s.Findings = diagnosis.Findings(c, now)
 	s.Availability = diagnosis.Availability(c)
 	return nil
+}
+
+// nodesBehind returns the nodes that are behind in a partition. A node that receives a new replica counts only if no
+// old one votes in its place meanwhile.
+func nodesBehind(nodes []relay.NodeStatus, p *relay.PartitionPlacement) []string {
+	behind := []string{}
+	var receiving []string
+	hasOldVoter := false
+
+	for _, n := range nodes {
+		votes := slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == p.Group && g.Voter })
+		switch {
+		case !slices.Contains(p.Replicas, n.Node.ID):
+			hasOldVoter = hasOldVoter || votes
+		case slices.Contains(n.Behind, p.Group):
+			behind = append(behind, n.Node.ID)
+		case n.Ready && !votes:
+			receiving = append(receiving, n.Node.ID)
+		}
+	}
+
+	if hasOldVoter {
+		return behind
+	}
+	return append(behind, receiving...)
 }
 
 // willResize reports whether a partition has too many replicas, or too few while a node could take one.
@@ -322,6 +359,28 @@ func (h Handler) SetReplicas() error {
 	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.Cluster.SetReplicas(ctx, n) })
 }
 
+// SetLeaderZones serves POST /api/cluster/leader-zones.
+func (h Handler) SetLeaderZones() error {
+	var zones []string
+	given := false
+	if err := h.ReadFields(func(key string, raw []byte) error {
+		if key != "zones" {
+			return decode.UnknownField(key, "zones")
+		}
+		given = true
+		return decode.Strings(raw, key, &zones, 256)
+	}); err != nil {
+		return err
+	}
+	if !given {
+		return relay.Invalid("zones", "is required; with an empty list, all nodes lead")
+	}
+
+	return h.change(cmp.Or(strings.Join(zones, ", "), "any"), func(ctx context.Context) error {
+		return h.Cluster.SetLeaderZones(ctx, zones)
+	})
+}
+
 // Pause serves POST /api/cluster/pause.
 func (h Handler) Pause() error { return h.setPaused(true) }
 
@@ -388,8 +447,9 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 	s.Status = "starting"
 	s.DiskFreeBytes = &n.FreeBytes
 	s.DiskShort = n.LowDisk
+	s.DiskFull = n.DiskFull
 	s.Clock = web.OrNull(n.Clock) // older releases do not report it
-	if n.Ready {
+	if n.Ready && len(n.Behind) == 0 {
 		s.Status = "ready"
 	}
 	if n.ClockOffset != nil {

@@ -92,7 +92,7 @@ func errNotFoundWith(warnings []relay.Warning) error {
 	if len(warnings) == 0 {
 		return errNoEvent()
 	}
-	message := "not found, but some nodes are down: " + warnings[0].Message
+	message := "not found, but " + warnings[0].Message
 	return &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
 }
 

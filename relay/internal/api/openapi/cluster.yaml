@@ -167,6 +167,20 @@ paths:
           description: "The cluster's current state."
           content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
+  /api/cluster/leader-zones:
+    post:
+      operationId: setLeaderZones
+      tags: [Node]
+      summary: Choose the zones whose nodes lead
+      description: |
+        Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these zones can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to repeat.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [zones], additionalProperties: false, properties: {zones: {type: array, items: {type: string}, description: "Each zone must have a node."}}}, example: {zones: []}}}
+      responses:
+        "200":
+          description: "The cluster's current state."
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Cluster'}}}}}
   /api/cluster/repair:
     post:
       operationId: repairCluster
@@ -221,6 +235,7 @@ components:
         findings: {type: array, items: {$ref: '#/components/schemas/ClusterFinding'}, description: "The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0."}
         availability: {type: string, description: "A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0."}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
+        leader_zones: {type: array, items: {type: string}, description: "The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed or skipped deliveries that were deleted although nobody had resent them, for each reason that occurred in the last day."}
         exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with tenants first."}
@@ -279,12 +294,13 @@ components:
         address: {type: string, description: The address that the other nodes use.}
         api_address: {type: string}
         version: {type: string}
-        status: {enum: [ready, starting, unreachable]}
+        status: {enum: [ready, starting, unreachable], description: "A node is also `starting` while it catches up with a partition."}
         zone: {type: string}
         leaders: {type: integer, minimum: 0, description: "The number of raft groups that the node leads: partitions and the metadata group."}
         voters: {type: integer, minimum: 0, description: The number of raft groups in which the node votes.}
         disk_free_bytes: {type: [integer, 'null'], minimum: 0}
         disk_short: {type: boolean, description: "Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events."}
+        disk_full: {type: boolean, description: "The partitions that the node leads accept no events. Missing up to version 0.5.0."}
         cannot_reach: {type: array, items: {type: string}, description: The nodes to which this node has no connection.}
         leaving: {type: boolean, description: True while the node is being removed.}
         clock_offset_ms: {type: [integer, 'null'], description: "Difference between this node's clock and the majority of the nodes; negative if this node is behind, null if unknown. The node corrects differences of more than 2000 ms by itself, but you should still synchronize the clock with NTP."}
@@ -363,7 +379,8 @@ components:
         load: {type: integer, minimum: 0, description: The approximate number of events and attempts in the last minute. Leaders are balanced by it.}
         backlog_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published; null if there is none or it is unknown."}
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
-        moving: {type: boolean, description: "True while replicas are being moved, added or removed."}
+        moving: {type: boolean, description: "True while replicas are being moved, added or removed, or are catching up."}
+        behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."}
         arrived_percent: {type: [integer, 'null'], minimum: 0, maximum: 100, description: "Progress of copying the replica's data."}
         state: {enum: [open, closed, coming], description: "`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`: not open yet."}
         majority_lost: {oneOf: [{$ref: '#/components/schemas/LostPartition'}, {type: 'null'}], description: "Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST /api/cluster/repair` if their disks are lost."}

@@ -15,7 +15,7 @@ paths:
       security: []
       tags: [Node]
       summary: Check that the node is ready
-      description: "Returns 503 with the reason if the node can't serve requests yet. A node that lost its disk becomes ready once its data has been copied to it again."
+      description: "Returns 503 with the reason if the node can't serve requests yet. A node that was away or lost its disk becomes ready once it has caught up, so that another node may stop then."
       responses:
         "200":
           description: The node is ready.

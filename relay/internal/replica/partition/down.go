@@ -67,7 +67,7 @@ const maxRejectionsRead = 100
 func (p *Partitions) lastAttempts(webhooks []uint32) (parts []map[uint32]lastAttempt) {
 	var elsewhere []int
 	for _, partition := range p.Started() {
-		if partition.IsLocal() {
+		if partition.IsCurrent() {
 			parts = append(parts, readLastAttempts(partition.localReader(), webhooks))
 		} else {
 			elsewhere = append(elsewhere, partition.Index)

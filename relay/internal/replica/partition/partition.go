@@ -58,6 +58,7 @@ type Partition struct {
 
 	leading  leading
 	outcomes outcomes
+	lag      lag
 
 	Counts *counts.Counts // empty without a local replica; leading.applying guards Applied, Reset and Close
 
@@ -101,6 +102,13 @@ func (p *Partition) start() error {
 	}
 	p.wg.Go(func() { commitLoop(p.queue, p.commit, p.stop) })
 	p.wg.Go(p.survey)
+
+	ctx, cancel := context.WithCancel(p.ctx)
+	p.wg.Go(func() { p.watchLag(ctx) })
+	p.wg.Go(func() {
+		<-p.stop
+		cancel()
+	})
 	return nil
 }
 
@@ -184,8 +192,8 @@ func (p *Partition) Placement() *relay.PartitionPlacement {
 	return &now.Partitions[p.Index-now.DroppedCount]
 }
 
-// IsLocal reports whether the local replica can be read: it leads, or it votes and stays on this node. Any other
-// replica may be far behind.
+// IsLocal reports whether the local replica can be read: it leads, or it votes and stays on this node. It may still be
+// behind: see IsCurrent.
 func (p *Partition) IsLocal() bool {
 	return p.Leads() || p.HasReplica() && slices.Contains(p.Placement().Replicas, p.peers.Self()) && metadata.Votes(p.group)
 }

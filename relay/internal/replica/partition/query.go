@@ -104,13 +104,13 @@ func (r *queryRound) results(count int) (query.Results[any], error) {
 		}
 	}
 	warn("data is missing: no node that holds partition %s can be reached", missing)
-	warn("the newest data may be missing: partition %s has no leader", stale)
+	warn("the newest data may be missing: no leader of partition %s can be reached", stale)
 	return results, nil
 }
 
 // answerHere answers a question from the local replica. It returns nil if the replica is gone.
 func (p *Partition) answerHere(ctx context.Context, q question) *answer {
-	stale := false
+	stale := p.IsBehind()
 	if q.wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, q.wait)
 		stale = p.CatchUp(waiting) != nil

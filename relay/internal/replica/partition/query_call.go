@@ -11,7 +11,7 @@ import (
 )
 
 // queryCall asks a node to run a query in some of its replicas. The response has a *queryReply for each, which is nil
-// if the node has no such replica.
+// if the node has no such replica, or one that is behind its leader.
 type queryCall struct {
 	Name       string
 	Args       []byte
@@ -116,8 +116,13 @@ func (p *Partitions) serveQuery(ctx context.Context, request []byte) ([]byte, er
 
 // reply is answerHere for another node.
 func (p *Partition) reply(ctx context.Context, q question) *queryReply {
+	_, hasLeader := p.Leader()
+	if hasLeader && p.IsBehind() {
+		return nil // the caller asks the next replica
+	}
+
 	// The previous step of the request may have run on a replica that applies entries sooner than this one.
-	if _, hasLeader := p.Leader(); q.wait == 0 && hasLeader {
+	if q.wait == 0 && hasLeader {
 		q.wait = peer.LeaderWait
 	}
 

@@ -84,8 +84,10 @@ func (r *queryRound) nextCalls(ctx context.Context) (calls []func(), err error) 
 		}
 		t.Partition = current
 
-		switch others := t.unasked(); {
-		case t.IsLocal() && !slices.Contains(t.asked, self):
+		others := t.unasked()
+		readsLocally := t.IsCurrent() || t.IsLocal() && len(others) == 0
+		switch {
+		case readsLocally && !slices.Contains(t.asked, self):
 			t.asked = append(t.asked, self)
 			calls = append(calls, func() { t.answer = t.answerHere(ctx, r.question) })
 		case len(others) > 0:

@@ -203,7 +203,7 @@ func (p *Partitions) pollRemote() {
 		case <-p.ctx.Done():
 			return
 		}
-		if slices.ContainsFunc(p.Started(), func(partition *Partition) bool { return !partition.IsLocal() }) {
+		if slices.ContainsFunc(p.Started(), func(partition *Partition) bool { return !partition.IsCurrent() }) {
 			p.opt.Consumer.OnApplied()
 		}
 	}
@@ -267,7 +267,7 @@ func (p *Partitions) CatchUpGroup(ctx context.Context, to string, id cluster.Gro
 		return fmt.Errorf("node %s is not a member of this cluster", to)
 	}
 	for _, partition := range p.All() {
-		if partition.ID == id && partition.IsLocal() {
+		if partition.ID == id && partition.IsCurrent() {
 			return partition.CatchUp(ctx)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // it.
 var ErrNoLeader = &relay.Error{
 	Code:       relay.CodeUnavailable,
-	Message:    "the cluster has no leader at the moment",
+	Message:    "this node reaches no leader of the cluster at the moment",
 	RetryAfter: 1,
 }
 

@@ -38,14 +38,13 @@ func PlaceNew(nodes []Node, replicas, n int) [][]string {
 // negligibleLoad is a load that counts as none.
 const negligibleLoad = 600
 
-// assignLeaders first replaces leaders that leave. Then it moves leaderships to nodes with less load, as long as that
-// makes a clear difference. A leadership can move directly, or along a path of partitions that two nodes share.
+// assignLeaders first replaces leaders that leave or are away. Then it moves leaderships to nodes with less load, as
+// long as that makes a clear difference. A leadership can move directly, or along a path of partitions that two nodes
+// share.
 func (p *plan) assignLeaders() {
 	for i, replicas := range p.replicas {
-		if _, stays := p.nodes[replicas[0]]; !stays {
-			if j := slices.IndexFunc(replicas, func(n string) bool { _, ok := p.nodes[n]; return ok }); j > 0 {
-				p.replicas[i] = withLeader(replicas, replicas[j])
-			}
+		if j := slices.IndexFunc(replicas, func(id string) bool { return p.mayLead(i, id) }); j > 0 {
+			p.replicas[i] = withLeader(replicas, replicas[j])
 		}
 	}
 	for p.moveLead() {
@@ -90,7 +89,7 @@ func (p *plan) moveLead() bool {
 					continue
 				}
 				for _, to := range p.replicas[i][1:] {
-					if _, seen := path[to]; seen || !p.nodes[to].Healthy || p.nodes[to].SetAside {
+					if _, seen := path[to]; seen || !p.nodes[to].Healthy || p.nodes[to].SetAside || !p.mayLead(i, to) {
 						continue
 					}
 					path[to] = i

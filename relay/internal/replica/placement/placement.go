@@ -4,6 +4,7 @@
 // It guarantees:
 //
 //   - A partition has the wanted number of replicas, or one per node in a smaller cluster, spread evenly over zones.
+//   - As far as that spread allows, most replicas of a partition are in the leader zones, if there are any.
 //   - No node holds two replicas more than another, unless zones or health require it. NextNeededStep doesn't
 //     balance.
 //   - No more replicas move than necessary.
@@ -30,6 +31,8 @@ type Node struct {
 	NearLimit bool
 	// SetAside is true if the node may not lead. No leadership moves to it.
 	SetAside bool
+	// Away is true if the node is outside the leader zones. It leads only partitions without a replica in those.
+	Away bool
 	// Leaving is true if the node's replicas must move to other nodes.
 	Leaving bool
 }
@@ -140,7 +143,7 @@ func (p *plan) assignReplicas(replicas int) {
 		p.fillReplicas(i, min(replicas, len(p.nodeIDs)))
 	}
 	for i := range p.replicas {
-		for p.spreadZones(i) {
+		for p.spreadZones(i) || p.moveHome(i) {
 		}
 	}
 	for p.evenOut() {
@@ -180,7 +183,8 @@ func (p *plan) drop(i int, node string) {
 }
 
 // bestNode returns the best node for another replica of a partition, or "". It prefers nodes with enough disk space,
-// then zones with few replicas of it, then nodes that are not near their limit, then nodes with few replicas.
+// then zones with few replicas of it, then the leader zones if it needs those, then nodes that are not near their
+// limit, then nodes with few replicas.
 func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 	rank := func(id string) int {
 		r := p.replicaCount[id]
@@ -189,6 +193,9 @@ func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 		}
 		if p.nodes[id].NearLimit {
 			r += 1 << 16
+		}
+		if p.nodes[id].Away && p.spareAtHome(i) < 0 {
+			r += 1 << 18
 		}
 		return r + p.inZone(i, p.nodes[id].Zone)<<20
 	}
@@ -272,6 +279,9 @@ func (p *plan) movablePartition(a, b string) int {
 	rank := func(i int) bool { return p.replicas[i][0] == a }
 	for i, replicas := range p.replicas {
 		if !slices.Contains(replicas, a) || slices.Contains(replicas, b) {
+			continue
+		}
+		if !p.nodes[a].Away && p.nodes[b].Away && p.spareAtHome(i) <= 0 {
 			continue
 		}
 		if from, to := p.nodes[a].Zone, p.nodes[b].Zone; from != to && p.inZone(i, to) >= p.inZone(i, from) {

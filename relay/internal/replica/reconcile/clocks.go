@@ -46,7 +46,7 @@ func (c *Clocks) watch() {
 			return
 		}
 		if c.Clock.Tick() || n%compareEvery == 0 {
-			_ = c.compare(c.ctx) // without responses the clock counts as disputed
+			_ = c.compare(c.ctx) // without a majority, the last result stays
 		}
 		if now := c.Clock.State(); now != was {
 			was = now
@@ -73,8 +73,8 @@ func (c *Clocks) logClockState(now clock.State) {
 	}
 }
 
-// compare asks the voters of the metadata group for their time. At the start it fails unless a majority answers,
-// which is also needed to elect a metadata leader.
+// compare asks the voters of the metadata group for their time. It fails unless a majority answers, which is also
+// needed to elect a metadata leader.
 func (c *Clocks) compare(ctx context.Context) error {
 	nodes := []string{c.Self.ID}
 	for _, m := range c.Metadata.Raft().Members() {
@@ -109,7 +109,7 @@ func (c *Clocks) compare(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
-	if responded <= len(nodes)/2 && c.Clock.State() == clock.Starting {
+	if responded <= len(nodes)/2 {
 		return errors.New("the time of a majority of the nodes is not known yet")
 	}
 	c.Clock.Compare(others, len(nodes))

@@ -3,7 +3,7 @@ package reconcile
 import "time"
 
 // MissingReplicas returns how many replicas are missing in the open and the closed partitions that this node leads. A
-// replica counts once it votes, which is after its copy is complete, and only while it answers.
+// replica counts once it votes, which is after its copy is complete, and only while it answers and keeps up.
 func (s *Status) MissingReplicas() (open, closed int) {
 	placed := s.Metadata.Members.Placement()
 	alone := len(s.Metadata.OtherNodes()) == 0
@@ -18,7 +18,7 @@ func (s *Status) MissingReplicas() (open, closed int) {
 
 		missing := placed.WantedReplicas()
 		for _, m := range p.Raft().Members() {
-			if missing > 0 && m.Voter && time.Since(m.LastContact) < aliveWithin {
+			if missing > 0 && m.Voter && time.Since(m.LastContact) < aliveWithin && p.KeepsUp(m) {
 				missing--
 			}
 		}

@@ -81,7 +81,8 @@ func (l *Leaders) transferMisplaced() {
 	}
 
 	if g := l.Metadata.Raft(); l.Metadata.Leads() {
-		if to := l.successorIfUnfit(g, metadata.NodesOf(g), nodes); to != "" {
+		members := metadata.NodesOf(g)
+		if to := cmp.Or(l.successorAtHome(g, members, nodes), l.successorIfUnfit(g, members, nodes)); to != "" {
 			l.transferMetadata(l.ctx, to)
 		}
 	}
@@ -103,16 +104,23 @@ func (l *Leaders) successorIfUnfit(g *cluster.Group, among []string, nodes statu
 }
 
 // successor returns the node that should lead a partition instead of this one and is able to, or "". The preferred
-// leader is the first choice. Any other replica will do if this node is set aside, is stopping, or will have no
-// replica. The same applies if it has no metadata lease while other nodes have one: it accepts no events, and its
-// webhooks may be outdated. A stopping node needs this because it may win an election after TransferAll.
+// leader is the first choice, and then a node of the leader zones. Any other replica will do if this node is set aside,
+// is stopping, or will have no replica. The same applies if it has no metadata lease while other nodes have one: it
+// accepts no events, and its webhooks may be outdated. A stopping node needs this because it may win an election after
+// TransferAll.
 func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
 	replicas := p.Placement().Replicas
 	if !slices.Contains(replicas, l.Self.ID) { // the replica cannot be removed while it leads
 		return l.findSuccessor(p.Raft(), replicas, nodes, isReady)
 	}
 
-	if to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead); to != "" {
+	// The preferred leader is away if it has restarted with another zone, or if no replica was at home when it was
+	// chosen.
+	leavesHome := l.isAway(replicas[0]) && !l.isAway(l.Self.ID)
+	if to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead); to != "" && !leavesHome {
+		return to
+	}
+	if to := l.successorAtHome(p.Raft(), replicas, nodes); to != "" {
 		return to
 	}
 	if l.status.stopping.Load() || l.Metadata.CheckLease() != nil {
@@ -135,7 +143,7 @@ func (h *host) bestSuccessor(g *cluster.Group, nodes statuses) string {
 }
 
 // findSuccessor returns one of the given nodes that has caught up with a group and is eligible, or "". It prefers the
-// fittest node, and then the one that leads the fewest groups.
+// fittest node, then one in the leader zones, and then the one that leads the fewest groups.
 func (h *host) findSuccessor(
 	g *cluster.Group, among []string, nodes statuses, eligible func(*relay.NodeStatus) bool,
 ) string {
@@ -152,8 +160,14 @@ func (h *host) findSuccessor(
 		return ""
 	}
 
+	distance := func(n *relay.NodeStatus) int {
+		if h.isAway(n.Node.ID) {
+			return 1
+		}
+		return 0
+	}
 	best := slices.MinFunc(able, func(a, b *relay.NodeStatus) int {
-		return cmp.Or(cmp.Compare(unfitnessOf(a), unfitnessOf(b)), cmp.Compare(countLed(a), countLed(b)))
+		return cmp.Or(cmp.Compare(unfitnessOf(a), unfitnessOf(b)), distance(a)-distance(b), countLed(a)-countLed(b))
 	})
 	return best.Node.ID
 }
@@ -187,10 +201,10 @@ func (l *Leaders) AnnounceStop() { l.status.stopping.Store(true) }
 func (l *Leaders) TransferAll(ctx context.Context) {
 	l.AnnounceStop()
 
-	// Without unfit nodes, raft's choice is the best: it takes the first replica that has caught up.
+	// If all nodes may lead, raft's choice is the best: it takes the first replica that has caught up.
 	nodes := l.status.askOnce(ctx)
 	successor := func(g *cluster.Group) string {
-		if !slices.ContainsFunc(nodes(), func(n relay.NodeStatus) bool { return n.SetAside }) {
+		if !slices.ContainsFunc(nodes(), func(n relay.NodeStatus) bool { return n.SetAside || l.isAway(n.Node.ID) }) {
 			return ""
 		}
 		return l.bestSuccessor(g, nodes)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -26,6 +27,9 @@ func (s *Status) Ready() error {
 			return errors.New("this node has lost writes, and waits for all other nodes")
 		}
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
+			if away := s.unreachablePeers(); len(away) > 0 {
+				return fmt.Errorf("this node can't reach %s, and knows no leader of the metadata group", strings.Join(away, ", "))
+			}
 			return errors.New("the metadata group has no leader yet")
 		}
 		if old := s.connectedOldMembers(); len(old) > 0 {
@@ -60,40 +64,56 @@ func (s *Status) lacksLeader(p *partition.Partition) bool {
 const watchEvery = time.Second
 
 // watchLeaders finds out why partitions have no leader that this node can reach: they are lost for all nodes, or only
-// this node is cut off. It asks the other nodes only while something is wrong.
+// this node is cut off. It also finds out whether this node is needed although it is behind. It asks the other nodes
+// only while something is wrong. The nodes notice a change at different times, so each result must be found twice.
 func (s *Status) watchLeaders() {
-	var before error
+	var wasCut, wasNeeded bool
 	for {
 		select {
 		case <-cluster.AlignedTick(watchEvery):
 		case <-s.ctx.Done():
 			return
 		}
+
 		var lost []cluster.GroupID
-		var now error
-		if s.suspectsLoss() {
+		var cut error
+		needed := false
+		if isBehind := len(s.groupsBehind()) > 0; isBehind || s.suspectsLoss() {
 			nodes, placed := s.ClusterStatus(s.ctx)
 			for _, l := range placement.FindLost(nodes, placed) {
 				lost = append(lost, cluster.GroupID(l.Group))
 			}
-			now = s.findCut(nodes, placed)
+			cut = s.findCut(nodes, placed)
+			needed = isBehind && noOtherIsReady(nodes, s.Self.ID)
 		}
+
 		s.Partitions.SetLost(lost)
-		if now != nil && before != nil { // the nodes notice a dead one at different times
-			s.cutOff.Store(&now)
+		s.lastResort.Store(needed && wasNeeded)
+		if cut != nil && wasCut {
+			s.cutOff.Store(&cut)
 		} else {
 			s.cutOff.Store(nil)
 		}
-		before = now
+		wasCut = cut != nil
+		wasNeeded = needed
 	}
+}
+
+// unreachablePeers returns the sorted ids of the nodes to which this one has no connection.
+func (s *Status) unreachablePeers() (ids []string) {
+	for id, other := range s.Node.Peers() {
+		if !other.Connected {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // suspectsLoss reports whether a node is not connected, or a partition that should be on this node has no leader here.
 func (s *Status) suspectsLoss() bool {
-	for _, other := range s.Node.Peers() {
-		if !other.Connected {
-			return true
-		}
+	if len(s.unreachablePeers()) > 0 {
+		return true
 	}
 	return slices.ContainsFunc(s.Partitions.Started(), func(p *partition.Partition) bool {
 		return s.lacksLeader(p) || !p.IsLocal() && slices.Contains(p.Placement().Replicas, s.Self.ID)
@@ -116,28 +136,64 @@ func (s *Status) findCut(nodes []relay.NodeStatus, placed *relay.Placement) erro
 	return nil
 }
 
-// FullyReplicated returns nil once this node is ready and all replicas that it should have at its start are complete.
-// After the loss of a disk, for example, they are copied first, and the loss of another disk in the meantime could lose
-// data. It stays nil from then on: replicas that move here later keep their old copies until they are complete.
+// FullyReplicated returns nil if this node is ready and another node may stop, because none of this node's replicas is
+// incomplete or behind. That is waived while no other node is better off, so that a load balancer has a node left.
 func (s *Status) FullyReplicated() error {
-	if err := s.Ready(); err != nil || s.fullyReplicated.Load() {
+	if err := s.Ready(); err != nil {
 		return err
 	}
-	if s.replaces(s.Metadata.Raft()) {
-		return errors.New("the metadata group is still being copied to this node")
-	}
-	complete := true
-	for _, p := range s.Partitions.Started() {
-		if slices.Contains(p.Placement().Replicas, s.Self.ID) && (!p.IsLocal() || s.replaces(p.Raft())) {
-			if complete = false; !p.IsLost() { // nothing can be copied of a lost one
-				return fmt.Errorf("partition %d is still being copied to this node", p.ID)
-			}
+	if behind := s.groupsBehind(); len(behind) > 0 && !s.lastResort.Load() {
+		if behind[0] == uint32(s.Metadata.Raft().ID()) {
+			return errors.New("the metadata group is still being copied to this node")
 		}
-	}
-	if complete {
-		s.fullyReplicated.Store(true)
+		return fmt.Errorf("this node is still catching up with partition %d", behind[0])
 	}
 	return nil
+}
+
+// groupsBehind returns the groups in which this node can't stand in for another one. After the loss of a disk, the
+// replicas are copied first. A replica that moves here later doesn't count, because its old copy stays until then.
+// Lost partitions don't count either, because nothing can be copied of them.
+func (s *Status) groupsBehind() (groups []uint32) {
+	wasComplete := s.wasComplete.Load()
+	complete := !s.replaces(s.Metadata.Raft())
+	if !complete && !wasComplete {
+		groups = append(groups, uint32(s.Metadata.Raft().ID()))
+	}
+
+	for _, p := range s.Partitions.Started() {
+		if !slices.Contains(p.Placement().Replicas, s.Self.ID) {
+			continue
+		}
+
+		awaitsCopy := !wasComplete && (!p.IsLocal() || s.replaces(p.Raft()))
+		complete = complete && !awaitsCopy
+		if (awaitsCopy || p.IsLocal() && p.IsBehind()) && !p.IsLost() {
+			groups = append(groups, uint32(p.ID))
+		}
+	}
+
+	if complete && !wasComplete && s.Ready() == nil {
+		s.wasComplete.Store(true)
+	}
+	return groups
+}
+
+// noOtherIsReady reports whether most nodes answer, and each of the others is down, not ready, or behind.
+func noOtherIsReady(nodes []relay.NodeStatus, self string) bool {
+	answers := 0
+	for _, n := range nodes {
+		if n.Reachable {
+			answers++
+		}
+
+		isReady := n.Ready && len(n.Behind) == 0
+		mayBeReady := !n.Reachable && placement.Reached(nodes, n.Node.ID)
+		if n.Node.ID != self && (isReady || mayBeReady) {
+			return false
+		}
+	}
+	return answers > len(nodes)/2
 }
 
 // replaces reports whether a group still has a server of this node's previous disk as a member.

@@ -163,13 +163,17 @@ func nextPlacement(
 func (c *Cluster) Rebalance(ctx context.Context) error {
 	nodes, placed := c.ClusterStatus(ctx)
 	return c.updatePlacement(ctx, placed, func(p *relay.Placement) error {
-		for _, set := range partitionSets(p) {
-			for i, replicas := range placement.BalanceLeadersByLoad(c.placementNodes(nodes), replicaLists(set), loads(nodes, set)) {
-				set[i].Replicas = replicas
-			}
-		}
+		balanceLeaders(p, nodes, c.placementNodes(nodes))
 		return nil
 	})
+}
+
+func balanceLeaders(p *relay.Placement, nodes []relay.NodeStatus, candidates []placement.Node) {
+	for _, set := range partitionSets(p) {
+		for i, replicas := range placement.BalanceLeadersByLoad(candidates, replicaLists(set), loads(nodes, set)) {
+			set[i].Replicas = replicas
+		}
+	}
 }
 
 // loads returns the recent load of each partition, as reported by its leader.
@@ -189,6 +193,7 @@ func loads(nodes []relay.NodeStatus, partitions []relay.PartitionPlacement) []ui
 // placementNodes returns the nodes as input for the placement algorithm, including founders that have not registered
 // yet.
 func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node) {
+	placed := c.Metadata.Members.Placement()
 	for _, n := range nodes {
 		all = append(all, placement.Node{
 			ID:        n.Node.ID,
@@ -197,12 +202,13 @@ func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node
 			LowDisk:   n.LowDisk,
 			NearLimit: n.NearLimit,
 			SetAside:  isAvoided(&n),
+			Away:      placed.IsAway(n.Node.Zone),
 			Leaving:   n.Node.Leaving,
 		})
 	}
 	for _, id := range metadata.NodesOf(c.Metadata.Raft()) {
 		if !slices.ContainsFunc(all, func(n placement.Node) bool { return n.ID == id }) {
-			all = append(all, placement.Node{ID: id})
+			all = append(all, placement.Node{ID: id, Away: placed.IsAway("")})
 		}
 	}
 	return all

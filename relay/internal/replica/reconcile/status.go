@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,10 +21,11 @@ const statusTimeout = time.Second
 // Status reports the state of this node and asks the others for theirs.
 type Status struct {
 	*host
-	stopping        atomic.Bool
-	foundLeaders    atomic.Bool           // set once by Ready
-	fullyReplicated atomic.Bool           // set once by FullyReplicated
-	cutOff          atomic.Pointer[error] // written by watchLeaders; nil: this node reaches what the others reach
+	stopping     atomic.Bool
+	foundLeaders atomic.Bool           // set once by Ready
+	wasComplete  atomic.Bool           // set once by groupsBehind
+	lastResort   atomic.Bool           // written by watchLeaders: this node is behind, but no other one is ready
+	cutOff       atomic.Pointer[error] // written by watchLeaders; nil: this node reaches what the others reach
 	// timeAhead: the time of a partition is ahead of this machine's clock, which may be the wrong one of the two.
 	timeAhead atomic.Bool
 	offsets   clockOffsets // of all nodes, while this node leads the metadata group
@@ -100,6 +100,7 @@ func (s *Status) status() *relay.NodeStatus {
 		Ready:       s.Ready() == nil,
 		FreeBytes:   free,
 		LowDisk:     s.Disk.IsLow(),
+		DiskFull:    s.Disk.IsFull(),
 		NearLimit:   s.nearLimit(),
 		Groups:      []relay.GroupStatus{statusOf(s.Metadata.Raft())},
 		CatchingUp:  s.Metadata.CheckLease() != nil || s.Partitions.Complete() == nil,
@@ -116,9 +117,11 @@ func (s *Status) status() *relay.NodeStatus {
 		}
 	}
 
-	// FullyReplicated has to be called before replicas move here, to note that the node was complete. None do before a
-	// status says that the node is ready.
-	_ = s.FullyReplicated()
+	// This call notes that the node is complete before replicas move here. None do before a status says that the node
+	// is ready.
+	own.Behind = s.groupsBehind()
+	own.UnreachablePeers = s.unreachablePeers()
+
 	peers := s.Node.Peers()
 	for _, p := range s.Partitions.All() {
 		led := s.isLed(p, peers)
@@ -143,12 +146,6 @@ func (s *Status) status() *relay.NodeStatus {
 		}
 		own.Groups = append(own.Groups, g)
 	}
-	for id, other := range peers {
-		if !other.Connected {
-			own.UnreachablePeers = append(own.UnreachablePeers, id)
-		}
-	}
-	slices.Sort(own.UnreachablePeers)
 	if s.Certificates != nil {
 		own.Certificates = s.Certificates()
 	}
@@ -164,7 +161,7 @@ const nearLimitPercent = 70
 
 func (s *Status) nearLimit() bool {
 	self := s.Metadata.Members.Node(s.Self.ID)
-	return self != nil && self.Retention != nil && s.Node.DiskUsage() > self.Retention.Bytes/100*nearLimitPercent
+	return self != nil && self.Retention != nil && s.Node.Usage().Counted() > self.Retention.Bytes/100*nearLimitPercent
 }
 
 // isLed reports whether the local replica of a partition leads, or this node is connected to its leader.

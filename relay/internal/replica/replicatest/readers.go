@@ -24,6 +24,11 @@ var catchUp = query.Define("test.catch_up", func(query.Source, bool) (bool, erro
 // CurrentReaders is Readers with everything that was committed before the call.
 func CurrentReaders(ctx context.Context, partitions *partition.Partitions) ([]state.Reader, error) {
 	_, err := catchUp.Complete(ctx, partitions, true)
+	for _, p := range partitions.Started() {
+		if err == nil && p.IsLocal() { // the query may have run on another replica
+			err = p.CatchUp(ctx)
+		}
+	}
 	return Readers(partitions), err
 }
 

@@ -38,13 +38,13 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "RepairClusterRequest", "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed",
 "ReplayedByStatus", "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SchemaPreview", "SchemaPreviewReason",
-"SecretKeys", "SetReplicasRequest", "Signature", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent",
-"StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest",
-"TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention",
-"TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried",
-"UnsentEvents", "UseCurrentPluginsRequest", "Utilization", "Verification", "VerificationStatus", "VerifiedDisk",
-"VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook", "WebhookChange",
-"WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"SecretKeys", "SetLeaderZonesRequest", "SetReplicasRequest", "Signature", "StateName", "StateSummary", "Stats",
+"StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers",
+"StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls",
+"TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries",
+"TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest", "Utilization", "Verification",
+"VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries",
+"Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -329,6 +329,8 @@ class Cluster(TypedDict):
     """
     replicas: Literal[3, 5]
     """How many replicas each partition has if there are enough nodes."""
+    leader_zones: NotRequired[list[str]]
+    """The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0."""
     deliveries_paused_since: str | None
     """When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
     restored cluster this is the time of the backup.
@@ -1496,6 +1498,7 @@ class Node(TypedDict):
     api_address: str
     version: str
     status: Literal["ready", "starting", "unreachable"]
+    """A node is also `starting` while it catches up with a partition."""
     zone: str
     leaders: int
     """The number of raft groups that the node leads: partitions and the metadata group."""
@@ -1504,6 +1507,8 @@ class Node(TypedDict):
     disk_free_bytes: int | None
     disk_short: bool
     """Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events."""
+    disk_full: NotRequired[bool]
+    """The partitions that the node leads accept no events. Missing up to version 0.5.0."""
     cannot_reach: list[str]
     """The nodes to which this node has no connection."""
     leaving: bool
@@ -1653,7 +1658,9 @@ class Partition(TypedDict):
     lag: int
     """The number of log entries that the slowest replica has not applied yet."""
     moving: bool
-    """True while replicas are being moved, added or removed."""
+    """True while replicas are being moved, added or removed, or are catching up."""
+    behind: NotRequired[list[str]]
+    """The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."""
     arrived_percent: int | None
     """Progress of copying the replica's data."""
     state: Literal["open", "closed", "coming"]
@@ -2399,6 +2406,11 @@ class SecretKeys(TypedDict):
     """The keys that only decrypt."""
     webhooks: int
     """The number of webhooks whose secrets were encrypted again."""
+
+
+class SetLeaderZonesRequest(TypedDict):
+    zones: list[str]
+    """Each zone must have a node."""
 
 
 class SetReplicasRequest(TypedDict):
@@ -3532,6 +3544,15 @@ class Routes(Runner):
         """
         return cast("Cluster", self._run(self._one("POST", "/api/cluster/replicas", body=body)))
 
+    def set_leader_zones(self, **body: Unpack[SetLeaderZonesRequest]) -> Cluster:
+        """Choose the zones whose nodes lead.
+
+        Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these
+        zones can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to
+        repeat.
+        """
+        return cast("Cluster", self._run(self._one("POST", "/api/cluster/leader-zones", body=body)))
+
     def repair_cluster(self, **body: Unpack[RepairClusterRequest]) -> Repair:
         """Rebuild partitions that have lost their majority.
 
@@ -4285,6 +4306,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def set_replicas(self, **body: Unpack[SetReplicasRequest]) -> Cluster:
         return cast("Cluster", await self._run(self._one("POST", "/api/cluster/replicas", body=body)))
+
+    async def set_leader_zones(self, **body: Unpack[SetLeaderZonesRequest]) -> Cluster:
+        return cast("Cluster", await self._run(self._one("POST", "/api/cluster/leader-zones", body=body)))
 
     async def repair_cluster(self, **body: Unpack[RepairClusterRequest]) -> Repair:
         return cast("Repair", await self._run(self._one("POST", "/api/cluster/repair", body=body)))

@@ -22,6 +22,7 @@ export const sentences = {
   'cluster.verify': 'Compared the replicas',
   'cluster.confirm_clock': 'Confirmed the time',
   'cluster.drain': 'Drained node',
+  'cluster.leader_zones': 'Set the zones that lead to',
   'cluster.partitions': 'Changed the number of partitions to',
   'cluster.pause': 'Paused all deliveries',
   'cluster.rebalance': 'Rebalanced the leaders',

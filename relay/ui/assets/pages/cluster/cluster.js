@@ -51,7 +51,7 @@ export function Cluster() {
           <th class="num hide">Disk free</th>
           ${canChange && actionHead}</tr></thead>
         <tbody>${c.nodes.map(node)}</tbody></table></>
-      <${Panel} title="Partition leaders" actions=${mapKey} flush><${LeaderMap} cluster=${c}/></>
+      <${Panel} title=${leadersTitle(c)} actions=${mapKey} flush><${LeaderMap} cluster=${c}/></>
       <${Panel} title="Partitions" flush><table>
         <thead><tr><th>Partition</th><th>Leader</th><th class="num hide">Term</th><th class="num hide">Log index</th>
           <th class="num">Waiting</th><th class="num hide">Lag (entries)</th>${canChange && actionHead}</tr></thead>
@@ -60,6 +60,9 @@ export function Cluster() {
     ${Dialog && html`<${Dialog} ...${dialog} cluster=${cluster.data} onClose=${close} onChange=${onChange}/>`}
   </div>`;
 }
+
+const leadersTitle = ({leader_zones: zones = []}) =>
+  zones.length > 0 ? `Partition leaders, kept in ${zones.join(', ')}` : 'Partition leaders';
 
 const Note = ({level, title, text}) => html`<div class=${'note ' + level}>
   <b><${ApiText}>${title}</></b> <${Text}>${text}</></div>`;
@@ -116,10 +119,12 @@ const Node = ({n, onRemove}) => html`<tr>
     <button class="mini danger" disabled=${n.leaving} onClick=${onRemove}>Remove</button></td>`
   }</tr>`;
 
+const moveText = ({behind = []}) => (behind.length > 0 ? `Catching up: ${behind.join(', ')}` : 'Replicas are moving');
+
 const Partition = ({p, onTransfer}) => html`<tr>
   <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>
   <td>${p.leader ? html`<${Text}>${p.leader}</>` : html`<${Badge} is="no leader"/>`}
-    ${p.moving && html`<div class="soft small">Replicas are moving</div>`}
+    ${p.moving && html`<div class="soft small"><${Text}>${moveText(p)}</></div>`}
     ${p.arrived_percent != null && html`<div class="soft small">${p.arrived_percent}% copied</div>`}</td>
   <td class="num hide">${count(p.term)}</td>
   <td class="num hide">${count(p.applied_index)}</td>
