@@ -119,7 +119,8 @@ const Node = ({n, onRemove}) => html`<tr>
     <button class="mini danger" disabled=${n.leaving} onClick=${onRemove}>Remove</button></td>`
   }</tr>`;
 
-const moveText = ({behind = []}) => (behind.length > 0 ? `Catching up: ${behind.join(', ')}` : 'Replicas are moving');
+const moveText = ({behind = []}) =>
+  behind.length > 0 ? `Catching up: ${behind.join(', ')}` : 'Replicas are moving';
 
 const Partition = ({p, onTransfer}) => html`<tr>
   <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>
