@@ -53,7 +53,7 @@ type Group struct {
 	ctx         context.Context
 	cancel      context.CancelFunc
 
-	// snapshotting is held while a snapshot is taken, because raft's TrailingLogs and kept.truncation are set just before it.
+	// snapshotting is held during a truncation, because raft's TrailingLogs and kept.truncation are set just before it.
 	// It is a channel because the holder waits for the disk: tests run in virtual time, which stops while a goroutine
 	// waits for a sync.Mutex.
 	snapshotting chan struct{}

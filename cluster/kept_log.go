@@ -11,9 +11,9 @@ import (
 // follower does so too, because it may lead when the member returns.
 
 const (
-	// maxAway is how long the log is kept for a member without a connection. The log has data that the state may have
-	// deleted since, and a node that is away for longer is rarely just rebooting.
-	maxAway = 24 * time.Hour
+	// maxAbsence is how long the log is kept for a member without a connection. The log has data that the state may have
+	// deleted since, and a node that is absent for longer is rarely just rebooting.
+	maxAbsence = 24 * time.Hour
 	// defaultLogLimit applies if the size of the disk is not known.
 	defaultLogLimit = 2 << 30
 )
@@ -61,9 +61,9 @@ func (g *Group) lastUnneeded() uint64 {
 	}
 
 	for _, m := range members {
-		// A member that was away at the last cut needs a snapshot, and the log only from its return.
+		// A member that was absent at the last cut needs a snapshot, and the log only from its return.
 		peer := peers[m.Node]
-		needsSnapshot := peer.Since.Before(g.kept.cutAt) || time.Since(peer.Since) > maxAway
+		needsSnapshot := peer.Since.Before(g.kept.cutAt) || time.Since(peer.Since) > maxAbsence
 		if m.Server == g.ServerID() || !peer.Connected && needsSnapshot {
 			continue
 		}

@@ -165,8 +165,16 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, args *
 	if removesReceiver(args, id) {
 		return errReceiverRemoved
 	}
-	f := t.send(t.ctx, id, args, resp)
-	return f.Error()
+
+	// The answer to a backlog may take minutes, and raft's shutdown waits for this call.
+	f := t.send(t.ctx, id, args, &raft.AppendEntriesResponse{})
+	select {
+	case <-f.ready:
+		*resp = *f.resp
+		return f.err
+	case <-t.ctx.Done():
+		return errStopped
+	}
 }
 
 // waitHeartbeatTick waits until the next common tick for the heartbeats of all groups. There are five ticks per

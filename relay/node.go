@@ -44,8 +44,8 @@ type Placement struct {
 	LeaderZones []string `json:"leader_zones,omitempty" since:"11"`
 }
 
-// IsAway reports whether the nodes of a zone lead only in the place of others.
-func (p *Placement) IsAway(zone string) bool {
+// IsAbroad reports whether the nodes of a zone lead only in the place of others.
+func (p *Placement) IsAbroad(zone string) bool {
 	return p != nil && len(p.LeaderZones) > 0 && !slices.Contains(p.LeaderZones, zone)
 }
 
@@ -202,6 +202,8 @@ type GroupStatus struct {
 	Term    uint64 `json:"term"`
 	Applied uint64 `json:"applied"`
 	Backlog int    `json:"backlog"` // unfinished deliveries
+	// Voters is how many members vote. Only the leader reports it, and older releases don't.
+	Voters int `json:"voters,omitempty"`
 	// Load is the approximate number of events accepted and attempts recorded in the last minute.
 	Load uint64 `json:"load,omitempty"`
 	// OldestPending is when the event of the oldest unfinished delivery was accepted, unix ms; 0: there is none. Only

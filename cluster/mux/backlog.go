@@ -18,7 +18,9 @@ const (
 
 // SendBacklog is Send for requests that may take long. They are in order among themselves, but not with other requests.
 // It blocks while too many of them have no answer.
-func (m *Mesh) SendBacklog(ctx context.Context, node, server string, kind uint8, frame []byte, done func([]byte, error)) {
+func (m *Mesh) SendBacklog(
+	ctx context.Context, node, server string, kind uint8, frame []byte, done func([]byte, error),
+) {
 	c, err := m.backlogConn(ctx, node, server)
 	if err != nil {
 		done(nil, notSent(err))

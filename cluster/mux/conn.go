@@ -52,8 +52,11 @@ func newConn(nc net.Conn, r *bufio.Reader, peer Peer, dials bool, idle time.Dura
 		silence = backlogSilence * idle
 	}
 
-	return &conn{nc: nc, r: r, peer: peer, dialer: dials, idle: idle, silence: silence, dead: make(chan struct{}), pending: map[uint64]*request{},
-		urgent: make(chan []byte, urgentQueue), bulk: make(chan []byte, bulkQueue)}
+	return &conn{
+		nc: nc, r: r, peer: peer, dialer: dials, idle: idle, silence: silence,
+		dead: make(chan struct{}), pending: map[uint64]*request{},
+		urgent: make(chan []byte, urgentQueue), bulk: make(chan []byte, bulkQueue),
+	}
 }
 
 var errClosed = errors.New("the connection was closed")

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Each of three nodes under load is stopped while 500 MB of events arrive. The next one stops as soon as /readyz allows.
+// Each of three nodes under load is stopped while 500 MB of events arrive. The next stops once /readyz allows.
 func TestLoad_RollingRestartNeedsNoCopyAndRefusesNothing(t *testing.T) {
 	const bytesWhileAway = 500 << 20
 

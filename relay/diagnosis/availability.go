@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,6 +30,8 @@ func Availability(c *client.Cluster) string {
 		return fmt.Sprintf("%d of %d partitions accept and deliver nothing.", lost, len(c.Partitions))
 	case leaderless:
 		return "Some events wait until their partition has a leader."
+	case slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return awaitsReplica(c, &p) }):
+		return "Some events are refused or wait until a replica has caught up."
 	case spare <= 0:
 		return "The cluster is running, but the next failure of a node can stop events."
 	case spare == 1:
@@ -65,6 +68,12 @@ func countRefusing(c *client.Cluster) (refusing, open int) {
 	return refusing, open
 }
 
+// awaitsReplica reports whether a partition has a majority only with a replica that is behind.
+func awaitsReplica(c *client.Cluster, p *client.Partition) bool {
+	up, _ := splitByResponse(c, p.Replicas)
+	return len(p.Behind) > 0 && len(up)-len(p.Behind) <= p.Voters/2
+}
+
 // spareNodes returns how many more nodes may fail in the worst case.
 func spareNodes(c *client.Cluster) int {
 	spare := (len(c.Nodes) - 1) / 2
@@ -80,14 +89,14 @@ func spareReplicas(c *client.Cluster, p *client.Partition) int {
 	missing, withSpace := 0, 0
 	for _, n := range c.Nodes {
 		switch {
-		case n.Status != "ready" || slices.Contains(p.Behind, n.ID):
+		case n.Status != "ready":
 			missing++
 		case slices.Contains(p.Replicas, n.ID) && !n.DiskFull:
 			withSpace++
 		}
 	}
 
-	spare := (len(p.Replicas)-1)/2 - missing
+	spare := (cmp.Or(p.Voters, len(p.Replicas))-1)/2 - missing
 	if p.State == "open" {
 		return min(spare, withSpace-1) // one of them must lead
 	}

@@ -133,7 +133,7 @@ func TestNodeThatIsCutOffSaysNothingAboutTheOthers(t *testing.T) {
 
 func TestReplicaThatIsStillCopiedCannotStandIn(t *testing.T) {
 	c := healthy(3, 3)
-	c.Partitions[0].Behind = []string{"n3"}
+	c.Partitions[0].Voters = 2
 	if got := diagnosis.Availability(c); !strings.Contains(got, "next failure") {
 		t.Errorf("got %q", got)
 	}

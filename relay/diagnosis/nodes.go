@@ -87,13 +87,15 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 	case n.Status == "unreachable":
 		f.add(n.ID, relay.SeverityCritical, "does not respond at "+n.Address, downAdvice(c, n.ID))
 	case n.DiskFull:
-		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space, so the partitions that it leads reject events",
+		f.add(n.ID, relay.SeverityCritical,
+			"has only "+free+" of free disk space, so the partitions that it leads reject events",
 			"free some space, or lower --retention-bytes")
 	case n.DiskShort:
 		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
 	case n.Status != "ready" && len(behind) > 0:
-		f.add(n.ID, relay.SeverityCritical, "is not ready, because it is behind in partition "+strings.Join(behind, ", "),
+		f.add(n.ID, relay.SeverityCritical,
+			"is not ready, because it is behind in partition "+strings.Join(behind, ", "),
 			"let it catch up before you stop another node")
 	case n.Status != "ready":
 		f.add(n.ID, relay.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")

@@ -26,7 +26,7 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 	case p.Leader == "":
 		f.add(check, relay.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
 	case len(p.Behind) > 0:
-		f.add(check, relay.SeverityNotice, "is being copied to "+strings.Join(p.Behind, ", "),
+		f.add(check, relay.SeverityNotice, "is catching up on "+strings.Join(p.Behind, ", "),
 			"do not stop another node until this has finished")
 	case p.Moving:
 		f.add(check, relay.SeverityNotice, "is being copied to one of "+replicas,

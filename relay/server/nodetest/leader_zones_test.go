@@ -1,6 +1,7 @@
 package nodetest_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -73,17 +74,20 @@ func TestOthersLeadWhileTheLeaderZoneIsDown(t *testing.T) {
 	})
 }
 
-func TestLeaderZoneNeedsANode(t *testing.T) {
+func TestHomeContinuesWithoutTheNodesAbroad(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		servertest.OnOneNode(t, servertest.OwnTopology)
-		n := servertest.Start(t, "--zone", "eu")
-		refusal := n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{"zones":["eu","EU"]}`)
-		wantContains(t, string(refusal.Raw), "the zones are eu")
-		n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{}`)
+		c := servertest.StartInZones(t, "us", "us", "eu1", "eu2", "asia")
+		home := c.Node(2)
+		home.Must(t, 200, "POST", "/api/cluster/leader-zones", `{"zones":["eu1","eu2"]}`)
+		time.Sleep(time.Minute)
+		home.Settled(t, 3)
 
-		n.Must(t, 200, "POST", "/api/cluster/leader-zones", `{"zones":["eu"]}`)
-		n = n.Restart("--zone", "us")
-		wantContains(t, findingOf(n.Cluster(t), "zone"), "no node is in the leader zones eu")
-		n.PublishOrder(t)
+		for _, i := range []int{0, 1, 4} {
+			c.Node(i).Kill()
+		}
+		time.Sleep(15 * time.Second)
+		for i := range 20 {
+			home.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"event":"order.created","id":"o%d","data":{}}`, i))
+		}
 	})
 }

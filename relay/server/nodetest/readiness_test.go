@@ -84,6 +84,27 @@ func TestReturnedNodeIsReadyOnlyWhenItHasCaughtUp(t *testing.T) {
 	})
 }
 
+func TestNodeThatIsBehindStaysUnreadyWhenAnotherStops(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartCluster(t, 3)
+		c.Node(2).Stop()
+		publishMegabytes(t, c.Node(0), 12)
+		c.RestartBehindLink(2, slowLink/4)
+		time.Sleep(10 * time.Second)
+
+		began := time.Now()
+		c.Node(1).Stop()
+		if took := time.Since(began); took > 20*time.Second {
+			t.Errorf("the stop has waited %v for a backlog", took)
+		}
+
+		time.Sleep(15 * time.Second)
+		same(t, "the current node is ready", isReady(t, c.Node(0)), true)
+		same(t, "the other node is ready", isReady(t, c.Node(2)), false)
+		wantContains(t, c.Node(0).Cluster(t).Availability, "until a replica has caught up")
+	})
+}
+
 func TestNodeThatWasCutOffIsReadyOnlyWhenItHasCaughtUp(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 3)

@@ -107,8 +107,7 @@ func (n *Node) Freeze() { n.host.Freeze() }
 // Thaw ends Freeze.
 func (n *Node) Thaw() { n.host.Thaw() }
 
-// RestartBehindLink starts a node again whose connections bring it only a number of bytes per second. It doesn't wait until
-// the node is ready.
+// RestartBehindLink starts a node again with slow incoming connections. It doesn't wait until it is ready.
 func (c *Cluster) RestartBehindLink(i, bytesPerSecond int) {
 	c.t.Helper()
 	n := c.Node(i).nextRun()

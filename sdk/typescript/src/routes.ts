@@ -1670,6 +1670,8 @@ export interface Partition {
   moving: boolean;
   /** The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0. */
   behind?: string[];
+  /** How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0. */
+  voters?: number;
   /** Progress of copying the replica's data. */
   arrived_percent: number | null;
   /**
@@ -3741,7 +3743,8 @@ export class Routes extends Caller {
    * Choose the zones whose nodes lead.
    *
    * Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these zones
-   * can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to repeat.
+   * can. Replicas may be copied to these zones too. With an empty list, all nodes lead. The response doesn't wait until
+   * the leaders have moved. Safe to repeat.
    */
   setLeaderZones(body: SetLeaderZonesRequest, options?: CallOptions): Promise<Cluster> {
     return this.one('POST', '/api/cluster/leader-zones', {body}, options);

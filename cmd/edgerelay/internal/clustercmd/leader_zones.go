@@ -16,7 +16,7 @@ type clusterLeaderZonesCmd struct {
 
 // Help explains what the zones are for.
 func (clusterLeaderZonesCmd) Help() string {
-	return `An event with an id travels to its partition's leader, so keep the leaders near your publishers. Other nodes lead only while no node of these zones can. The choice also holds after restarts and for new nodes.`
+	return `An event with an id travels to its partition's leader, so keep the leaders near your publishers. Other nodes lead only while no node of these zones can. With more than three nodes, replicas may be copied to these zones too. The choice also holds after restarts and for new nodes.`
 }
 
 // Validate implements kong's hook.

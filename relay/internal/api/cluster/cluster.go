@@ -131,6 +131,7 @@ type partitionJSON struct {
 	Moving bool   `json:"moving"` // some replicas are not yet on their planned nodes, or are behind
 	// Behind lists the running nodes whose replicas can't stand in for another one yet.
 	Behind []string `json:"behind"`
+	Voters int      `json:"voters"` // replicas that vote; 0: unknown
 	// Arrived is the progress of copying a replica to another node, in percent.
 	Arrived *int `json:"arrived_percent"`
 	// State is open, closed (accepts no more events) or coming (does not accept events yet).
@@ -224,7 +225,6 @@ func (h Handler) Get() error {
 		for i, place := range placed.Partitions {
 			p := newPartitionJSON(nodes, place.Group)
 			p.Replicas = place.Replicas
-			p.Behind = nodesBehind(nodes, &place)
 			changes := p.settled != placed.Version || willResize(nodes, p.Replicas, s.Replicas)
 			p.Moving = p.Leader != nil && (changes || len(p.Behind) > 0)
 			if at := slices.IndexFunc(lost, func(l placement.Lost) bool { return l.Group == p.ID }); at >= 0 {
@@ -264,31 +264,6 @@ func (s *clusterJSON) diagnose(now time.Time) error {
 	s.Findings = diagnosis.Findings(c, now)
 	s.Availability = diagnosis.Availability(c)
 	return nil
-}
-
-// nodesBehind returns the nodes that are behind in a partition. A node that receives a new replica counts only if no
-// old one votes in its place meanwhile.
-func nodesBehind(nodes []relay.NodeStatus, p *relay.PartitionPlacement) []string {
-	behind := []string{}
-	var receiving []string
-	hasOldVoter := false
-
-	for _, n := range nodes {
-		votes := slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == p.Group && g.Voter })
-		switch {
-		case !slices.Contains(p.Replicas, n.Node.ID):
-			hasOldVoter = hasOldVoter || votes
-		case slices.Contains(n.Behind, p.Group):
-			behind = append(behind, n.Node.ID)
-		case n.Ready && !votes:
-			receiving = append(receiving, n.Node.ID)
-		}
-	}
-
-	if hasOldVoter {
-		return behind
-	}
-	return append(behind, receiving...)
 }
 
 // willResize reports whether a partition has too many replicas, or too few while a node could take one.
@@ -470,9 +445,13 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 // newPartitionJSON returns the state of a raft group as its leader reports it. If two nodes claim to be the leader, the
 // one with the later term counts.
 func newPartitionJSON(nodes []relay.NodeStatus, group uint32) partitionJSON {
-	s := partitionJSON{ID: group}
+	s := partitionJSON{ID: group, Behind: []string{}}
 	least := uint64(0)
 	for i := range nodes {
+		if slices.Contains(nodes[i].Behind, group) {
+			s.Behind = append(s.Behind, nodes[i].Node.ID)
+		}
+
 		for _, g := range nodes[i].Groups {
 			if g.Group != group {
 				continue
@@ -486,6 +465,7 @@ func newPartitionJSON(nodes []relay.NodeStatus, group uint32) partitionJSON {
 			if g.Leader && (s.Leader == nil || g.Term > s.Term) {
 				s.Leader = &nodes[i].Node.ID
 				s.Term = g.Term
+				s.Voters = g.Voters
 				s.AppliedIndex = g.Applied
 				s.Backlog = g.Backlog
 				s.Load = g.Load

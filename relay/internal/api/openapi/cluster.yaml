@@ -173,7 +173,7 @@ paths:
       tags: [Node]
       summary: Choose the zones whose nodes lead
       description: |
-        Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these zones can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to repeat.
+        Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these zones can. Replicas may be copied to these zones too. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to repeat.
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [zones], additionalProperties: false, properties: {zones: {type: array, items: {type: string}, description: "Each zone must have a node."}}}, example: {zones: []}}}
@@ -381,6 +381,7 @@ components:
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
         moving: {type: boolean, description: "True while replicas are being moved, added or removed, or are catching up."}
         behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."}
+        voters: {type: integer, minimum: 0, description: "How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0."}
         arrived_percent: {type: [integer, 'null'], minimum: 0, maximum: 100, description: "Progress of copying the replica's data."}
         state: {enum: [open, closed, coming], description: "`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`: not open yet."}
         majority_lost: {oneOf: [{$ref: '#/components/schemas/LostPartition'}, {type: 'null'}], description: "Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST /api/cluster/repair` if their disks are lost."}

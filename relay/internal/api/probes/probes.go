@@ -18,8 +18,8 @@ type Service struct {
 
 // Health reports the state of the node. reconcile.Status implements it.
 type Health interface {
-	// FullyReplicated returns an error while the node cannot handle requests, or the loss of another node's disk could
-	// lose data.
+	// FullyReplicated returns an error while the node cannot handle requests, or could not stand in for
+	// another node.
 	FullyReplicated() error
 }
 

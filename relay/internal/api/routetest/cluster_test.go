@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -121,6 +122,25 @@ func TestConfirmedBackupIsNeverInTheFuture(t *testing.T) {
 		if at == nil || at.Unix() == 4000000000 {
 			t.Errorf("the last backup is from %v", at)
 		}
+	})
+}
+
+func TestLeaderZoneNeedsANode(t *testing.T) {
+	servertest.OnOneNode(t, servertest.OwnTopology)
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--zone", "eu")
+		n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{}`)
+		refusal := n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{"zones":["eu","EU"]}`)
+		if !strings.Contains(string(refusal.Raw), "the zones are eu") {
+			t.Errorf("got %s", refusal.Raw)
+		}
+
+		n.Must(t, 200, "POST", "/api/cluster/leader-zones", `{"zones":["eu"]}`)
+		n = n.Restart("--zone", "us")
+		if found := fmt.Sprint(n.Cluster(t).Findings); !strings.Contains(found, "no node is in the leader zones eu") {
+			t.Errorf("got %s", found)
+		}
+		n.PublishOrder(t)
 	})
 }
 

@@ -31,7 +31,7 @@ type lag struct {
 // IsBehind reports whether the local replica may lack much more than the newest entries. It could then neither answer
 // for the partition, nor stand in for another replica. A replica is behind from its start until it has caught up.
 func (p *Partition) IsBehind() bool {
-	if p.Leads() {
+	if p.group.IsLeader() { // it has the whole log, even while it can't commit
 		return false
 	}
 
@@ -75,7 +75,7 @@ func (p *Partition) watchLag(ctx context.Context) {
 func (p *Partition) reachesLeader(ctx context.Context) bool {
 	notStarted := p.Set > p.meta.Members.Placement().PartitionSet
 	switch {
-	case p.Leads(), notStarted:
+	case p.group.IsLeader(), notStarted:
 		return true
 	case !p.IsLocal(): // it gets its vote only when it has caught up
 		return true

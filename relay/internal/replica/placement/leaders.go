@@ -38,7 +38,7 @@ func PlaceNew(nodes []Node, replicas, n int) [][]string {
 // negligibleLoad is a load that counts as none.
 const negligibleLoad = 600
 
-// assignLeaders first replaces leaders that leave or are away. Then it moves leaderships to nodes with less load, as
+// assignLeaders first replaces leaders that leave or are abroad. Then it moves leaderships to nodes with less load, as
 // long as that makes a clear difference. A leadership can move directly, or along a path of partitions that two nodes
 // share.
 func (p *plan) assignLeaders() {
@@ -119,12 +119,19 @@ func (p *plan) moveAlong(path map[string]int, to string) {
 // ChooseVoters returns the nodes that should vote in the metadata group. Current voters stay unless they leave the
 // cluster. Others are added, from as many zones as possible, until there are three, or five in a cluster of at least
 // five nodes. Only three vote if more would depend on one zone. replicas is how many each partition should have.
+// With leader zones, the voters are placed like the replicas of a partition instead.
 func ChooseVoters(nodes []Node, replicas int, now []string) []string {
 	p := newPlan(nodes, [][]string{now}, []uint64{0})
 	for _, n := range now {
 		if _, stays := p.nodes[n]; !stays {
 			p.drop(0, n)
 		}
+	}
+
+	// Home must keep a majority of the votes wherever it keeps that of the partitions.
+	if p.spansRegions() {
+		p.assignReplicas(replicas)
+		return p.replicas[0]
 	}
 
 	few := p.addVoters(3)

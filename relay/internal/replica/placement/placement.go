@@ -31,8 +31,8 @@ type Node struct {
 	NearLimit bool
 	// SetAside is true if the node may not lead. No leadership moves to it.
 	SetAside bool
-	// Away is true if the node is outside the leader zones. It leads only partitions without a replica in those.
-	Away bool
+	// Abroad is true if the node is outside the leader zones. It leads only partitions without a replica in those.
+	Abroad bool
 	// Leaving is true if the node's replicas must move to other nodes.
 	Leaving bool
 }
@@ -194,7 +194,7 @@ func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 		if p.nodes[id].NearLimit {
 			r += 1 << 16
 		}
-		if p.nodes[id].Away && p.spareAtHome(i) < 0 {
+		if p.nodes[id].Abroad && p.spareAtHome(i) < 0 {
 			r += 1 << 18
 		}
 		return r + p.inZone(i, p.nodes[id].Zone)<<20
@@ -207,10 +207,16 @@ func (p *plan) bestNode(i int, may func(Node) bool) (best string) {
 	return best
 }
 
-// pickVictim returns the replica that a partition can best do without: from the zone with the most replicas of it, on
-// the node with the most replicas. It is never the leader.
+// pickVictim returns the replica that a partition can best do without: from the zone with the most replicas of it, abroad
+// if it needs those at home, on the node with the most replicas. It is never the leader.
 func (p *plan) pickVictim(i int) (spare string) {
-	rank := func(id string) int { return p.inZone(i, p.nodes[id].Zone)<<20 + p.replicaCount[id] }
+	rank := func(id string) int {
+		r := p.inZone(i, p.nodes[id].Zone)<<20 + p.replicaCount[id]
+		if p.nodes[id].Abroad && p.spareAtHome(i) <= 0 {
+			r += 1 << 18
+		}
+		return r
+	}
 	for _, id := range p.replicas[i][1:] {
 		if spare == "" || rank(id) > rank(spare) {
 			spare = id
@@ -281,7 +287,8 @@ func (p *plan) movablePartition(a, b string) int {
 		if !slices.Contains(replicas, a) || slices.Contains(replicas, b) {
 			continue
 		}
-		if !p.nodes[a].Away && p.nodes[b].Away && p.spareAtHome(i) <= 0 {
+		leavesHome := !p.nodes[a].Abroad && p.nodes[b].Abroad
+		if leavesHome && p.spareAtHome(i) <= 0 && !p.nodes[a].lacksSpace() {
 			continue
 		}
 		if from, to := p.nodes[a].Zone, p.nodes[b].Zone; from != to && p.inZone(i, to) >= p.inZone(i, from) {

@@ -25,7 +25,7 @@ func (c *Cluster) SetLeaderZones(ctx context.Context, zones []string) error {
 
 			candidates := c.placementNodes(nodes)
 			for i := range candidates {
-				candidates[i].Away = p.IsAway(candidates[i].Zone)
+				candidates[i].Abroad = p.IsAbroad(candidates[i].Zone)
 			}
 			balanceLeaders(p, nodes, candidates)
 			return nil
@@ -56,19 +56,19 @@ func (c *Cluster) checkZones(zones []string) error {
 	return nil
 }
 
-// isAway reports whether a node is outside the leader zones.
-func (h *host) isAway(id string) bool {
+// isAbroad reports whether a node is outside the leader zones.
+func (h *host) isAbroad(id string) bool {
 	n := h.Metadata.Members.Node(id)
-	return n != nil && h.Metadata.Members.Placement().IsAway(n.Zone)
+	return n != nil && h.Metadata.Members.Placement().IsAbroad(n.Zone)
 }
 
 // successorAtHome returns a node of the leader zones that can take over a group, or "". It returns "" too if this node
 // is in those zones.
 func (h *host) successorAtHome(g *cluster.Group, among []string, nodes statuses) string {
-	if !h.isAway(h.Self.ID) {
+	if !h.isAbroad(h.Self.ID) {
 		return ""
 	}
 
-	atHome := slices.DeleteFunc(slices.Clone(among), h.isAway)
+	atHome := slices.DeleteFunc(slices.Clone(among), h.isAbroad)
 	return h.findSuccessor(g, atHome, nodes, func(n *relay.NodeStatus) bool { return shouldLead(n) && !n.Node.Leaving })
 }

@@ -114,9 +114,9 @@ func (l *Leaders) successor(p *partition.Partition, nodes statuses) string {
 		return l.findSuccessor(p.Raft(), replicas, nodes, isReady)
 	}
 
-	// The preferred leader is away if it has restarted with another zone, or if no replica was at home when it was
+	// The preferred leader is abroad if it has restarted with another zone, or if no replica was at home when it was
 	// chosen.
-	leavesHome := l.isAway(replicas[0]) && !l.isAway(l.Self.ID)
+	leavesHome := l.isAbroad(replicas[0]) && !l.isAbroad(l.Self.ID)
 	if to := l.findSuccessor(p.Raft(), replicas[:1], nodes, shouldLead); to != "" && !leavesHome {
 		return to
 	}
@@ -161,7 +161,7 @@ func (h *host) findSuccessor(
 	}
 
 	distance := func(n *relay.NodeStatus) int {
-		if h.isAway(n.Node.ID) {
+		if h.isAbroad(n.Node.ID) {
 			return 1
 		}
 		return 0
@@ -204,7 +204,7 @@ func (l *Leaders) TransferAll(ctx context.Context) {
 	// If all nodes may lead, raft's choice is the best: it takes the first replica that has caught up.
 	nodes := l.status.askOnce(ctx)
 	successor := func(g *cluster.Group) string {
-		if !slices.ContainsFunc(nodes(), func(n relay.NodeStatus) bool { return n.SetAside || l.isAway(n.Node.ID) }) {
+		if !slices.ContainsFunc(nodes(), func(n relay.NodeStatus) bool { return n.SetAside || l.isAbroad(n.Node.ID) }) {
 			return ""
 		}
 		return l.bestSuccessor(g, nodes)

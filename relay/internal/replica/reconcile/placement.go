@@ -86,7 +86,7 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 		if !slices.Contains(replicas, to) {
 			return relay.Invalid("to", "must be a node that holds a replica of the partition; GET /api/cluster lists them")
 		}
-		if c.isAway(to) && slices.ContainsFunc(replicas, func(id string) bool { return !c.isAway(id) }) {
+		if c.isAbroad(to) && slices.ContainsFunc(replicas, func(id string) bool { return !c.isAbroad(id) }) {
 			return &relay.Error{
 				Code:    relay.CodeConflict,
 				Message: to + " is outside the leader zones; change them first with edgerelay cluster leader-zones",

@@ -27,8 +27,8 @@ func (s *Status) Ready() error {
 			return errors.New("this node has lost writes, and waits for all other nodes")
 		}
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
-			if away := s.unreachablePeers(); len(away) > 0 {
-				return fmt.Errorf("this node can't reach %s, and knows no leader of the metadata group", strings.Join(away, ", "))
+			if ids := s.unreachablePeers(); len(ids) > 0 {
+				return fmt.Errorf("this node can't reach %s, and knows no metadata leader", strings.Join(ids, ", "))
 			}
 			return errors.New("the metadata group has no leader yet")
 		}
@@ -152,12 +152,13 @@ func (s *Status) FullyReplicated() error {
 }
 
 // groupsBehind returns the groups in which this node can't stand in for another one. After the loss of a disk, the
-// replicas are copied first. A replica that moves here later doesn't count, because its old copy stays until then.
+// replicas are copied first. A replica that moves here later doesn't count, because nothing relies on it yet.
 // Lost partitions don't count either, because nothing can be copied of them.
 func (s *Status) groupsBehind() (groups []uint32) {
 	wasComplete := s.wasComplete.Load()
-	complete := !s.replaces(s.Metadata.Raft())
-	if !complete && !wasComplete {
+	complete := !wasComplete && s.Ready() == nil // before that, the list of partitions may be outdated
+	if !wasComplete && s.replaces(s.Metadata.Raft()) {
+		complete = false
 		groups = append(groups, uint32(s.Metadata.Raft().ID()))
 	}
 
@@ -173,7 +174,7 @@ func (s *Status) groupsBehind() (groups []uint32) {
 		}
 	}
 
-	if complete && !wasComplete && s.Ready() == nil {
+	if complete {
 		s.wasComplete.Store(true)
 	}
 	return groups

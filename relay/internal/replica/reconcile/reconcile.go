@@ -202,13 +202,13 @@ func (c *Cluster) placementNodes(nodes []relay.NodeStatus) (all []placement.Node
 			LowDisk:   n.LowDisk,
 			NearLimit: n.NearLimit,
 			SetAside:  isAvoided(&n),
-			Away:      placed.IsAway(n.Node.Zone),
+			Abroad:    placed.IsAbroad(n.Node.Zone),
 			Leaving:   n.Node.Leaving,
 		})
 	}
 	for _, id := range metadata.NodesOf(c.Metadata.Raft()) {
 		if !slices.ContainsFunc(all, func(n placement.Node) bool { return n.ID == id }) {
-			all = append(all, placement.Node{ID: id, Away: placed.IsAway("")})
+			all = append(all, placement.Node{ID: id, Abroad: placed.IsAbroad("")})
 		}
 	}
 	return all

@@ -202,6 +202,11 @@ func statusOf(g *cluster.Group) relay.GroupStatus {
 		Term:    g.Term(),
 		Applied: g.AppliedIndex(),
 	}
+	for _, m := range g.Members() {
+		if m.Voter && s.Leader {
+			s.Voters++
+		}
+	}
 	if percent, arriving := g.SnapshotProgress(); arriving {
 		s.SnapshotPercent = &percent
 	}

@@ -1661,6 +1661,8 @@ class Partition(TypedDict):
     """True while replicas are being moved, added or removed, or are catching up."""
     behind: NotRequired[list[str]]
     """The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."""
+    voters: NotRequired[int]
+    """How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0."""
     arrived_percent: int | None
     """Progress of copying the replica's data."""
     state: Literal["open", "closed", "coming"]
@@ -3548,8 +3550,8 @@ class Routes(Runner):
         """Choose the zones whose nodes lead.
 
         Keeps the leaders in some zones, such as those near your shop. Other nodes lead only while no node of these
-        zones can. With an empty list, all nodes lead. The response doesn't wait until the leaders have moved. Safe to
-        repeat.
+        zones can. Replicas may be copied to these zones too. With an empty list, all nodes lead. The response doesn't
+        wait until the leaders have moved. Safe to repeat.
         """
         return cast("Cluster", self._run(self._one("POST", "/api/cluster/leader-zones", body=body)))
 
