@@ -18,7 +18,7 @@ func Availability(c *client.Cluster) string {
 
 	switch lost, spare := countLost(c), spareNodes(c); {
 	case isCutOff(c):
-		return "No events are accepted at this node, because it reaches too few others. " +
+		return "No events are accepted at this node, because it is cut off from other nodes. " +
 			"If only the network has failed, those may still accept events."
 	case c.MetaLeader == "":
 		return "No events are accepted."
@@ -41,16 +41,26 @@ func Availability(c *client.Cluster) string {
 	}
 }
 
-// isCutOff reports whether the node that has answered knows no metadata leader, and reaches no majority. It can't tell
-// whether the other nodes are down or work without it.
+// isCutOff reports whether the node that has answered knows no metadata leader, while there may be one beyond its
+// reach.
 func isCutOff(c *client.Cluster) bool {
 	responding := 0
+	missesRunningNode := false
 	for _, n := range c.Nodes {
 		if n.Status != "unreachable" {
 			responding++
+		} else if othersReach(c, n.ID) {
+			missesRunningNode = true
 		}
 	}
-	return c.MetaLeader == "" && responding <= len(c.Nodes)/2
+	return c.MetaLeader == "" && (responding <= len(c.Nodes)/2 || missesRunningNode)
+}
+
+// othersReach reports whether a node is connected to a ready node, and out of reach of another one.
+func othersReach(c *client.Cluster, id string) bool {
+	misses := func(n client.Node) bool { return slices.Contains(n.CannotReach, id) }
+	reaches := func(n client.Node) bool { return n.Status == "ready" && !misses(n) }
+	return slices.ContainsFunc(c.Nodes, reaches) && slices.ContainsFunc(c.Nodes, misses)
 }
 
 // countRefusing returns how many open partitions have a leader with a full disk, and how many are open.

@@ -138,3 +138,18 @@ func TestReplicaThatIsStillCopiedCannotStandIn(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestOneBrokenLinkIsNotTakenForADeadLeader(t *testing.T) {
+	c := healthy(3, 3)
+	c.MetaLeader = ""
+	c.Nodes[0].Status = "unreachable"
+	c.Nodes[2].Status = "starting"
+	c.Nodes[2].CannotReach = []string{"n1"}
+
+	if got := diagnosis.Availability(c); !strings.Contains(got, "at this node") {
+		t.Errorf("got %q", got)
+	}
+	if got := fmt.Sprint(diagnosis.Findings(c, time.Now())); !strings.Contains(got, "other nodes reach it") {
+		t.Errorf("got %s", got)
+	}
+}

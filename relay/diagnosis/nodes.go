@@ -93,7 +93,7 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 	case n.DiskShort:
 		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
-	case n.Status != "ready" && len(behind) > 0:
+	case n.Status != "ready" && len(behind) > 0 && !isCutOff(c):
 		f.add(n.ID, relay.SeverityCritical,
 			"is not ready, because it is behind in partition "+strings.Join(behind, ", "),
 			"let it catch up before you stop another node")
@@ -122,6 +122,8 @@ func splitByResponse(c *client.Cluster, ids []string) (up, down []string) {
 // downAdvice suggests a removal only if there is a majority, if enough nodes remain, and if no partition is lost.
 func downAdvice(c *client.Cluster, node string) string {
 	switch {
+	case othersReach(c, node):
+		return "check the network to it, because other nodes reach it"
 	case c.MetaLeader == "":
 		return "start it, or check the network to it"
 	case len(c.Nodes) <= max(c.Replicas, relay.DefaultReplicas) || countLost(c) > 0:

@@ -70,6 +70,8 @@ type Client struct {
 	// askFirstUntil is the Unix time until which a large body is sent only after the server has agreed. It is set when
 	// a connection breaks, so that the next try gets a proxy's 413. Always asking would cost a round trip.
 	askFirstUntil atomic.Int64
+	// onEmptyPage is nil until OnEmptyPageWarning is called.
+	onEmptyPage atomic.Pointer[func(Warning)]
 }
 
 // New returns a Client. It sends no request.

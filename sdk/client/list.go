@@ -57,6 +57,12 @@ func listWithWarnings[T any, P interface {
 			}
 
 			n, more := rows[T, P](p, yield)
+			if onEmptyPage := c.onEmptyPage.Load(); n == 0 && onEmptyPage != nil {
+				for _, w := range p.Warnings {
+					(*onEmptyPage)(w)
+				}
+			}
+
 			left -= n
 			if !more || p.next == "" || most > 0 && left <= 0 {
 				return
@@ -65,6 +71,10 @@ func listWithWarnings[T any, P interface {
 		}
 	}
 }
+
+// OnEmptyPageWarning sets a function that gets the warnings of a list's page without rows, such as that data may be
+// missing. The warnings of other pages are in the Answer of their first row.
+func (c *Client) OnEmptyPageWarning(warn func(Warning)) { c.onEmptyPage.Store(&warn) }
 
 func rows[T any, P interface {
 	*T

@@ -128,6 +128,24 @@ func TestNodeThatWasCutOffIsReadyOnlyWhenItHasCaughtUp(t *testing.T) {
 	})
 }
 
+func TestNodeThatHasJustFallenBehindFindsTheNewestEvent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartInZones(t, "eu", "eu", "us")
+		c.Node(0).Must(t, 200, "POST", "/api/cluster/leader-zones", `{"zones":["eu"]}`)
+		waitLedBy(t, c.Node(0), "node-1", "node-2")
+
+		c.Node(2).SetRate(2 * slowLink)
+		ids := publishMegabytes(t, c.Node(0), 12)
+		same(t, "ready", isReady(t, c.Node(2)), true)
+
+		began := time.Now()
+		c.Node(2).Must(t, 200, "GET", "/api/events/"+ids[len(ids)-1], "")
+		if took := time.Since(began); took > 4*time.Second {
+			t.Errorf("the request has waited %v for the local replica", took)
+		}
+	})
+}
+
 func TestShortLagAndAFailoverLeaveNodesReady(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := servertest.StartCluster(t, 3)

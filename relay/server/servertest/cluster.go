@@ -104,6 +104,9 @@ func (c *Cluster) Traffic() (bytes int) {
 // Freeze makes a node look like a stopped process to all others.
 func (n *Node) Freeze() { n.host.Freeze() }
 
+// SetRate limits the bytes per second that each connection brings to the node.
+func (n *Node) SetRate(perSecond int) { n.host.SetRate(perSecond) }
+
 // Thaw ends Freeze.
 func (n *Node) Thaw() { n.host.Thaw() }
 

@@ -61,7 +61,9 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 	}
 
 	t.repeatFlags(k, f, tenant)
-	k.Bind(&Session{Client: api, JSON: f.Output == "json", Terminal: t})
+	s := &Session{Client: api, JSON: f.Output == "json", Terminal: t}
+	api.OnEmptyPageWarning(func(w client.Warning) { s.Warn(s.WarningTexts(w)...) })
+	k.Bind(s)
 	return nil
 }
 

@@ -274,6 +274,9 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			if p.Moving {
 				replicas += " (moving" + arrived(p.Arrived) + ")"
 			}
+			if len(p.Behind) > 0 {
+				replicas += ", behind: " + strings.Join(p.Behind, ",")
+			}
 			oldest := "-"
 			if p.BacklogSince != nil {
 				oldest = time.Since(*p.BacklogSince).Round(time.Second).String()

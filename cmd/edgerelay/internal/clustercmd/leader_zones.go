@@ -22,7 +22,7 @@ func (clusterLeaderZonesCmd) Help() string {
 // Validate implements kong's hook.
 func (c *clusterLeaderZonesCmd) Validate() error {
 	if c.Any == (len(c.Zones) > 0) {
-		return errors.New("name the zones that should lead, or use --any, but not both")
+		return errors.New("either name the zones that should lead, or use --any")
 	}
 	return nil
 }

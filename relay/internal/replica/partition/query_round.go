@@ -31,6 +31,8 @@ type queryTarget struct {
 	*Partition
 	asked  []string // nodes
 	answer *answer  // nil: none yet
+	// lags is true if the local replica has not caught up quickly. It is asked again after the others.
+	lags bool
 }
 
 // newQueryRound returns a round for the partitions with the given indexes, or for all if indexes is nil.
@@ -85,11 +87,10 @@ func (r *queryRound) nextCalls(ctx context.Context) (calls []func(), err error) 
 		t.Partition = current
 
 		others := t.unasked()
-		readsLocally := t.IsCurrent() || t.IsLocal() && len(others) == 0
+		readsLocally := t.IsCurrent() && !t.lags || t.IsLocal() && len(others) == 0
 		switch {
 		case readsLocally && !slices.Contains(t.asked, self):
-			t.asked = append(t.asked, self)
-			calls = append(calls, func() { t.answer = t.answerHere(ctx, r.question) })
+			calls = append(calls, func() { r.askHere(ctx, t, len(others) > 0) })
 		case len(others) > 0:
 			r.remote = true
 			t.asked = append(t.asked, others[0])
@@ -104,6 +105,34 @@ func (r *queryRound) nextCalls(ctx context.Context) (calls []func(), err error) 
 		r.encodedArgs, err = query.Encode(r.args)
 	}
 	return calls, err
+}
+
+// askHere sets the answer of the local replica. If the leader is another node and could answer instead, the replica has
+// only a short time to catch up.
+func (r *queryRound) askHere(ctx context.Context, t *queryTarget, hasOthers bool) {
+	self := r.partitions.peers.Self()
+	q := r.question
+
+	leader, hasLeader := t.Leader()
+	switch {
+	case t.lags:
+		q.wait = 0 // the others have waited for a leader
+	case hasOthers && hasLeader && leader != self && q.wait > frozenAfter:
+		waiting, cancel := context.WithTimeout(ctx, frozenAfter)
+		defer cancel()
+		if t.CatchUp(waiting) != nil {
+			t.lags = true
+			t.updateLeaderHint(self, &queryReply{Leader: leader})
+			return
+		}
+		q.wait = 0
+	}
+
+	t.asked = append(t.asked, self)
+	t.answer = t.answerHere(ctx, q)
+	if t.answer != nil && t.lags {
+		t.answer.stale = true
+	}
 }
 
 // unasked returns the otherReplicas that were not asked yet.
