@@ -18,7 +18,7 @@ func Availability(c *client.Cluster) string {
 
 	switch lost, spare := countLost(c), spareNodes(c); {
 	case isCutOff(c):
-		return "No events are accepted at this node, because it is cut off from other nodes. " +
+		return "No events are accepted at this node, because it can't reach some other nodes. " +
 			"If only the network has failed, those may still accept events."
 	case c.MetaLeader == "":
 		return "No events are accepted."

@@ -126,7 +126,7 @@ clusterTest(
       await nodes[2].kill();
       await expect.poll(async () => (await fetch(node.url + '/api/webhooks')).status).toBe(503);
       await expectUnreachable('node-2');
-      await expect(page.getByText('No events are accepted.')).toBeVisible();
+      await expect(page.getByText('No events are accepted at this node')).toBeVisible();
       await checkAndTakePictures(page, 'no-majority');
     });
 
