@@ -82,7 +82,7 @@ func TestDoctorReportsProblems(t *testing.T) {
 				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
 				return
 			}
-			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready","version":"v1","disk_short":true,"clock_offset_ms":-600000},{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},
+			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready","version":"v1","disk_short":true,"clock_offset_ms":-600000,"cannot_reach":["n2"]},{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},
 			{"id":"n3","status":"ready","version":"v2","cannot_reach":["n1","n2"],"clock_offset_ms":1900}],"partitions":[{"id":1,"leader":"n1"},{"id":2,"leader":null,"replicas":["n1","n2"]},{"id":3,"leader":"n1","replicas":["n1","n3"],"moving":true}]}}`)
 		}))
 		clitest.Run(t, server.URL, "doctor").Want(t, 1, "of this machine differ by 1h0m", "clock of n1", "is 10m0s behind", "will soon reject events", "at 10.0.0.2:7070: start it. If its disk is lost", "cannot reach n1:", "the nodes run 2 different versions", "partition 2", "has no leader: start n2\n", "partition 3", "is being copied to one of n1, n3", "edgerelay: 6 of 9 checks failed")
@@ -135,7 +135,7 @@ func TestDoctorWithoutMajority(t *testing.T) {
 			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":null,"nodes":[{"id":"n1","status":"starting","api_address":"10.0.0.1:8080","clock":"disputed"},
 			{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},{"id":"n3","status":"unreachable","address":"10.0.0.3:7070"}],"partitions":[{"id":1,"leader":null,"replicas":["n1","n2","n3"]}]}}`)
 		}))
-		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "If their disks are lost, see edgerelay cluster recover", "10.0.0.1:8080/readyz says why", "at 10.0.0.2:7070: start it\n", "has no leader: start n2, n3\n")
+		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "If their disks are lost, see edgerelay cluster recover", "10.0.0.1:8080/readyz says why", "at 10.0.0.2:7070: start it, or check the network", "ask another node")
 		if strings.Contains(s.Out, "cluster remove") || strings.Contains(s.Out, "NTP") {
 			t.Errorf("advice that can't help:\n%s", s.Out)
 		}

@@ -63,6 +63,10 @@ func TestEverySelectorRefusesEmptyAndRepeatedValues(t *testing.T) {
 	tested := map[*kong.Flag]bool{}
 	for _, command := range parser.Model.Leaves(true) {
 		words := requiredWords(command)
+		if command.Name == "leader-zones" {
+			words = append(words, "--any")
+		}
+
 		for _, f := range slices.Concat(command.AllFlags(true)...) {
 			needsTarget := command.Name == "backup" && f.Name != "verify"
 			if words == nil || needsTarget || tested[f] || f.IsBool() || !helpOfSelector.MatchString(f.Help) {
