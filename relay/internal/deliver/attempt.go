@@ -242,7 +242,7 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 	}
 }
 
-// chainAllowsRequest reports whether a delivery has no plugin chain, or one that has neither dropped nor failed it.
+// chainAllowsRequest reports whether a delivery has no plugin chain, or its chain has decided to deliver it.
 func (dl *delivery) chainAllowsRequest() bool {
 	return dl.chain.ChainResult == nil || dl.chain.Verdict == relay.ChainDeliver
 }

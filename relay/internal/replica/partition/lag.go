@@ -28,8 +28,8 @@ type lag struct {
 	olderIndex atomic.Uint64             // what the replica had applied behindAfter ago
 }
 
-// IsBehind reports whether the local replica may lack much more than the newest entries. It could then neither answer
-// for the partition, nor stand in for another replica. A replica is behind from its start until it has caught up.
+// IsBehind reports whether the local replica may lack much more than the newest entries. Such a replica should not
+// answer queries, and can't replace a failed one. A replica is behind from its start until it has caught up.
 func (p *Partition) IsBehind() bool {
 	if p.group.IsLeader() { // it has the whole log, even while it can't commit
 		return false

@@ -137,7 +137,7 @@ func (s *Status) findCut(nodes []relay.NodeStatus, placed *relay.Placement) erro
 }
 
 // FullyReplicated returns nil if this node is ready and another node may stop, because none of this node's replicas is
-// incomplete or behind. That is waived while no other node is better off, so that a load balancer has a node left.
+// incomplete or behind. A node that is behind passes too if no other is ready, so that a load balancer has one left.
 func (s *Status) FullyReplicated() error {
 	if err := s.Ready(); err != nil {
 		return err
@@ -153,7 +153,7 @@ func (s *Status) FullyReplicated() error {
 
 // groupsBehind returns the groups in which this node can't stand in for another one. After the loss of a disk, the
 // replicas are copied first. A replica that moves here later doesn't count, because nothing relies on it yet.
-// Lost partitions don't count either, because nothing can be copied of them.
+// Lost partitions don't count either, because they have no leader to copy from.
 func (s *Status) groupsBehind() (groups []uint32) {
 	wasComplete := s.wasComplete.Load()
 	complete := !wasComplete && s.Ready() == nil // before that, the list of partitions may be outdated
