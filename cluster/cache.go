@@ -16,6 +16,9 @@ const (
 	mixedFilters = 2 * tableBytes / 4
 	// dataPerCache is how many bytes of data add a byte to the cache. The filters of ids need up to half of that.
 	dataPerCache = 16
+	// A table of bodies has at least minSeal bytes, and one more for each dataPerSeal bytes of data.
+	minSeal     = 1 << 20
+	dataPerSeal = 256
 )
 
 // cache is the block cache of the state. After the start, only the flusher uses these fields.
@@ -49,7 +52,7 @@ func (n *Node) followData() (blocks int64) {
 	data := int64(m.Table.Local.LiveSize)
 
 	// Small tables of bodies are compressed only once, but much data would need too many of them.
-	n.bulk.SealBytes.Store(memTableFor(data) / 8)
+	n.bulk.SealBytes.Store(min(max(data/dataPerSeal, minSeal), tableBytes))
 
 	memTable := min(memTableFor(data), n.largestMemTable())
 	if memTable < n.largestMemTable() {

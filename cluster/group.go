@@ -174,7 +174,7 @@ func (g *Group) startRaft(voters []string) error {
 	c := g.raftConfig()
 	g.transport = &transport{
 		group: g.id, server: c.LocalID, mesh: g.node.mesh, heartbeat: c.HeartbeatTimeout, ctx: g.ctx, consume: make(chan raft.RPC, consumeQueue),
-		answering: &g.node.serving, hooks: g.hooks(),
+		answering: &g.node.serving, spares: newSpares(g.isMajority), hooks: g.hooks(),
 	}
 	var err error
 	if g.removedEnd, err = g.node.removedEnd(g.id); err != nil {

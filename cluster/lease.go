@@ -22,6 +22,7 @@ type leaderLease struct {
 	// of the system clock have no effect.
 	revokedUntil atomic.Int64
 	current      atomic.Pointer[leaseEnd]
+	roundTrip    atomic.Int64 // see Group.RoundTrip; it is updated with current
 
 	mu   sync.Mutex
 	term uint64
@@ -36,6 +37,8 @@ type leaseEnd struct {
 type ack struct {
 	sent  time.Time // when the newest successful request was sent
 	match uint64    // the follower's log is known to equal the leader's up to here
+
+	roundTrips roundTrips
 }
 
 func (l *leaderLease) begin(heartbeatTimeout time.Duration) {
@@ -99,11 +102,17 @@ func (g *Group) onAck(server raft.ServerID, term uint64, sent time.Time, match u
 		a.sent = sent
 	}
 	a.match = max(a.match, match)
+	if heartbeat := match == 0; heartbeat {
+		a.roundTrips.add(time.Since(sent))
+	}
 	l.acks[server] = a
 	if end := l.current.Load(); end != nil && end.term == term && time.Until(end.until) > l.length*3/4 && !l.soleVoter.Load() {
 		return
 	}
-	if from, ok := l.quorumSince(g.raft.GetConfiguration().Configuration(), g.transport.server); ok {
+
+	members := g.raft.GetConfiguration().Configuration()
+	if from, ok := l.quorumSince(members, g.transport.server); ok {
+		l.roundTrip.Store(int64(l.quorumRoundTrip(members)))
 		l.current.Store(&leaseEnd{term, from.Add(l.length)})
 		l.soleVoter.Store(false) // the configuration with the other voters may be applied much later
 	}

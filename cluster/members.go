@@ -203,6 +203,7 @@ func (g *Group) TransferLeadership(ctx context.Context, to string) error {
 		return err
 	}
 	g.revokeLease()
+	g.transport.spares.recall() // proposals are refused until the successor has all entries
 	return g.callRaft(ctx, func() raft.Future {
 		return g.raft.LeadershipTransferToServer(raft.ServerID(successor.Server), raft.ServerAddress(successor.Server))
 	})

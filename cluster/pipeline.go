@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -26,6 +27,8 @@ type pipeline struct {
 	sentAt                time.Time
 	sentBacklog           bool
 	sentReady             chan struct{} // closed when it is answered
+
+	usualAnswer time.Duration // a moving average; only deliverInOrder uses it
 }
 
 const (
@@ -34,6 +37,8 @@ const (
 	// repeatInterval is after how long an unchanged commit index is sent again, because a server that has restarted
 	// does not remember it.
 	repeatInterval = time.Second
+	// answerSlack is how much longer than twice the usual time an answer may take before the spares are recalled.
+	answerSlack = 2 * time.Millisecond
 )
 
 // AppendEntriesPipeline implements raft.Transport.
@@ -44,8 +49,8 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, _ raft.ServerAddress
 	return p, nil
 }
 
-// AppendEntries blocks while too many requests are outstanding. Raft repeats the commit index several times per second.
-// An unchanged index is not sent, because raft uses heartbeats to check its leadership.
+// AppendEntries blocks while too many requests are outstanding, and while a spare rests. Raft repeats the commit index
+// several times per second. An unchanged index is not sent, because raft uses heartbeats to check its leadership.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.t.hooks.muted(); err != nil {
 		return nil, err
@@ -79,10 +84,14 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	p.sentReady = f.ready
 	select {
 	case p.inFlight <- f:
-		return f, nil
 	case <-p.ctx.Done():
 		return nil, errPipelineClosed
 	}
+
+	if len(args.Entries) > 0 {
+		p.t.spares.afterSend(p.ctx, p.to, args.Entries)
+	}
+	return f, nil
 }
 
 // waitAnswered waits for the answer to the last request.
@@ -104,6 +113,8 @@ var errPipelineClosed = errors.New("the pipeline is closed")
 // deliverInOrder passes the answers to raft in the order of their requests. After a failed one raft reads no more, so
 // the pipeline is closed: otherwise a sender that waits for space would wait forever.
 func (p *pipeline) deliverInOrder() {
+	defer p.t.spares.forget(p.to)
+
 	for {
 		var f *appendFuture
 		select {
@@ -111,9 +122,7 @@ func (p *pipeline) deliverInOrder() {
 		case <-p.ctx.Done():
 			return
 		}
-		select {
-		case <-f.ready:
-		case <-p.ctx.Done():
+		if !p.waitFor(f) {
 			return
 		}
 		select {
@@ -127,6 +136,30 @@ func (p *pipeline) deliverInOrder() {
 		}
 		p.unanswered.Add(-1)
 	}
+}
+
+// waitFor waits for the answer to a request, and reports false if the pipeline was closed instead. It recalls the spares
+// if a commit waits for this answer longer than usual.
+func (p *pipeline) waitFor(f *appendFuture) bool {
+	last := f.args.PrevLogEntry + uint64(len(f.args.Entries))
+	hasNewEntry := len(f.args.Entries) > 0 && last > f.args.LeaderCommitIndex
+	if hasNewEntry && p.t.spares.reliesOn(p.to) {
+		late := f.start.Add(2*p.usualAnswer + answerSlack)
+		defer time.AfterFunc(time.Until(late), p.t.spares.recall).Stop()
+	}
+
+	select {
+	case <-f.ready:
+	case <-p.ctx.Done():
+		return false
+	}
+
+	if hasNewEntry && !f.failed {
+		took := time.Since(f.start)
+		p.usualAnswer = (7*cmp.Or(p.usualAnswer, took) + took) / 8
+		p.t.spares.noteAnswer(p.to, last)
+	}
+	return true
 }
 
 // Consumer implements raft.AppendPipeline.

@@ -29,6 +29,8 @@ type transport struct {
 	answering        *sync.WaitGroup           // goroutines that wait for raft's answers
 	openElections    atomic.Int32              // vote requests and requests to start an election, without an answer yet
 	timeoutNowAt     atomic.Pointer[time.Time] // when raft was last asked to start an election
+	spares           *spares
+	rivals           rivals
 	hooks            transportHooks
 }
 
@@ -113,27 +115,6 @@ func (t *transport) RequestVote(id raft.ServerID, _ raft.ServerAddress, args *ra
 		return errElectionTooLate
 	}
 	return t.call(id, args, resp)
-}
-
-// RequestPreVote implements raft.WithPreVote: raft first asks whether it could win an election. Without that, a node
-// that was disconnected would come back with a higher term and depose the leader.
-func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	t.resetCandidate(args.Term - 1)
-	return t.call(id, args, resp)
-}
-
-// resetCandidate makes raft a follower again if it is a candidate and still believes in a leader. Otherwise it would
-// never vote for anyone else. This happens if it hears from the leader at the moment when it starts an election.
-func (t *transport) resetCandidate(term uint64) {
-	leader := []byte(t.hooks.leader())
-	if len(leader) == 0 {
-		return
-	}
-	h := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: leader, Addr: leader}
-	select {
-	case t.consume <- raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: h, Term: term}, RespChan: make(chan raft.RPCResponse, 1)}:
-	default: // raft will try again
-	}
 }
 
 // TimeoutNow implements raft.Transport. It asks another server to start an election.
@@ -315,6 +296,9 @@ func (t *transport) receive(command any, answer func(frame []byte, err error)) {
 	if err := t.hooks.checkCommand(command); err != nil {
 		answer(nil, err)
 		return
+	}
+	if request, ok := command.(*raft.RequestPreVoteRequest); ok {
+		t.rivals.note(request)
 	}
 	t.allowCandidate(command)
 	switch a, ok := command.(*raft.AppendEntriesRequest); {

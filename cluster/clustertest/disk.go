@@ -14,6 +14,7 @@ type Disk struct {
 	mu      sync.Mutex
 	stalled chan struct{} // nil while syncs work
 	delay   time.Duration
+	syncs   int
 	usage   *vfs.DiskUsage // nil: unknown
 }
 
@@ -60,10 +61,18 @@ func (d *Disk) Release() {
 	}
 }
 
+// Syncs returns how many syncs have begun.
+func (d *Disk) Syncs() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.syncs
+}
+
 func (d *Disk) wait() {
 	d.mu.Lock()
 	stalled := d.stalled
 	delay := d.delay
+	d.syncs++
 	d.mu.Unlock()
 
 	time.Sleep(delay)

@@ -61,6 +61,9 @@ func (b *Bulk) SpanPolicy(start []byte) (policy pebble.SpanPolicy, end []byte, e
 	}
 }
 
+// maxFlushed is more than a flush adds to the bulk rows of a group, on disk.
+const maxFlushed = 64 << 20
+
 // Seal seals the flushed bulk rows of a group, if they are enough for a table.
 func (b *Bulk) Seal(db *pebble.DB, g GroupID) error {
 	if b.Prefix == 0 {
@@ -81,7 +84,7 @@ func (b *Bulk) Seal(db *pebble.DB, g GroupID) error {
 	}
 	if it.Last() {
 		next := seals{old: lower, recent: append(bytes.Clone(it.Key()), 0)}
-		if size > 4*sealBytes { // after a start or a snapshot, these are all rows
+		if size > maxFlushed { // after a start or a snapshot, these are all rows
 			next.old = next.recent
 		}
 		b.seals.Store(g, next)
