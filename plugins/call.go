@@ -16,6 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/plugins/wasm"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
 // fuelChunk is the fuel that a guest receives at a time, enough for about 10 µs. That is how often a call's deadline is
@@ -65,8 +66,9 @@ type invocation struct {
 	reason       string
 	crash        string // the guest's description of its own crash
 	logs         []relay.PluginLog
-	lines        [2][]byte // incomplete lines of stdout and stderr
-	scratch      []byte    // temporary memory of the imported functions
+	lines        [2][]byte        // incomplete lines of stdout and stderr
+	scratch      []byte           // temporary memory of the imported functions
+	spans        []canonical.Span // memory for appendOutline
 	random       random
 }
 

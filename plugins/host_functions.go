@@ -183,6 +183,10 @@ func meta(c *invocation, stack []uint64) {
 			c.scratch = append(c.scratch, c.in.StoreName...)
 		case "inbound":
 			ok = c.in.Inbound
+		case "input.outline":
+			if ok = c.isScript; ok {
+				c.appendOutline()
+			}
 		case "plugin.version":
 			c.scratch = strconv.AppendInt(c.scratch, int64(c.link.Plugin.Version), 10)
 		default:
@@ -190,6 +194,18 @@ func meta(c *invocation, stack []uint64) {
 		}
 	}
 	stack[0] = c.copyIfFound("meta", stack[2], stack[3], c.scratch, ok)
+}
+
+// appendOutline appends the outline of the input to c.scratch: the start and the end of each span, as 32 bits in little
+// endian. It is not part of the ABI. Only the JavaScript engine reads it.
+func (c *invocation) appendOutline() {
+	c.charge(len(c.body) * bytesPerFuel)
+	c.spans = canonical.AppendOutline(c.spans[:0], c.body)
+
+	for _, s := range c.spans {
+		c.scratch = binary.LittleEndian.AppendUint32(c.scratch, s.Start)
+		c.scratch = binary.LittleEndian.AppendUint32(c.scratch, s.End)
+	}
 }
 
 // copyIfFound is copyOut for the result of a lookup.

@@ -44,7 +44,9 @@ const runPlain = `(script, body, config) => {
 func loadJSONScripts(tb testing.TB) *jsonScripts {
 	s := &jsonScripts{host: openHost(tb), lines: readExpressions(tb, "testdata/json_scripts.txt"), list: "["}
 	for _, line := range s.lines {
-		s.list += "(event, ctx) => { 'use strict'; const d = event.data, keys = Object.keys(d), " +
+		s.list += "(event, ctx) => { 'use strict'; " +
+			"if ('use_item' in event.data) event.data = event.data.items[event.data.use_item]; " +
+			"const d = event.data, keys = Object.keys(d), " +
 			"first = keys[0] ?? 'a', last = keys.at(-1) ?? 'a'\n" + line + "\n},\n"
 	}
 	s.list += "]"

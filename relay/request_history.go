@@ -24,6 +24,8 @@ type RequestSettings struct {
 	Signature *Signature `json:"signature,omitempty"`
 	Batch     *Batch     `json:"batch,omitempty"` // only Format and Body
 
+	SignatureHeaders string `json:"signature_headers,omitempty" since:"11"`
+
 	// URLReplaced is set if the next version has another URL. The difference may be in a masked part.
 	URLReplaced bool `json:"url_replaced,omitempty"`
 }
@@ -42,6 +44,8 @@ func (w *Webhook) requestSettings() RequestSettings {
 		Format:    w.Format,
 		Headers:   append(slices.Sorted(maps.Keys(w.Headers)), w.Auth.Headers()...),
 		Signature: clone(w.Signature),
+
+		SignatureHeaders: w.SignatureHeaders,
 	}
 	if s.Signature != nil {
 		s.Signature.Secret = nil
@@ -113,6 +117,7 @@ func (w *Webhook) AtAttempt(a *Attempt) (past *Webhook, known bool) {
 	past.Method = s.Method
 	past.Format = s.Format
 	past.Signature = s.Signature
+	past.SignatureHeaders = s.SignatureHeaders
 	past.Batch = s.Batch
 	past.Auth = nil
 

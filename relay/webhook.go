@@ -26,6 +26,8 @@ type Webhook struct {
 	IPWhitelist []string `json:"ip_whitelist,omitempty"`
 	Filter      string   `json:"filter,omitempty"` // a CEL expression; "": all events match
 	Signing     []string `json:"signing" values:"v1,v1a"`
+	// SignatureHeaders is OnlyStandard or OnlyOmniSales; "" is both.
+	SignatureHeaders string `json:"signature_headers,omitempty" since:"11" values:"standard:11,omnisales:11"`
 	// Method is one of Methods; "" is POST. A plugin can replace it.
 	Method string `json:"method,omitempty" since:"8"`
 	// AllowEncodedSlashes lets plugins set a path with %2F.
@@ -93,6 +95,12 @@ type Webhook struct {
 	CreatedAt int64 `json:"created_at"` // unix seconds
 	UpdatedAt int64 `json:"updated_at"`
 }
+
+// The values of Webhook.SignatureHeaders.
+const (
+	OnlyStandard  = "standard"
+	OnlyOmniSales = "omnisales"
+)
 
 // Sealed is a value encrypted with AES-256-GCM by the key KeyID.
 type Sealed struct {

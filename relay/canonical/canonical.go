@@ -104,6 +104,9 @@ type parser struct {
 
 	gaveUpAt int      // offset at which copyUnchanged gave up last
 	keys     []uint64 // for copyUnchanged: hashes of the keys of all open objects, as a stack
+
+	outlining bool   // unchangedValue adds to spans
+	spans     []Span // End is 0 while a value is open
 }
 
 func (p *parser) fail(reason string) error {

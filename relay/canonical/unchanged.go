@@ -41,10 +41,8 @@ func (p *parser) unchangedValue(at, depth int) (end int, ok bool) {
 		return end, ok
 	case isDigit(c) || c == '-':
 		return unchangedNumber(src, at)
-	case c == '{' && depth > 0:
-		return p.unchangedObject(at, depth-1)
-	case c == '[' && depth > 0:
-		return p.unchangedArray(at, depth-1)
+	case (c == '{' || c == '[') && depth > 0:
+		return p.unchangedContainer(at, depth)
 	}
 	for _, word := range [...]string{"null", "true", "false"} {
 		if end = at + len(word); end <= len(src) && string(src[at:end]) == word {

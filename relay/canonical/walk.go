@@ -10,10 +10,15 @@ import (
 // keys are an error. The syntax inside a value is not checked; fn must do that. An error from fn ends the iteration and
 // is returned unchanged.
 func EachMember(src []byte, fn func(key string, raw []byte) error) error {
+	return Text{Bytes: src}.EachMember(func(key string, value Text) error { return fn(key, value.Bytes) })
+}
+
+// EachMember does the same as the function EachMember. The values keep their outlines.
+func (t Text) EachMember(fn func(key string, value Text) error) error {
 	var seen [maxLinearSearch]string
 	n := 0
 	var more map[string]bool
-	return walk(src, '{', '}', func(p *parser, _ int) error {
+	return walk(t, '{', '}', func(p *parser) error {
 		if p.at >= len(p.src) || p.src[p.at] != '"' {
 			return p.noKey()
 		}
@@ -44,10 +49,12 @@ func EachMember(src []byte, fn func(key string, raw []byte) error) error {
 		p.at++
 		p.space()
 		start := p.at
-		if err := p.skip(); err != nil {
+		if end, ok := t.knownEnd(start); ok {
+			p.at = end
+		} else if err := p.skip(); err != nil {
 			return inField(key, err)
 		}
-		return fn(key, p.src[start:p.at])
+		return fn(key, t.part(start, p.at))
 	})
 }
 
@@ -62,7 +69,7 @@ func inField(key string, err error) error {
 
 // EachElement calls fn for each element of the array src. Otherwise it is like EachMember.
 func EachElement(src []byte, fn func(raw []byte) error) error {
-	return walk(src, '[', ']', func(p *parser, _ int) error {
+	return walk(Text{Bytes: src}, '[', ']', func(p *parser) error {
 		start := p.at
 		if err := p.skip(); err != nil {
 			return err
@@ -71,7 +78,8 @@ func EachElement(src []byte, fn func(raw []byte) error) error {
 	})
 }
 
-func walk(src []byte, opening, closing byte, each func(p *parser, i int) error) error {
+func walk(t Text, opening, closing byte, each func(p *parser) error) error {
+	src := t.Bytes
 	p := parsers.Get().(*parser)
 	defer func() {
 		p.src, p.out = nil, nil // do not retain the caller's memory
@@ -82,7 +90,7 @@ func walk(src []byte, opening, closing byte, each func(p *parser, i int) error) 
 	if bytes.HasPrefix(src, []byte("\xef\xbb\xbf")) {
 		return p.fail(byteOrderMark)
 	}
-	if !utf8.Valid(src) {
+	if !t.IsCanonical() && !utf8.Valid(src) {
 		if _, _, err := Append(nil, src); err != nil {
 			return err // this error has the path
 		}
@@ -95,8 +103,8 @@ func walk(src []byte, opening, closing byte, each func(p *parser, i int) error) 
 		return p.fail(map[byte]string{'{': "must be a JSON object", '[': "must be a JSON array"}[opening])
 	}
 	p.at++
-	for i, more := 0, !p.empty(closing); more; i++ {
-		if err := each(p, i); err != nil {
+	for more := !p.empty(closing); more; {
+		if err := each(p); err != nil {
 			return err
 		}
 		var err error

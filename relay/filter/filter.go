@@ -11,6 +11,7 @@
 package filter
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/interpreter"
 
+	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/setting"
 )
 
@@ -50,6 +52,7 @@ type Filter struct {
 	program cel.Program
 	maxCost uint64
 	scope   *scope
+	members memberUse
 	doubled [maxDoublings]atomic.Pointer[Filter] // with higher limits, compiled for the first event that needs them
 }
 
@@ -165,7 +168,9 @@ func (s scope) compile(source string, check func(*cel.Ast) error) (*Filter, erro
 	if err != nil {
 		return nil, fmt.Errorf("can't be evaluated: %s", oneLine(err.Error()))
 	}
-	return &Filter{source: source, program: program, maxCost: s.maxCost, scope: &s}, nil
+
+	members := membersOf(ast.NativeRep().Expr())
+	return &Filter{source: source, program: program, maxCost: s.maxCost, scope: &s, members: members}, nil
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
@@ -176,7 +181,7 @@ func (f *Filter) String() string { return f.source }
 // Event is an event to which filters are applied, one at a time. It counts their cost.
 type Event struct {
 	eventType string
-	data      any
+	data      members
 	size      int // of the data, in bytes
 	cost      uint64
 }
@@ -186,11 +191,15 @@ func (e *Event) Cost() uint64 { return e.cost }
 
 // NewEvent returns an event with the given data, which must be a canonical JSON object.
 func NewEvent(eventType string, data []byte) (*Event, error) {
-	v, err := decode(data)
-	if err != nil {
-		return nil, err
+	return NewOutlinedEvent(eventType, canonical.Text{Bytes: data})
+}
+
+// NewOutlinedEvent is NewEvent for data that may have an outline.
+func NewOutlinedEvent(eventType string, data canonical.Text) (*Event, error) {
+	if !bytes.HasPrefix(data.Bytes, []byte("{")) || !bytes.HasSuffix(data.Bytes, []byte("}")) {
+		return nil, errMalformed
 	}
-	return &Event{eventType: eventType, data: v, size: len(data)}, nil
+	return &Event{eventType: eventType, data: members{text: data}, size: len(data.Bytes)}, nil
 }
 
 // ResolveName returns the value of a variable. It implements cel.Activation.
@@ -199,7 +208,7 @@ func (e *Event) ResolveName(name string) (any, bool) {
 	case "event":
 		return e.eventType, true
 	case "data":
-		return e.data, true
+		return e.data.decoded, true
 	}
 	return nil, false
 }
@@ -213,6 +222,10 @@ func (f *Filter) Match(e *Event) (bool, error) {
 	if e.cost > MaxEventCost+e.extraBudget() {
 		return false, errors.New("the filters of all webhooks took too long for this event, so this one was not evaluated")
 	}
+	if err := e.data.decode(f.members); err != nil {
+		return false, err
+	}
+
 	v, cost, err := f.sizedFor(e).evaluate(e)
 	e.cost += cost
 	if err != nil {

@@ -105,9 +105,9 @@ func Fingerprint(fields []string) uint32 {
 }
 
 // Hashes returns the distinct hashes of the references in an event's canonical data.
-func Hashes(tenant uint32, fields []string, data []byte) []uint32 {
+func Hashes(tenant uint32, fields []string, data canonical.Text) []uint32 {
 	hashes := make([]uint32, 0, MaxHashes+1)
-	Each(fields, data, func(_ int, value []byte) {
+	each(fields, data, func(_ int, value []byte) {
 		if len(hashes) > MaxHashes {
 			return
 		}

@@ -40,7 +40,7 @@ func TestFieldsSelectWholeValues(t *testing.T) {
 		fields := []string{"unused", c.field}
 		value := NewValue(c.value)
 		found := value.FieldIn(fields, []byte(c.data)) == c.field
-		indexed := slices.Contains(Hashes(1, fields, []byte(c.data)), value.Hash(1))
+		indexed := slices.Contains(Hashes(1, fields, canonical.Outline([]byte(c.data))), value.Hash(1))
 		if found != c.found || indexed != c.found || c.found && !value.AnywhereIn([]byte(c.data)) {
 			t.Errorf("%+v: found %v, indexed %v", c, found, indexed)
 		}
@@ -48,7 +48,7 @@ func TestFieldsSelectWholeValues(t *testing.T) {
 }
 
 func TestBlankValueIsNotReadByEverySearch(t *testing.T) {
-	if slices.Contains(Hashes(1, []string{"email"}, []byte(`{"email":" \n"}`)), Overflow(1)) {
+	if slices.Contains(Hashes(1, []string{"email"}, canonical.Text{Bytes: []byte(`{"email":" \n"}`)}), Overflow(1)) {
 		t.Error("a blank value has the hash that every search looks up")
 	}
 }
@@ -97,7 +97,10 @@ func selectInTree(tree any, rest string) (values []string) {
 
 func compareWithDecoder(t *testing.T, input []byte) {
 	fields := []string{"a", "a.b", "a_b", "b.a.a"}
-	Hashes(1, fields, input) // any input must end without a panic
+	plain := Hashes(1, fields, canonical.Text{Bytes: input}) // any input must end without a panic
+	if outlined := canonical.Outline(input); outlined.IsCanonical() && !slices.Equal(Hashes(1, fields, outlined), plain) {
+		t.Errorf("%s has other references with an outline", input)
+	}
 	NewValue("a").AnywhereIn(input)
 	data, _, err := canonical.Append(nil, input)
 	if err != nil {
@@ -182,6 +185,6 @@ func BenchmarkHashes(b *testing.B) {
 	b.SetBytes(int64(len(data)))
 	b.ReportAllocs()
 	for b.Loop() {
-		Hashes(1, fields, data)
+		Hashes(1, fields, canonical.Text{Bytes: data})
 	}
 }

@@ -5,11 +5,15 @@ import "github.com/omnisales/edgerelay/relay/canonical"
 // Each calls fn for each number and non-empty string that a field selects in canonical data, with the field's index.
 // A string has no quotes, and keeps its escapes. Each reads the data once and allocates nothing.
 func Each(fields []string, data []byte, fn func(field int, value []byte)) {
+	each(fields, canonical.Text{Bytes: data}, fn)
+}
+
+func each(fields []string, text canonical.Text, fn visitor) {
 	if len(fields) == 0 {
 		return
 	}
 
-	w := walker{fields: fields[:min(len(fields), maxWalked)], data: data}
+	w := walker{fields: fields[:min(len(fields), maxWalked)], Text: text}
 	w.value(0, progress{}, fn)
 }
 
@@ -21,7 +25,7 @@ func Preferred(fields []string, data []byte) (found []byte) {
 	}
 
 	best := len(fields)
-	w := walker{fields: fields[:min(len(fields), maxWalked)], data: data, untilFirstField: true}
+	w := walker{fields: fields[:min(len(fields), maxWalked)], Text: canonical.Text{Bytes: data}, untilFirstField: true}
 	w.value(0, progress{}, func(field int, value []byte) {
 		if field < best {
 			best = field
@@ -39,8 +43,8 @@ const offPath = -1
 
 // walker reads canonical JSON, which has no spaces. Its methods take the offset of a value and return its end.
 type walker struct {
+	canonical.Text
 	fields          []string
-	data            []byte
 	untilFirstField bool
 }
 
@@ -49,20 +53,20 @@ type visitor = func(field int, value []byte)
 
 func (w *walker) value(at int, p progress, fn visitor) int {
 	switch {
-	case at >= len(w.data):
+	case at >= len(w.Bytes):
 		return at
-	case w.data[at] == '{':
+	case w.Bytes[at] == '{':
 		return w.object(at, p, fn)
-	case w.data[at] == '[':
+	case w.Bytes[at] == '[':
 		return w.array(at, p, fn)
 	}
 
-	value, end := scalar(w.data, at)
+	value, end := scalar(w.Bytes, at)
 	for i, field := range w.fields {
 		if len(value) > 0 && int(p[i]) > len(field) {
 			fn(i, value)
 			if i == 0 && w.untilFirstField {
-				return len(w.data)
+				return len(w.Bytes)
 			}
 		}
 	}
@@ -70,13 +74,13 @@ func (w *walker) value(at int, p progress, fn visitor) int {
 }
 
 func (w *walker) object(at int, p progress, fn visitor) int {
-	for at++; at < len(w.data) && w.data[at] == '"'; {
-		quote := canonical.ClosingQuote(w.data, at)
+	for at++; at < len(w.Bytes) && w.Bytes[at] == '"'; {
+		quote := canonical.ClosingQuote(w.Bytes, at)
 		start := quote + len(`":`)
-		if inside, ok := w.enter(p, w.data[at+1:quote]); ok {
+		if inside, ok := w.enter(p, w.Bytes[at+1:quote]); ok {
 			at = w.value(start, inside, fn)
 		} else {
-			at = canonical.ValueEnd(w.data, start)
+			at = w.ValueEnd(start)
 		}
 		at = w.afterComma(at)
 	}
@@ -84,14 +88,14 @@ func (w *walker) object(at int, p progress, fn visitor) int {
 }
 
 func (w *walker) array(at int, p progress, fn visitor) int {
-	for at++; at < len(w.data) && w.data[at] != ']'; {
+	for at++; at < len(w.Bytes) && w.Bytes[at] != ']'; {
 		at = w.afterComma(w.value(at, p, fn))
 	}
 	return at + 1
 }
 
 func (w *walker) afterComma(at int) int {
-	if at < len(w.data) && w.data[at] == ',' {
+	if at < len(w.Bytes) && w.Bytes[at] == ',' {
 		return at + 1
 	}
 	return at

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/filter"
 )
 
@@ -27,11 +28,18 @@ func (l *lazyFilter) passes(e *filter.Event) (bool, error) {
 // ApplyFilters returns the targets whose filters the event passes. failed has the webhooks whose filter has an
 // error. cost is that of filter.Event. targets is not changed, because the events of a batch share it.
 func (r *Registry) ApplyFilters(targets []relay.Target, eventType string, data []byte) (left []relay.Target, failed []uint32, cost uint64) {
+	return r.ApplyFiltersTo(targets, eventType, canonical.Text{Bytes: data})
+}
+
+// ApplyFiltersTo is ApplyFilters for data that may have an outline.
+func (r *Registry) ApplyFiltersTo(
+	targets []relay.Target, eventType string, data canonical.Text,
+) (left []relay.Target, failed []uint32, cost uint64) {
 	filters := r.filtersOf(targets)
 	if filters == nil {
 		return targets, nil, 0
 	}
-	e, err := filter.NewEvent(eventType, data)
+	e, err := filter.NewOutlinedEvent(eventType, data)
 	left = make([]relay.Target, 0, len(targets))
 	for i, t := range targets {
 		passes, filterErr := true, err

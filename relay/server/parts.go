@@ -68,6 +68,7 @@ func (n *Node) shareMachine(context.Context) (err error) {
 			cores = runtime.GOMAXPROCS(0)
 			runtime.GOMAXPROCS(cores + 2)
 		}
+		relaxTimers()
 		n.memory = useMemory(int64(n.config.CacheBytes), n.log)
 		// The live heap of a node is small, so under load it would be collected many times per second, each time on
 		// every core. The ballast is never touched and takes no memory, but lets more garbage accumulate.

@@ -44,6 +44,8 @@ type Webhook struct {
 	Filter string `json:"filter"`
 	// v1 signs with HMAC-SHA256.
 	Signing []string `json:"signing"`
+	// Which HMAC signatures a request has: standard is webhook-signature, and omnisales is X-Webhook-Signature.
+	SignatureHeaders string `json:"signature_headers"`
 	// The form of the request's body: the event as json, or a message for people as slack (incoming webhook), teams
 	// (workflow with an Adaptive Card) or plain text.
 	Format string `json:"format"`
@@ -115,6 +117,7 @@ type WebhookFields struct {
 	Channels            []string          `json:"channels,omitzero"`
 	Filter              *string           `json:"filter,omitzero"`
 	Signing             []string          `json:"signing,omitzero"`
+	SignatureHeaders    string            `json:"signature_headers,omitzero"`
 	Format              string            `json:"format,omitzero"`
 	Signature           *Signature        `json:"signature,omitzero"`
 	TimeoutSeconds      int               `json:"timeout_seconds,omitzero"`

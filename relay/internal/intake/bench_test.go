@@ -21,6 +21,10 @@ func (nowhere) Accept(_ context.Context, events []partitionstate.NewEvent) ([]pa
 
 func (nowhere) PrefersID(uint32, string) bool { return true }
 
+func (nowhere) Digest(e *relay.Event) [partitionstate.DigestSize]byte {
+	return partitionstate.Digest(e)
+}
+
 func benchIntake(b *testing.B, body string) {
 	types := catalogue.New()
 	types.Put(&relay.EventType{Store: 1, Name: "order.plain"})

@@ -35,6 +35,8 @@ type Acceptor interface {
 	// PrefersID reports whether id is a good choice for an event without an ordering key: the event need not be
 	// forwarded to another node, or no other id would avoid that.
 	PrefersID(tenant uint32, id string) bool
+	// Digest returns the digest by which a repeat of an event is recognized.
+	Digest(e *relay.Event) [partitionstate.DigestSize]byte
 }
 
 // Options configures an Intake. All fields are required except Cores and OnBurst.
@@ -91,7 +93,7 @@ func (i *Intake) Publish(
 	}
 	defer leave()
 
-	p, parseErr := i.parse(tenant, body, idempotencyKey, &schema.Budget{})
+	p, parseErr := i.parse(tenant, canonical.Outline(body), idempotencyKey, &schema.Budget{})
 	if parseErr != nil {
 		return relay.PublishResult{}, parseErr
 	}
@@ -206,17 +208,17 @@ func derivedID(text string) string {
 	return "evt_" + hex.EncodeToString(sum[:16])
 }
 
-func split(body []byte, ndjson bool) (raws [][]byte, err error) {
+func split(body []byte, ndjson bool) (raws []canonical.Text, err error) {
 	if len(body) > MaxBatchBytes {
 		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: "the batch is larger than the limit of 8 MiB; split it"}
 	}
 	if ndjson {
 		for line := range bytes.Lines(body) {
 			if line = bytes.TrimSpace(line); len(line) > 0 {
-				raws = append(raws, line)
+				raws = append(raws, canonical.Outline(line))
 			}
 		}
-	} else if err := canonical.EachElement(body, func(raw []byte) error {
+	} else if err := canonical.EachOutlinedElement(body, func(raw canonical.Text) error {
 		raws = append(raws, raw)
 		return nil
 	}); err != nil {
@@ -284,7 +286,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		return refusal
 	}
 	p.warnSize(bodySize(e), i.opt.MaxEventBytes)
-	p.Digest = partitionstate.Digest(e)
+	p.Digest = i.opt.Acceptor.Digest(e)
 	return nil
 }
 

@@ -18,6 +18,7 @@ import (
 
 // acceptor records the accepted events.
 type acceptor struct {
+	nowhere
 	webhooks *registry.Registry
 	here     func(id string) bool
 	got      []partitionstate.NewEvent

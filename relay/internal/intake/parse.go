@@ -23,16 +23,19 @@ const (
 )
 
 // parse reads and validates one published event. The caller may reuse body afterwards.
-func (i *Intake) parse(tenant uint32, body []byte, idempotencyKey string, checks *schema.Budget) (parsedEvent, *relay.Error) {
+func (i *Intake) parse(
+	tenant uint32, body canonical.Text, idempotencyKey string, checks *schema.Budget,
+) (parsedEvent, *relay.Error) {
 	e := &relay.Event{Store: tenant, CreatedAt: noTime}
 	p := parsedEvent{NewEvent: partitionstate.NewEvent{Event: e}}
-	var data []byte
-	err := canonical.EachMember(body, func(key string, raw []byte) error {
+	var data canonical.Text
+	err := body.EachMember(func(key string, value canonical.Text) error {
+		raw := value.Bytes
 		switch key {
 		case "event":
 			return readString(raw, key, &e.Type)
 		case "data":
-			data = raw
+			data = value
 			return nil
 		case "id":
 			err := readString(raw, key, &e.ID)
@@ -199,8 +202,13 @@ func readCustomer(raw []byte, to *string) error {
 	return nil
 }
 
-func (i *Intake) readData(p *parsedEvent, raw []byte) error {
+func (i *Intake) readData(p *parsedEvent, value canonical.Text) error {
+	raw := value.Bytes
 	switch {
+	case value.IsCanonical() && raw[0] == '{':
+		p.Outlined = value.Clone()
+		p.Event.Data = p.Outlined.Bytes
+		return nil
 	case len(raw) == 0:
 		return relay.Invalid("data", "is required and must be an object")
 	case raw[0] != '{':

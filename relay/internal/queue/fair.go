@@ -38,6 +38,18 @@ func (f *Fair[K, T]) Of(tenant K) iter.Seq[T] {
 
 // Push adds an item behind the tenant's other items. A tenant without other items has its first turn at once.
 func (f *Fair[K, T]) Push(tenant K, item T) {
+	f.itemsOf(tenant).Push(item)
+	f.items++
+}
+
+// PushFront is like Push, but adds the item before the tenant's other items.
+func (f *Fair[K, T]) PushFront(tenant K, item T) {
+	f.itemsOf(tenant).PushFront(item)
+	f.items++
+}
+
+// itemsOf returns a tenant's items, to which the caller must add one.
+func (f *Fair[K, T]) itemsOf(tenant K) *Ring[T] {
 	t := f.byTenant[tenant]
 	if t == nil {
 		if f.byTenant == nil {
@@ -54,8 +66,7 @@ func (f *Fair[K, T]) Push(tenant K, item T) {
 		f.byTenant[tenant] = t
 		f.turns.Push(t)
 	}
-	t.items.Push(item)
-	f.items++
+	return &t.items
 }
 
 func (f *Fair[K, T]) costOf(item T) int {

@@ -54,8 +54,8 @@ const (
 	// checks by id in closed sets, the causes of drops, plugins of inbound endpoints, and compressed backups and
 	// traffic. Traffic is compressed for each node that knows this format, even before it is active.
 	Format10 = 10
-	// Format11 introduced deliveries for events on which a filter has failed, resends of waiting deliveries, and
-	// leader zones.
+	// Format11 introduced deliveries for events on which a filter has failed, resends of waiting deliveries, leader
+	// zones, the choice of signature headers, and digests without SHA-256.
 	Format11 = 11
 )
 

@@ -1435,6 +1435,11 @@ export interface NewWebhook {
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
   /**
+   * Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+   * Sending only the one that the receiver verifies saves CPU.
+   */
+  signature_headers?: 'both' | 'standard' | 'omnisales' | null;
+  /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
    */
@@ -3056,6 +3061,11 @@ export interface Webhook {
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
   /**
+   * Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+   * Sending only the one that the receiver verifies saves CPU.
+   */
+  signature_headers: 'both' | 'standard' | 'omnisales';
+  /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
    */
@@ -3215,6 +3225,11 @@ export interface WebhookChange {
   filter?: string | null | '';
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing?: ('v1' | 'v1a')[];
+  /**
+   * Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+   * Sending only the one that the receiver verifies saves CPU.
+   */
+  signature_headers?: 'both' | 'standard' | 'omnisales' | null;
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.
@@ -3379,6 +3394,11 @@ export interface WebhookWithSecret {
   filter: string | null;
   /** `v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`. */
   signing: ('v1' | 'v1a')[];
+  /**
+   * Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+   * Sending only the one that the receiver verifies saves CPU.
+   */
+  signature_headers: 'both' | 'standard' | 'omnisales';
   /**
    * The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook), `teams`
    * (workflow with an Adaptive Card) or plain `text`.

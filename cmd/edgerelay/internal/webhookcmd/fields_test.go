@@ -34,7 +34,7 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	}
 
 	var form []byte
-	for _, file := range []string{"settings-fields.js", "settings-tls.js"} {
+	for _, file := range []string{"settings-fields.js", "settings-signature.js", "settings-tls.js"} {
 		text, err := os.ReadFile("../../../../relay/ui/assets/pages/webhook-settings/" + file)
 		if err != nil {
 			t.Fatal(err)

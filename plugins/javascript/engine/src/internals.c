@@ -213,8 +213,33 @@ static ALWAYS_INLINE Text digits_end(Text at) {
 // Reports whether a double may lack some digits of the number whose part before any exponent is start to end.
 static ALWAYS_INLINE bool is_long(Text start, Text end) { return end - start > 15 || (*end | 32) == 'e'; }
 
-// Returns the end of the value of an object's member.
-static Text value_end(Text at, bool *has_long_number) {
+// The host's outline of the event: the offsets of some arrays and objects, ascending by start. None of them has a
+// number that a double can't represent. An older host has no outline.
+typedef struct {
+    uint32_t start, end;
+} Span;
+
+static struct {
+    Text event;
+    const Span *spans;
+    size_t count;
+} outline;
+
+// Returns the end of an array or object, or NULL if the outline lacks it.
+static no_inline Text outlined_end(Text at) {
+    uint32_t start = (uintptr_t)at - (uintptr_t)outline.event;
+    for (size_t low = 0, high = outline.count; low < high;) {
+        size_t middle = (low + high) / 2;
+        const Span *span = &outline.spans[middle];
+        if (span->start == start) return outline.event + span->end;
+        if (span->start < start) low = middle + 1;
+        else high = middle;
+    }
+    return NULL;
+}
+
+// Returns the end of the value of an object's member, by reading all of it.
+static Text scanned_end(Text at, bool *has_long_number) {
     for (int depth = 0;;) {
         uint8_t c = *at++;
         if (c == '"') {
@@ -232,6 +257,16 @@ static Text value_end(Text at, bool *has_long_number) {
             return at - 1;
         }
     }
+}
+
+// Returns the end of the value of an object's member.
+static ALWAYS_INLINE Text value_end(Text at, bool *has_long_number) {
+    if (*at == '"') return closing_quote(at + 1) + 1;
+    if (*at == 'n' || *at == 't') return at + 4;
+    if (*at == 'f') return at + 5;
+
+    Text end = (*at | 32) == '{' ? outlined_end(at) : NULL;
+    return end ? end : scanned_end(at, has_long_number);
 }
 
 // Long numbers. A whole number beyond 2^53 becomes a BigInt. Other digits beyond those of a double matter only if they
@@ -333,13 +368,18 @@ typedef struct {
 
 static bool is_lazy_member(void *opaque) { return (uintptr_t)opaque > 255; }
 
-// Members of objects above this depth are lazy, except in arrays. Each level scans the text again.
+// Members of objects above this depth are lazy, except in arrays. Without an outline, each level scans the text again.
 enum { LAZY_DEPTH = 4 };
 
+// Other objects are items. The members of an item are lazy if the outline has it, and if it has this many bytes.
+enum { LARGE_ITEM = 128 };
+
 // An object with lazy members needs several times the usual memory, because it can't share its shape. So a call has a
-// limited number of them.
-static int lazy_members;
-enum { MAX_LAZY_MEMBERS = 1024 };
+// limited number of them. These are the numbers that are left.
+static int lazy_members_left = 1024, lazy_item_members_left = 1024;
+
+// A copy of the last large item's shape, or NULL. All its members are lazy.
+static JSShape *item_shape;
 
 // Shapes of recent objects, by their first key. The next object with this key probably has the same keys.
 static JSShape *recent_shapes[16];
@@ -412,7 +452,19 @@ static JSProperty *add_member(JSContext *ctx, JSValueConst object, JSAtom key, i
     return member;
 }
 
-static no_inline JSValue read_lazy_object(JSContext *ctx, Text *at, int depth) {
+// Makes a property lazy, and moves past its value. key is the opening quote of its key.
+static ALWAYS_INLINE void postpone(JSContext *ctx, JSProperty *member, LazyMember *lazy, Text key, Text *at,
+                                   int depth) {
+    *lazy = (LazyMember){.key = key, .value = *at, .depth = depth};
+    lazy->end = value_end(*at, &lazy->has_long_number);
+    *at = lazy->end;
+
+    member->u.init.realm_and_id = (uintptr_t)JS_DupContext(ctx) | JS_AUTOINIT_ID_BYTECODE;
+    member->u.init.opaque = lazy;
+}
+
+// Reads an object, with at most *left lazy members.
+static no_inline JSValue read_lazy_object(JSContext *ctx, Text *at, int depth, int *left) {
     int room = depth == 1 ? 32 : 16; // the event's data has the most members
     JSObject *prototype = JS_VALUE_GET_OBJ(ctx->class_proto[JS_CLASS_OBJECT]);
     JSShape *shape = allocated(js_new_shape_nohash(ctx, prototype, room, room));
@@ -421,27 +473,65 @@ static no_inline JSValue read_lazy_object(JSContext *ctx, Text *at, int depth) {
         Text start = *at;
         JSAtom key = read_key(ctx, at);
         bool is_data = depth == 0 && **at == '{'; // nearly every script uses the event's data
-        if (is_data || lazy_members == MAX_LAZY_MEMBERS) {
+        if (is_data || *left == 0) {
             JSValue value = read_value(ctx, at, depth + 1);
             add_member(ctx, object, key, 0)->u.value = value;
             continue;
         }
-        lazy_members++;
+        --*left;
         LazyMember *lazy = allocated(js_malloc_rt(ctx->rt, sizeof *lazy));
-        *lazy = (LazyMember){.key = start, .value = *at, .depth = depth + 1};
-        *at = lazy->end = value_end(*at, &lazy->has_long_number);
-        JSProperty *member = add_member(ctx, object, key, JS_PROP_AUTOINIT);
-        member->u.init.realm_and_id = (uintptr_t)JS_DupContext(ctx) | JS_AUTOINIT_ID_BYTECODE;
-        member->u.init.opaque = lazy;
+        postpone(ctx, add_member(ctx, object, key, JS_PROP_AUTOINIT), lazy, start, at, depth + 1);
     }
     return object;
+}
+
+// Reads an item that has the keys of item_shape. For any other, it returns undefined and doesn't move.
+static no_inline JSValue read_similar_item(JSContext *ctx, Text *at) {
+    int count = item_shape->prop_count, n = 0;
+    LazyMember *lazy = allocated(js_malloc_rt(ctx->rt, count * sizeof *lazy));
+    JSProperty members[count];
+
+    Text next = *at;
+    for (; n < count; n++) {
+        Text key = next + 1;
+        if (!skip_key(ctx->rt, &next, get_shape_prop(item_shape)[n].atom)) break;
+        postpone(ctx, &members[n], &lazy[n], key, &next, LAZY_DEPTH);
+    }
+
+    if (n < count || *next != '}') {
+        while (n > 0) js_autoinit_free(ctx->rt, &members[--n]);
+        js_free_rt(ctx->rt, lazy);
+        return JS_UNDEFINED;
+    }
+
+    *at = next + 1;
+    lazy_item_members_left -= count;
+    return created(JS_NewObjectFromShape(ctx, allocated(js_clone_shape(ctx, item_shape)), JS_CLASS_OBJECT, members));
+}
+
+static no_inline JSValue read_large_item(JSContext *ctx, Text *at) {
+    JSValue item = item_shape ? read_similar_item(ctx, at) : JS_UNDEFINED;
+    if (!JS_IsUndefined(item)) return item;
+
+    item = read_lazy_object(ctx, at, LAZY_DEPTH, &lazy_item_members_left);
+    JSShape *shape = JS_VALUE_GET_OBJ(item)->shape;
+    if (shape->prop_count <= MAX_GUESSED_KEYS) { // so all are lazy: see is_large_item
+        js_free_shape_null(ctx->rt, item_shape);
+        item_shape = allocated(js_clone_shape(ctx, shape));
+    }
+    return item;
+}
+
+static ALWAYS_INLINE bool is_large_item(Text at) {
+    Text end = lazy_item_members_left >= MAX_GUESSED_KEYS ? outlined_end(at) : NULL;
+    return end && end - at >= LARGE_ITEM;
 }
 
 static JSValue js_bytecode_autoinit(JSContext *ctx, JSObject *p, JSAtom atom, void *opaque) {
     if (!is_lazy_member(opaque)) return original_autoinit(ctx, p, atom, opaque);
     LazyMember *lazy = opaque;
     Text at = lazy->value;
-    return read_value(ctx, &at, lazy->depth);
+    return read_value(ctx, &at, lazy->end - at < LARGE_ITEM ? LAZY_DEPTH : lazy->depth);
 }
 
 static no_inline JSValue read_object(JSContext *ctx, Text *at) {
@@ -507,8 +597,8 @@ static JSValue read_value(JSContext *ctx, Text *at, int depth) {
     switch (**at) {
     case '{':
         if ((*at)[1] == '}') return *at += 2, created(JS_NewObject(ctx));
-        if (depth < LAZY_DEPTH && lazy_members < MAX_LAZY_MEMBERS) return read_lazy_object(ctx, at, depth);
-        return read_object(ctx, at);
+        if (depth < LAZY_DEPTH && lazy_members_left > 0) return read_lazy_object(ctx, at, depth, &lazy_members_left);
+        return is_large_item(*at) ? read_large_item(ctx, at) : read_object(ctx, at);
     case '[': return read_array(ctx, at);
     case '"': return read_string(ctx, at);
     case 't': return *at += 4, JS_TRUE;
@@ -518,8 +608,16 @@ static JSValue read_value(JSContext *ctx, Text *at, int depth) {
     }
 }
 
-// Returns the value of canonical JSON, which a NUL follows. With lazy, the text must stay until the end of the call.
-JSValue read_json(JSContext *ctx, Text json, bool lazy) { return read_value(ctx, &json, lazy ? 0 : LAZY_DEPTH); }
+// Returns the value of canonical JSON, which a NUL follows.
+JSValue read_json(JSContext *ctx, Text json) { return read_value(ctx, &json, LAZY_DEPTH); }
+
+// Like read_json, with lazy members. The text and its outline must stay until the end of the call.
+JSValue read_event(JSContext *ctx, Text json, const Span *spans, size_t count) {
+    outline.event = json;
+    outline.spans = spans;
+    outline.count = count;
+    return read_value(ctx, &json, 0);
+}
 
 // The writer. It follows JSON.stringify step by step, and leaves the canonical form of escapes to the host.
 

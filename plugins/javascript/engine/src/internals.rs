@@ -18,7 +18,8 @@ mod c {
         pub fn track_rejections(ctx: *mut JSContext);
         pub fn throw_unhandled_rejection(ctx: *mut JSContext) -> bool;
         pub fn run_jobs(ctx: *mut JSContext) -> bool;
-        pub fn read_json(ctx: *mut JSContext, json: *const u8, lazy: bool) -> JSValue;
+        pub fn read_json(ctx: *mut JSContext, json: *const u8) -> JSValue;
+        pub fn read_event(ctx: *mut JSContext, json: *const u8, spans: *const u8, count: usize) -> JSValue;
         pub fn read_exact_number(ctx: *mut JSContext, text: *const u8) -> JSValue;
         pub fn write_json(ctx: *mut JSContext, value: JSValue, json: *mut *const u8, length: *mut usize) -> i32;
         pub fn has_complete_events(result: JSValue) -> bool;
@@ -73,6 +74,10 @@ pub fn add_functions<'js>(to: &Object<'js>) -> Result<()> {
     to.set("hasLongNumber", Func::from(has_long_number))
 }
 
+/// The size of one span in the host's outline, and of the longest outline.
+const SPAN_BYTES: usize = 8;
+const MAX_OUTLINE: usize = 1024 * SPAN_BYTES;
+
 /// Returns the host's input, which has this length, as a value.
 pub fn read_event<'js>(ctx: &Ctx<'js>, length: usize) -> Value<'js> {
     let raw = ctx.as_raw().as_ptr();
@@ -80,24 +85,33 @@ pub fn read_event<'js>(ctx: &Ctx<'js>, length: usize) -> Value<'js> {
     unsafe {
         let json = buffer(raw, length);
         host::copy_input(json);
-        Value::from_raw(ctx.clone(), c::read_json(raw, json.as_ptr(), true))
+        let spans = fetch(raw, (length / 4).min(MAX_OUTLINE), host::copy_outline).unwrap_or_default();
+        Value::from_raw(ctx.clone(), c::read_event(raw, json.as_ptr(), spans.as_ptr(), spans.len() / SPAN_BYTES))
     }
 }
 
 /// The getter of `ctx.config`. It returns a new object each time.
 unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: JSValue, _: i32, _: *mut JSValue) -> JSValue {
     thread_local!(static JSON: OnceCell<*const u8> = const { OnceCell::new() });
-    let fetch = || {
-        let mut json = buffer(ctx, 256);
-        let Some(length) = host::copy_config(json) else { return c"{}".as_ptr().cast() };
-        if length > json.len() {
-            json = buffer(ctx, length);
-            host::copy_config(json);
-        }
-        json.as_mut_ptr().add(length).write(0);
-        json.as_ptr()
-    };
-    c::read_json(ctx, JSON.with(|json| *json.get_or_init(fetch)), false)
+    let json = || fetch(ctx, 256, host::copy_config).map_or(c"{}".as_ptr().cast(), <[u8]>::as_ptr);
+    c::read_json(ctx, JSON.with(|known| *known.get_or_init(json)))
+}
+
+/// Returns a value of the host in a `buffer`, if there is one. It probably fits into the given capacity.
+unsafe fn fetch(
+    ctx: *mut qjs::JSContext,
+    capacity: usize,
+    copy: fn(&mut [u8]) -> Option<usize>,
+) -> Option<&'static [u8]> {
+    let mut value = buffer(ctx, capacity);
+    let length = copy(value)?;
+    if length > value.len() {
+        value = buffer(ctx, length);
+        copy(value);
+    }
+
+    value.as_mut_ptr().add(length).write(0);
+    Some(&value[..length])
 }
 
 /// Returns memory that a NUL follows, and that stays until the end of the call.

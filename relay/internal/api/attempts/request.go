@@ -65,6 +65,12 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
 		prefix + "Attempt":   strconv.Itoa(a.Attempt),
 	}}
+	switch {
+	case w.SignatureHeaders == relay.OnlyStandard:
+		delete(x.Headers, prefix+"Signature")
+	case w.SignatureHeaders == relay.OnlyOmniSales && w.PublicKey == "":
+		delete(x.Headers, "webhook-signature")
+	}
 	if b := a.Batch; b != nil {
 		x.batch = cmp.Or(w.Batch, &relay.DefaultBatch)
 		x.Headers["webhook-id"] = b.ID

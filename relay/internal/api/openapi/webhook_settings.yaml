@@ -149,6 +149,14 @@ components:
             own-code: true
             response: {type: array, minItems: 1, maxItems: 2, items: {enum: [v1, v1a]}}
             flag: {placeholder: v1, help: "Signature schemes: v1, or v1,v1a."}
+        signature_headers:
+          enum: [both, standard, omnisales, null]
+          default: both
+          description: "Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`. Sending only the one that the receiver verifies saves CPU."
+          x-customers: change
+          x-generate:
+            go: {fields: string}
+            flag: {placeholder: WHICH, help: "Send both HMAC signatures, only the standard one, or only that of omnisales."}
         format:
           enum: [json, slack, teams, text, null]
           default: json

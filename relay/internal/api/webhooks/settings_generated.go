@@ -27,6 +27,7 @@ type settingsJSON struct {
 	Channels            []string          `json:"channels"`
 	Filter              *string           `json:"filter"`
 	Signing             []string          `json:"signing"`
+	SignatureHeaders    string            `json:"signature_headers"`
 	Format              string            `json:"format"`
 	Signature           *SignatureJSON    `json:"signature"`
 	TimeoutSeconds      int               `json:"timeout_seconds"`
@@ -77,6 +78,8 @@ func (in *Input) readSetting(key string, raw []byte) error {
 		return in.readFilter(raw)
 	case "signing":
 		return in.readSigning(raw)
+	case "signature_headers":
+		return readPlain(raw, key, &in.Webhook.SignatureHeaders, readString)
 	case "format":
 		return readPlain(raw, key, &in.Webhook.Format, readString)
 	case "signature":
@@ -113,6 +116,7 @@ func (s *settingsJSON) showPlain(w *relay.Webhook) {
 	s.AllowEncodedSlashes = w.AllowEncodedSlashes
 	s.Description = w.Description
 	s.Paused = w.Paused
+	s.SignatureHeaders = cmp.Or(w.SignatureHeaders, "both")
 	s.Format = cmp.Or(w.Format, "json")
 	s.Ordered = w.Ordered
 	s.AutoReplay = w.AutoReplay

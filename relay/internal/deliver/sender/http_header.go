@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
-// appendHeader appends all header lines of a request. It signs the body in both schemes, and during a secret rotation
-// with both secrets.
+// appendHeader appends all header lines of a request. During a secret rotation, it signs with both secrets.
 func (h *httpSender) appendHeader(b []byte, m *Message) []byte {
 	at := m.Time.Unix()
 	b = h.appendHeaders(append(b, h.fixedLines...), m.Headers)
@@ -19,23 +19,10 @@ func (h *httpSender) appendHeader(b []byte, m *Message) []byte {
 	if next != nil && at >= h.webhook.RotationEnds {
 		secret, next = next, nil
 	}
-	b = append(append(b, h.names.signature...), ": "...)
-	b = append(secret.AppendHex(b, m.Body), "\r\n"...)
-	if next != nil {
-		b = append(append(b, h.names.nextSignature...), ": "...)
-		b = append(next.AppendHex(b, m.Body), "\r\n"...)
-	}
+	b = h.appendHexSignatures(b, m, secret, next)
 	b = headerLine(b, "webhook-id", m.EventID)
 	b = numberHeader(b, "webhook-timestamp", at)
-	b = append(b, "webhook-signature: "...)
-	b = secret.AppendV1(b, m.EventID, at, m.Body)
-	if next != nil {
-		b = next.AppendV1(append(b, ' '), m.EventID, at, m.Body)
-	}
-	if h.key != nil {
-		b = h.key.AppendV1a(append(b, ' '), m.EventID, at, m.Body)
-	}
-	b = append(b, "\r\n"...)
+	b = h.appendStandardSignatures(b, m, secret, next)
 	b = headerLine(b, h.names.event, m.EventType)
 	b = append(append(b, h.names.delivery...), ": "...)
 	b = relay.AppendDeliveryID(b, h.webhook.Store, m.OrderingKey, m.EventID, h.webhook.Ordinal)
@@ -51,6 +38,42 @@ func (h *httpSender) appendHeader(b []byte, m *Message) []byte {
 		b = h.added.append(b, m, at, h.webhook.RotationEnds)
 	}
 	return h.appendTrace(b, m)
+}
+
+// appendHexSignatures appends the signatures of OmniSales. next may be nil.
+func (h *httpSender) appendHexSignatures(b []byte, m *Message, secret, next *webhook.Secret) []byte {
+	if h.webhook.SignatureHeaders == relay.OnlyStandard {
+		return b
+	}
+
+	b = append(append(b, h.names.signature...), ": "...)
+	b = append(secret.AppendHex(b, m.Body), "\r\n"...)
+	if next != nil {
+		b = append(append(b, h.names.nextSignature...), ": "...)
+		b = append(next.AppendHex(b, m.Body), "\r\n"...)
+	}
+	return b
+}
+
+// appendStandardSignatures appends the header webhook-signature, if it has any signature. next may be nil.
+func (h *httpSender) appendStandardSignatures(b []byte, m *Message, secret, next *webhook.Secret) []byte {
+	withHMAC := h.webhook.SignatureHeaders != relay.OnlyOmniSales
+	if !withHMAC && h.key == nil {
+		return b
+	}
+
+	at := m.Time.Unix()
+	b = append(b, "webhook-signature:"...)
+	if withHMAC {
+		b = secret.AppendV1(append(b, ' '), m.EventID, at, m.Body)
+	}
+	if withHMAC && next != nil {
+		b = next.AppendV1(append(b, ' '), m.EventID, at, m.Body)
+	}
+	if h.key != nil {
+		b = h.key.AppendV1a(append(b, ' '), m.EventID, at, m.Body)
+	}
+	return append(b, "\r\n"...)
 }
 
 // appendHeaders appends the headers that plugins can replace, and those that plugins have set.

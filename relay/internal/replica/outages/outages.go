@@ -300,6 +300,6 @@ func (r *Reporter) publish(ctx context.Context, e *relay.Event, ordinal uint32, 
 	e.ID = "evt_" + hex.EncodeToString(sum[:16])
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
-	_, err := r.Publisher.Accept(ctx, []partitionstate.NewEvent{{Event: e, Digest: partitionstate.Digest(e)}})
+	_, err := r.Publisher.Accept(ctx, []partitionstate.NewEvent{{Event: e, Digest: partitionstate.SHA256Digest(e)}})
 	return err
 }

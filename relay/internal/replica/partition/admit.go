@@ -53,7 +53,8 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	return p.findReordered(events, accepted)
 }
 
-// findReordered corrects the conflicts that are duplicates with their keys in another order.
+// findReordered corrects the conflicts that are duplicates with another kind of digest, or with their keys
+// in another order.
 func (p *Partition) findReordered(events []partitionstate.NewEvent, accepted []partitionstate.Accepted) ([]partitionstate.Accepted, error) {
 	if !slices.ContainsFunc(accepted, isConflict) {
 		return accepted, nil

@@ -14,45 +14,100 @@ import (
 // timers can make the wait up to 1 ms longer.
 const entrySpacing = time.Millisecond
 
-// commitFunc commits an entry with a number of events, and returns the result of each event.
-type commitFunc func(batch []*publishRequest, count int) ([]partitionstate.Accepted, error)
+const (
+	// maxInFlight is how many entries of publishes may wait for a distant majority.
+	maxInFlight = 16
+	// partialInFlight is how many of them need not be full. More would save publishers little time, and cost CPU.
+	partialInFlight = 8
+	// minDistantSpacing is the shortest time between entries that are not full, if several are in flight.
+	minDistantSpacing = 4 * time.Millisecond
+)
 
-// commitLoop commits the publishes that were queued since the last log entry, one entry at a time. So a single
-// publisher never waits, and many publishers share each sync and each raft message.
-//
-// Most publishers send their next event when they have the response, just too late for the next entry. So the loop
-// waits for the publishers of the last entry: briefly if commits are very fast, and longer while they are congested.
-func commitLoop(queue *publishQueue, commit commitFunc, stop <-chan struct{}) {
-	var congestion congestion
+// committer moves publishes from a queue to a partition's log.
+type committer struct {
+	queue *publishQueue
+	// propose submits an entry with a number of events. wait returns the result of each, once the entry is applied.
+	propose func(batch []*publishRequest, count int) (wait func() ([]partitionstate.Accepted, error))
+	// roundTrip returns how long the network takes to commit an entry.
+	roundTrip func() time.Duration
+	stop      <-chan struct{}
+
+	// Only run uses these fields.
+	congestion congestion
+	inFlight   int
+
+	answered chan struct{} // gets a value when an entry in flight has its result; has capacity maxInFlight
+}
+
+// run commits the publishes that were queued since the last log entry. It does that one entry at a time, unless the
+// network is what an entry waits for. So a single publisher never waits, and many publishers share each sync and each
+// raft message.
+func (c *committer) run() {
+	c.answered = make(chan struct{}, maxInFlight)
+	defer c.waitUntilFewerThan(1)
+
 	for {
 		select {
-		case <-queue.ready:
-		case <-stop:
+		case <-c.queue.ready:
+		case <-c.stop:
 			return
 		}
-		batch, count := queue.nextEntry()
-		if count == 0 {
-			continue
-		}
-		began := time.Now()
-		accepted, err := commit(batch, count)
-		queued := queue.queuedEvents()
-		respond(batch, accepted, err)
-		if err != nil || isLarge(batch) {
-			continue
-		}
-		took := time.Since(began)
-		congestion.observe(took)
-		patience := max(entrySpacing-took, min(3*congestion.delay(), maxGather))
-		if alone := len(batch) == 1 && queued == 0; !alone && patience > 0 {
-			queue.gather(count+queued, patience, stop)
+
+		roundTrip := c.roundTrip()
+		depth := min(max(1, int(roundTrip/minDistantSpacing)), maxInFlight)
+		c.waitUntilFewerThan(depth)
+
+		switch batch, count := c.queue.nextEntry(); {
+		case count == 0:
+		case depth == 1:
+			c.commitAndGather(batch, count)
+		default:
+			c.commitInBackground(batch, count)
+			c.queue.gather(entryEvents, max(roundTrip/partialInFlight, minDistantSpacing), c.stop)
 		}
 	}
 }
 
-// commit writes queued requests to the raft log as one entry, waits until it is applied, and returns
-// the result of each event.
-func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate.Accepted, error) {
+// waitUntilFewerThan waits until fewer than n entries are in flight.
+func (c *committer) waitUntilFewerThan(n int) {
+	for ; c.inFlight >= n; c.inFlight-- {
+		<-c.answered
+	}
+}
+
+func (c *committer) commitInBackground(batch []*publishRequest, count int) {
+	wait := c.propose(batch, count)
+	c.inFlight++
+
+	go func() {
+		accepted, err := wait()
+		c.queue.respond(batch, accepted, err)
+		c.answered <- struct{}{}
+	}()
+}
+
+// commitAndGather commits an entry, and waits for its publishers. Most of them send their next event when they have the
+// response, just too late for the next entry. The wait is brief if commits are very fast, and longer while they are
+// congested.
+func (c *committer) commitAndGather(batch []*publishRequest, count int) {
+	began := time.Now()
+	accepted, err := c.propose(batch, count)()
+	queued := c.queue.queuedEvents()
+	c.queue.respond(batch, accepted, err)
+	if err != nil || isLarge(batch) {
+		return
+	}
+
+	took := time.Since(began)
+	c.congestion.observe(took)
+	patience := max(entrySpacing-took, min(3*c.congestion.delay(count+queued), maxGather))
+	if alone := len(batch) == 1 && queued == 0; !alone && patience > 0 {
+		c.queue.gather(count+queued, patience, c.stop)
+	}
+}
+
+// proposeEvents implements committer.propose.
+func (p *Partition) proposeEvents(batch []*publishRequest, count int) func() ([]partitionstate.Accepted, error) {
 	// The totals of a new partition must include its first event.
 	if !p.triedTotals {
 		p.triedTotals = p.StartTotals()
@@ -65,16 +120,20 @@ func (p *Partition) commit(batch []*publishRequest, count int) ([]partitionstate
 	p.meta.OmitInactive(&c)
 
 	since := time.Now()
-	result, err := p.group.Propose(c.Encode()).Wait()
-	if err != nil {
-		return nil, peer.APIError(err)
-	}
+	proposal := p.group.Propose(c.Encode())
 
-	accepted := result.(*partitionstate.Result).Accepted
-	if committed := p.opt.Committed; committed != nil {
-		committed(accepted, time.Since(since))
+	return func() ([]partitionstate.Accepted, error) {
+		result, err := proposal.Wait()
+		if err != nil {
+			return nil, peer.APIError(err)
+		}
+
+		accepted := result.(*partitionstate.Result).Accepted
+		if committed := p.opt.Committed; committed != nil {
+			committed(accepted, time.Since(since))
+		}
+		return accepted, nil
 	}
-	return accepted, nil
 }
 
 // totalsWait limits how long the first publish waits for the totals.
@@ -101,16 +160,4 @@ func isLarge(batch []*publishRequest) bool {
 		size += request.size
 	}
 	return size >= entryBytes/2
-}
-
-// respond passes the results of an entry to the waiting publishers.
-func respond(batch []*publishRequest, accepted []partitionstate.Accepted, err error) {
-	for _, request := range batch {
-		result := publishResult{err: err}
-		if n := len(request.events); err == nil {
-			result.accepted, accepted = accepted[:n:n], accepted[n:]
-		}
-		request.failed = err != nil
-		request.done <- result
-	}
 }

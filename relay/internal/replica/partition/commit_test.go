@@ -1,22 +1,27 @@
 package partition
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// testLoop is a commit loop in virtual time whose commits only take time.
+// testLoop is a committer in virtual time whose commits only take time.
 type testLoop struct {
-	t       *testing.T
-	queue   *publishQueue
-	commit  atomic.Int64 // how long a commit takes
-	entries atomic.Int64
+	t         *testing.T
+	queue     *publishQueue
+	commit    atomic.Int64 // how long a commit takes
+	roundTrip atomic.Int64 // how much of that is the network's
+	entries   atomic.Int64
+	inFlight  atomic.Int64
+	fails     *publishRequest // its entry is not committed
 }
 
 func withLoop(t *testing.T, commit time.Duration, test func(l *testLoop)) {
@@ -25,13 +30,27 @@ func withLoop(t *testing.T, commit time.Duration, test func(l *testLoop)) {
 		l.commit.Store(int64(commit))
 		stop := make(chan struct{})
 		defer close(stop)
-		go commitLoop(l.queue, func(_ []*publishRequest, count int) ([]partitionstate.Accepted, error) {
-			l.entries.Add(1)
-			time.Sleep(time.Duration(l.commit.Load()))
-			return make([]partitionstate.Accepted, count), nil
-		}, stop)
+
+		roundTrip := func() time.Duration { return time.Duration(l.roundTrip.Load()) }
+		go (&committer{queue: l.queue, propose: l.propose, roundTrip: roundTrip, stop: stop}).run()
 		test(l)
 	})
+}
+
+func (l *testLoop) propose(batch []*publishRequest, count int) func() ([]partitionstate.Accepted, error) {
+	l.entries.Add(1)
+	if n := l.inFlight.Add(1); n > maxInFlight || n > 1 && l.roundTrip.Load() == 0 {
+		l.t.Errorf("%d entries are in flight", n)
+	}
+
+	return func() ([]partitionstate.Accepted, error) {
+		defer l.inFlight.Add(-1)
+		time.Sleep(time.Duration(l.commit.Load()))
+		if slices.Contains(batch, l.fails) {
+			return nil, peer.ErrNoLeader
+		}
+		return make([]partitionstate.Accepted, count), nil
+	}
 }
 
 // publish returns how long a request with a number of events waited for its answer.
@@ -129,29 +148,107 @@ func TestCongestedPublishersShareOneEntry(t *testing.T) {
 	})
 }
 
-// The events of later parts may have the same ordering keys. Other requests are not affected.
+const distance = 80 * time.Millisecond
+
+func withDistantLoop(t *testing.T, test func(l *testLoop)) {
+	withLoop(t, distance, func(l *testLoop) {
+		l.roundTrip.Store(int64(distance))
+		test(l)
+	})
+}
+
+func TestPublishDoesNotWaitForADistantEntry(t *testing.T) {
+	t.Parallel()
+	withDistantLoop(t, func(l *testLoop) {
+		var wg sync.WaitGroup
+		for range 1000 {
+			wg.Go(func() {
+				if took := l.publish(1); took > distance+distance/partialInFlight {
+					l.t.Errorf("an event took %v", took)
+				}
+			})
+			time.Sleep(time.Millisecond)
+		}
+		wg.Wait()
+		if entries := l.entries.Load(); entries > 110 {
+			l.t.Errorf("%d entries in a second", entries)
+		}
+	})
+}
+
+// pushParts queues a request that has a full entry for each ordering key.
+func (l *testLoop) pushParts(keys ...string) []*publishRequest {
+	var events []partitionstate.NewEvent
+	for _, key := range keys {
+		e := &relay.Event{OrderingKey: key, Data: make([]byte, entryBytes)}
+		events = append(events, partitionstate.NewEvent{Event: e})
+	}
+
+	parts, _ := (&Partition{}).split(events)
+	if i := slices.Index(keys, "fails"); i >= 0 {
+		l.fails = parts[i]
+	}
+	if err := l.queue.push(1, parts); err != nil {
+		l.t.Fatal(err)
+	}
+	return parts
+}
+
+func TestPartsWaitForEachOtherOnlyIfTheyShareAKey(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		keys       []string
+		roundTrips time.Duration
+	}{
+		{[]string{"a", "b", "c"}, 1},
+		{[]string{"a", "b", "a"}, 3},
+		{make([]string, 2*maxInFlight), 2},
+	} {
+		withDistantLoop(t, func(l *testLoop) {
+			began := time.Now()
+			for _, part := range l.pushParts(c.keys...) {
+				<-part.done
+			}
+			if took := time.Since(began); took != c.roundTrips*distance {
+				l.t.Errorf("the keys %q took %v, want %d round trips", c.keys, took, c.roundTrips)
+			}
+		})
+	}
+}
+
+// Their events would overtake those of the failed part. Other requests are not affected.
 func TestLaterPartsOfARequestFailWithAnEarlierOne(t *testing.T) {
-	var requests []*publishRequest
-	for range 5 {
-		requests = append(requests, (&Partition{}).newPublishRequest(make([]partitionstate.NewEvent, 1), entryBytes))
+	t.Parallel()
+	for _, roundTrip := range []time.Duration{0, distance} {
+		withLoop(t, distance, func(l *testLoop) {
+			l.roundTrip.Store(int64(roundTrip))
+			parts := append(l.pushParts("a", "fails", "a", "a"), l.pushParts("a")...)
+
+			for i, want := range []bool{true, false, false, false, true} {
+				if got := <-parts[i].done; (got.err == nil) != want {
+					l.t.Errorf("part %d: %v", i, got.err)
+				}
+			}
+			synctest.Wait()
+			if events, bytes := l.queue.queuedEvents(), l.queue.memory.Total(); events != 0 || bytes != 0 {
+				l.t.Errorf("%d events and %d bytes still count as queued", events, bytes)
+			}
+		})
 	}
-	queue, stop := newPublishQueue(time.Now), make(chan struct{})
-	defer close(stop)
-	if queue.push(1, requests[:4]) != nil || queue.push(1, requests[4:]) != nil {
-		t.Fatal("the queue is full")
-	}
-	go commitLoop(queue, func(batch []*publishRequest, count int) ([]partitionstate.Accepted, error) {
-		if batch[0] == requests[1] {
-			return nil, peer.ErrNoLeader
+}
+
+// Otherwise a large batch could wait longer than its timeout while small ones keep arriving.
+func TestPartsKeepTheirPlaceInTheLine(t *testing.T) {
+	t.Parallel()
+	withLoop(t, distance, func(l *testLoop) {
+		began := time.Now()
+		first := l.pushParts("a", "a", "a")
+		second := l.pushParts("b", "c")
+
+		<-first[2].done
+		if took := time.Since(began); took != 3*distance {
+			l.t.Errorf("three parts took %v", took)
 		}
-		return make([]partitionstate.Accepted, count), nil
-	}, stop)
-	for i, want := range []bool{true, false, false, false, true} {
-		if got := <-requests[i].done; (got.err == nil) != want {
-			t.Errorf("part %d: %v", i, got.err)
-		}
-	}
-	if n := queue.queuedEvents(); n != 0 {
-		t.Errorf("%d events still count as queued", n)
-	}
+		<-second[1].done
+	})
 }

@@ -14,8 +14,9 @@ type congestion struct {
 }
 
 const (
-	// minDelay is the smallest delay that counts. Nodes with CPU to spare stay below it, and add no latency by waiting.
-	minDelay = 3 * time.Millisecond
+	// minTotalDelay is the smallest delay that counts, summed over the publishes that wait. A few publishers on nodes
+	// with CPU to spare stay below it, and get no latency from waiting for each other.
+	minTotalDelay = 8 * time.Millisecond
 	// maxGather limits how long a publish waits for others.
 	maxGather = 40 * time.Millisecond
 )
@@ -28,10 +29,15 @@ func (c *congestion) observe(took time.Duration) {
 	c.commits++
 }
 
-// delay returns the time that each of the last commits took more than the fastest one, or 0 without congestion.
-func (c *congestion) delay() time.Duration {
-	if delay := slices.Min(c.last[:]) - c.fastest; delay >= minDelay {
-		return delay
+// latest returns the shortest of the last commits.
+func (c *congestion) latest() time.Duration { return slices.Min(c.last[:]) }
+
+// delay returns the time that each of the last commits took more than the fastest one, or 0 if that is too little for
+// this number of publishes to count as congestion.
+func (c *congestion) delay(publishes int) time.Duration {
+	delay := c.latest() - c.fastest
+	if delay*time.Duration(publishes) < minTotalDelay {
+		return 0
 	}
-	return 0
+	return delay
 }

@@ -21,7 +21,7 @@ func TestCongestion(t *testing.T) {
 		for _, took := range c.commits {
 			estimate.observe(took * time.Millisecond)
 		}
-		if got := estimate.delay().Round(time.Millisecond); got != c.want*time.Millisecond {
+		if got := estimate.delay(2).Round(time.Millisecond); got != c.want*time.Millisecond {
 			t.Errorf("%s: the delay is %v, want %d ms", c.name, got, c.want)
 		}
 	}
@@ -33,7 +33,17 @@ func TestLastingSlownessIsNoCongestion(t *testing.T) {
 	for range 20_000 {
 		estimate.observe(20 * time.Millisecond)
 	}
-	if got := estimate.delay(); got != 0 {
+	if got := estimate.delay(2); got != 0 {
 		t.Errorf("the delay is %v", got)
+	}
+}
+
+func TestSmallDelayCountsOnlyForManyPublishers(t *testing.T) {
+	var estimate congestion
+	for _, took := range []time.Duration{1, 2, 2, 2, 2} {
+		estimate.observe(took * time.Millisecond)
+	}
+	if few, many := estimate.delay(3), estimate.delay(20); few != 0 || many == 0 {
+		t.Errorf("the delay is %v for 3 publishers, and %v for 20", few, many)
 	}
 }

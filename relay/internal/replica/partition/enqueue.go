@@ -16,8 +16,8 @@ type publishRequest struct {
 	inBatch bool // the same for all parts of a request
 	done    chan publishResult
 
-	previous *publishRequest // the part before this one, or nil
-	failed   bool            // only commitLoop writes and reads it
+	// next is the following part if it must not overtake this one. It joins the line when this one is committed.
+	next *publishRequest
 }
 
 type publishResult struct {
@@ -35,7 +35,7 @@ const (
 	systemTenant = 0
 )
 
-// Enqueue queues events whose Targets are set, and waits until commitLoop has committed them, in as many entries as
+// Enqueue queues events whose Targets are set, and waits until they are committed, in as many entries as
 // they need. This node must lead the partition. The events use the given tenant's share of the queue.
 func (p *Partition) Enqueue(ctx context.Context, tenant uint32, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 	if !p.Leads() {
@@ -88,7 +88,27 @@ func (p *Partition) split(events []partitionstate.NewEvent) (parts []*publishReq
 	for _, request := range parts {
 		request.inBatch = isBatch(events)
 	}
+	if len(parts) > 1 && shareAKey(parts) {
+		for i, request := range parts[1:] {
+			parts[i].next = request
+		}
+	}
 	return parts, size
+}
+
+// shareAKey reports whether several parts have events with the same ordering key.
+func shareAKey(parts []*publishRequest) bool {
+	partOf := map[string]*publishRequest{}
+	for _, part := range parts {
+		for _, n := range part.events {
+			key := n.Event.OrderingKey
+			if earlier := partOf[key]; key != "" && earlier != nil && earlier != part {
+				return true
+			}
+			partOf[key] = part
+		}
+	}
+	return false
 }
 
 // isBatch reports whether the events are several of one request.

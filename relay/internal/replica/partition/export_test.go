@@ -43,7 +43,7 @@ func (p *Partitions) Unopened(id Identity) *Partition { return p.newPartition(id
 
 // CommitQueued commits events as if they had waited in the queue.
 func (p *Partition) CommitQueued(events ...partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
-	return p.commit([]*publishRequest{{events: events}}, len(events))
+	return p.proposeEvents([]*publishRequest{{events: events}}, len(events))()
 }
 
 // IDFilter returns the partition's current filter, or nil.

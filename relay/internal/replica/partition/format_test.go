@@ -51,3 +51,20 @@ func TestQueuedEventKeepsFieldsOfTheUsedFormatWithoutTheMetadataLease(t *testing
 		})
 	}
 }
+
+func TestEventsKeepTheirOldDigestWhileAnOlderNodeRuns(t *testing.T) {
+	t.Parallel()
+	e := replicatest.Event("order").Event
+	for format, want := range map[int][partitionstate.DigestSize]byte{
+		state.Format10: partitionstate.SHA256Digest(e),
+		state.Format11: partitionstate.Digest(e),
+	} {
+		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
+			n := r.Nodes["n1"].Service
+			r.WaitFor("the format is in use", func() bool { return n.Metadata.FormatActive(format) })
+			if got := n.Publisher.Digest(e); got != want {
+				r.Errorf("with format %d, the digest is %x", format, got)
+			}
+		})
+	}
+}

@@ -20,8 +20,7 @@ const maxBatchCost = 2 * filter.MaxEventCost
 // The error is a *relay.Error that rejects all of the events.
 func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []partitionstate.NewEvent) error {
 	if len(events) == 1 {
-		e := events[0].Event
-		applyFilters(cores, webhooks, subscribers(webhooks, e), e)
+		applyFilters(cores, webhooks, subscribers(webhooks, events[0].Event), &events[0])
 		return nil
 	}
 
@@ -38,20 +37,23 @@ func matchWebhooks(cores *cputurn.Cores, webhooks *registry.Registry, events []p
 		}
 		turn.Yield()
 		e := events[i].Event
-		cost := applyFilters(cores, webhooks, cache.get(webhooks, e), e)
+		cost := applyFilters(cores, webhooks, cache.get(webhooks, e), &events[i])
 		spent += cost - min(cost, filter.ExtraCost(len(e.Data)))
 	}
 	return nil
 }
 
 // applyFilters sets the event's Targets and FilterErrors, and returns the cost of the filters.
-func applyFilters(cores *cputurn.Cores, webhooks *registry.Registry, all []relay.Target, e *relay.Event) (cost uint64) {
+func applyFilters(
+	cores *cputurn.Cores, webhooks *registry.Registry, all []relay.Target, n *partitionstate.NewEvent,
+) (cost uint64) {
+	e := n.Event
 	if len(e.Data) > cputurn.LargeEventBytes && webhooks.HasFilter(all) {
 		turn := cores.TakeIfLarge(e.Store, len(e.Data))
 		defer turn.End()
 	}
 
-	e.Targets, e.FilterErrors, cost = webhooks.ApplyFilters(all, e.Type, e.Data)
+	e.Targets, e.FilterErrors, cost = webhooks.ApplyFiltersTo(all, e.Type, n.Data())
 	return cost
 }
 

@@ -38,12 +38,11 @@ type outcomeWriter struct {
 const (
 	// batchWindow is the time between two entries of outcomes. Every entry costs a sync on each replica, however small
 	// it is, and publishes wait for these syncs. So busy partitions write at the same moments, on all nodes, and share
-	// them. Only the cursor and the attempt log are delayed by it. Outcomes that a crash loses are delivered again. An
-	// idle partition doesn't wait for the window.
-	batchWindow = 20 * time.Millisecond
-	// maxBatchWindow replaces batchWindow if commits are slow.
-	maxBatchWindow = 8 * batchWindow
-	// urgentBatchWindow replaces batchWindow if an ordering key or a retry row waits for the outcome.
+	// them. Only the cursor and the attempt log are delayed by it. An idle partition doesn't wait for the window.
+	//
+	// Outcomes that a crash loses are delivered again, so the manual states this time and entryOutcomes.
+	batchWindow = 200 * time.Millisecond
+	// urgentBatchWindow replaces batchWindow if an ordering key, a retry row or an early retry waits for the outcome.
 	urgentBatchWindow = 4 * time.Millisecond
 	entryOutcomes     = 1024
 	// restOfRequest is how long an entry waits for the other outcomes of a request with several events. If they were
@@ -140,7 +139,9 @@ func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
 	case w.outcomes <- o:
 	case <-w.stop: // the term is over, so the outcome would be dropped anyway
 	}
-	if o.OrderingGroup != 0 || o.HadRow || len(w.outcomes) >= entryOutcomes {
+
+	retriesSoon := o.State == relay.Retrying && o.NextAt < w.p.stamp()+batchWindow.Milliseconds()
+	if o.OrderingGroup != 0 || o.HadRow || retriesSoon || len(w.outcomes) >= entryOutcomes {
 		queue.Wake(w.flushSoon)
 	}
 }
@@ -148,7 +149,6 @@ func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
 func (w *outcomeWriter) run() {
 	var last time.Time
 	var lag <-chan time.Time
-	window := batchWindow
 	for {
 		var first *relay.Outcome
 		select {
@@ -171,30 +171,19 @@ func (w *outcomeWriter) run() {
 			w.drain()
 			return
 		}
-		w.waitBatchWindow(last, window)
+		w.waitBatchWindow(last)
 		last = time.Now()
 		w.commitBatch(first)
-		window = windowAfter(time.Since(last))
 	}
-}
-
-// windowAfter returns the time between two entries, given how long the last commit took. On busy nodes commits are
-// slow, and fewer entries make them faster. Doubling the window keeps the moments common to all partitions.
-func windowAfter(commit time.Duration) time.Duration {
-	window := batchWindow
-	for window < 8*commit && window < maxBatchWindow {
-		window *= 2
-	}
-	return window
 }
 
 // waitBatchWindow waits for more outcomes after the previous entry.
-func (w *outcomeWriter) waitBatchWindow(last time.Time, window time.Duration) {
-	if time.Since(last) >= window {
+func (w *outcomeWriter) waitBatchWindow(last time.Time) {
+	if time.Since(last) >= batchWindow {
 		return
 	}
 	select {
-	case <-cluster.AlignedTick(window):
+	case <-cluster.AlignedTick(batchWindow):
 		return
 	case <-w.stop:
 		return

@@ -53,7 +53,7 @@ type Partition struct {
 	fsm         partitionstate.FSM
 	sharedCalls *sharedCalls  // forwards events to the leader
 	queue       *publishQueue // admitted events until they are committed; nil: no local replica
-	triedTotals bool          // commit has tried to start the totals; only commitLoop uses it
+	triedTotals bool          // only proposeEvents uses it
 	resultChans sync.Pool     // of chan publishResult, empty
 
 	leading  leading
@@ -100,7 +100,9 @@ func (p *Partition) start() error {
 	if err != nil {
 		return fmt.Errorf("start partition %d: %w", p.ID, err)
 	}
-	p.wg.Go(func() { commitLoop(p.queue, p.commit, p.stop) })
+
+	publishes := &committer{queue: p.queue, propose: p.proposeEvents, roundTrip: group.RoundTrip, stop: p.stop}
+	p.wg.Go(publishes.run)
 	p.wg.Go(p.survey)
 
 	ctx, cancel := context.WithCancel(p.ctx)

@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/share"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // publishQueue holds publish requests until they go into a log entry. It is bounded, and each tenant has a share of it.
@@ -23,7 +24,7 @@ type publishQueue struct {
 	memory           share.Pool
 	rate             queue.DrainRate
 	rejected         uint64
-	events, bytes    int  // of all requests
+	events, bytes    int  // of the requests in the lines
 	wanted           int  // the events that gather waits for; otherwise 0
 	afterBatch       bool // the last entry had a part of a batch
 }
@@ -73,14 +74,52 @@ func (q *publishQueue) push(tenant uint32, parts []*publishRequest) *relay.Error
 	if q.isEmpty() {
 		q.rate.Start(q.now())
 	}
-	var previous *publishRequest
-	for _, p := range parts {
-		p.owner, p.previous, previous = owner, previous, p
-		q.lineOf(p).Push(tenant, p)
-		q.events, q.bytes = q.events+len(p.events), q.bytes+p.size
+	for i, p := range parts {
+		p.owner = owner
+		if waits := i > 0 && parts[i-1].next == p; !waits {
+			q.lineOf(p).Push(tenant, p)
+			q.events += len(p.events)
+			q.bytes += p.size
+		}
 	}
 	q.wakeIfEnough()
 	return nil
+}
+
+// respond passes the results of an entry to its publishers. The parts that have waited for it join the line, or fail
+// with it.
+func (q *publishQueue) respond(batch []*publishRequest, accepted []partitionstate.Accepted, err error) {
+	for _, request := range batch {
+		if request.next != nil {
+			q.release(request.next, err)
+		}
+
+		result := publishResult{err: err}
+		if n := len(request.events); err == nil {
+			result.accepted = accepted[:n:n]
+			accepted = accepted[n:]
+		}
+		request.done <- result
+	}
+}
+
+// release ends the wait of a part. err is the result of the part before it.
+func (q *publishQueue) release(p *publishRequest, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	if err != nil {
+		for ; p != nil; p = p.next {
+			q.memory.Add(p.owner, -p.memory())
+			p.done <- publishResult{err: peer.ErrOutcomeUnknown()}
+		}
+		return
+	}
+
+	q.lineOf(p).PushFront(p.owner.Tenant, p)
+	q.events += len(p.events)
+	q.bytes += p.size
+	q.wakeIfEnough()
 }
 
 func (q *publishQueue) lineOf(p *publishRequest) *publishLine {
@@ -162,7 +201,7 @@ func (q *publishQueue) nextEntry() (requests []*publishRequest, count int) {
 }
 
 // take removes a line's requests for the next entry. They have at most entryBytes, except for a request that is larger
-// by itself. A part fails here if the part before it has failed, because its events must not overtake those.
+// by itself.
 func (q *publishQueue) take(line *publishLine) (requests []*publishRequest, count int) {
 	size := 0
 	for line.Len() > 0 && count < entryEvents && (count == 0 || size+line.Next().size <= entryBytes) {
@@ -170,10 +209,6 @@ func (q *publishQueue) take(line *publishLine) (requests []*publishRequest, coun
 		q.memory.Add(p.owner, -p.memory())
 		q.events -= len(p.events)
 		q.bytes -= p.size
-		if p.previous != nil && p.previous.failed {
-			respond([]*publishRequest{p}, nil, peer.ErrOutcomeUnknown())
-			continue
-		}
 
 		requests = append(requests, p)
 		size += p.size

@@ -19,6 +19,6 @@ func (p *Partitions) setReferences(events []partitionstate.NewEvent) {
 			fields, fingerprint = p.opt.Types.ReferencesOf(e.Store, e.Type)
 		}
 		e.IndexedFields = fingerprint
-		e.References = reference.Hashes(e.Store, fields, e.Data)
+		e.References = reference.Hashes(e.Store, fields, events[i].Data())
 	}
 }

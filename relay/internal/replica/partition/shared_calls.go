@@ -10,8 +10,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// sharedCalls combines calls to a partition's leader. While the leader is congested, single events of a tenant that
-// arrive at about the same time share a call, because a call costs both nodes more CPU than its event.
+// sharedCalls combines calls to a partition's leader. While the leader is congested or many calls wait for it, single
+// events of a tenant that arrive at about the same time share a call, because a call costs both nodes more CPU than its
+// event.
 type sharedCalls struct {
 	send func(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error)
 
@@ -38,6 +39,10 @@ const (
 	maxSharedEvents = 64
 	maxSharedData   = 16 << 10 // of each event
 )
+
+// usualCalls is about how many calls of a tenant are in flight at most. A distant leader answers late, and it handles a
+// limited number of calls at once.
+const usualCalls = 16
 
 // singlesStamp is the Stamp of a forwarded partitionstate.Accept whose events are single publishes. The leader sets the time
 // itself, so the field has no other use in a call. Older nodes send 0 and ignore it.
@@ -99,13 +104,25 @@ func (s *sharedCalls) join(n partitionstate.NewEvent) (call *sharedCall, positio
 	call = s.open[tenant]
 	if call == nil || len(call.events) == maxSharedEvents {
 		call = &sharedCall{done: make(chan struct{})}
-		if delay := s.congestion.delay(); delay > 0 && s.inFlight[tenant] > 1 {
-			s.open[tenant], wait = call, min(delay, maxGather)/2
+		if wait = s.waitFor(s.inFlight[tenant]); wait > 0 {
+			s.open[tenant] = call
 		}
 	}
 	n.Single = true
 	call.events = append(call.events, n)
 	return call, len(call.events) - 1, wait
+}
+
+// waitFor returns how long a new call stays open if a tenant has this many publishes in flight.
+func (s *sharedCalls) waitFor(publishes int) time.Duration {
+	var wait time.Duration
+	if publishes > 1 {
+		wait = min(s.congestion.delay(publishes), maxGather) / 2
+	}
+	if publishes > usualCalls {
+		wait = max(wait, min(s.congestion.latest()/usualCalls, maxGather/2))
+	}
+	return wait
 }
 
 func (s *sharedCalls) leave(tenant uint32) {

@@ -74,6 +74,8 @@ func TestWhichEventsShareACall(t *testing.T) {
 		{"no congestion", 20 * time.Millisecond, []uint32{1, 1, 1}, []int{1, 1, 1}},
 		{"the first does not wait", time.Millisecond, []uint32{1, 1, 1, 1}, []int{1, 3}},
 		{"two tenants", time.Millisecond, []uint32{1, 1, 2, 1, 2, 2, 2}, []int{1, 1, 2, 3}},
+		{"a distant leader", 20 * time.Millisecond, slices.Repeat([]uint32{1}, usualCalls+9),
+			append(slices.Repeat([]int{1}, usualCalls), 9)},
 		{"a full call", time.Millisecond, slices.Repeat([]uint32{1}, 70), []int{1, maxSharedEvents, 5}},
 	} {
 		var l slowLeader

@@ -1,17 +1,13 @@
 package partitionstate
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
-	"io"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
-
-// DigestSize is the length of an event's digest, the first bytes of SHA-256.
-const DigestSize = 16
 
 // NewEvent is an event to accept. Its Digest tells whether an id that was accepted before belongs to the same event.
 type NewEvent struct {
@@ -21,22 +17,16 @@ type NewEvent struct {
 	GeneratedID bool
 	// Single is true if the event was published by itself, even if it is forwarded with others. It is not encoded.
 	Single bool `since:"-"`
+	// Outlined is Event.Data with the outline from its first reading, or empty. It is not encoded.
+	Outlined canonical.Text `since:"-"`
 }
 
-// Digest returns the digest of an event's type, data, ordering key and customer.
-func Digest(e *relay.Event) (d [DigestSize]byte) {
-	h := sha256.New()
-	io.WriteString(h, e.Type) // writing to a hash never fails
-	h.Write([]byte{0})
-	io.WriteString(h, e.OrderingKey)
-	h.Write([]byte{0})
-	h.Write(e.Data)
-	if e.Customer != "" { // NUL is not in JSON, so no other event has the same input
-		io.WriteString(h, "\x00"+e.Customer)
+// Data returns the event's data, with an outline if there is one.
+func (n *NewEvent) Data() canonical.Text {
+	if n.Outlined.Bytes != nil {
+		return n.Outlined
 	}
-	var sum [sha256.Size]byte
-	copy(d[:], h.Sum(sum[:0]))
-	return d
+	return canonical.Text{Bytes: n.Event.Data}
 }
 
 // Accept is the command that stores published events. Stamp is in unix ms.

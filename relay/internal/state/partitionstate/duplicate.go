@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -13,17 +14,30 @@ import (
 const maxWastedBytes = 16 << 20
 
 // FindReordered returns the results of publishing events, with duplicates in place of the conflicts that differ from
-// the stored event only in the order of keys. It does not change accepted.
+// the stored event only in the kind of digest, or in the order of keys. It does not change accepted.
 //
 // The digest depends on that order, so this compares the data itself. If the stored data was deleted, a conflict stays.
 // The state machine stores nothing for a duplicate or a conflict, so replicas need not agree on this.
 func FindReordered(r state.Reader, events []NewEvent, accepted []Accepted) ([]Accepted, error) {
-	results, wasted := slices.Clone(accepted), 0
+	results := slices.Clone(accepted)
+	wasted := 0
 	for i, a := range accepted {
-		if !a.Conflict || wasted >= maxWastedBytes {
+		if !a.Conflict {
 			continue
 		}
+
 		e := *events[i].Event
+		found, err := findByAnyDigest(r, &e)
+		if err != nil {
+			return nil, err
+		}
+		if found.Duplicate {
+			results[i] = found
+		}
+		if found.Duplicate || wasted >= maxWastedBytes {
+			continue
+		}
+
 		stored, err := LoadData(r, a.Sequence)
 		if err != nil {
 			return nil, err
@@ -36,7 +50,7 @@ func FindReordered(r state.Reader, events []NewEvent, accepted []Accepted) ([]Ac
 			continue
 		}
 		e.Data = stored // the digest then compares the other fields
-		again, err := findDuplicate(r, keyID(e.Store, e.OrderingKey, e.ID), &NewEvent{Digest: Digest(&e)})
+		again, err := findByAnyDigest(r, &e)
 		if err != nil {
 			return nil, err
 		}
@@ -45,4 +59,17 @@ func FindReordered(r state.Reader, events []NewEvent, accepted []Accepted) ([]Ac
 		}
 	}
 	return results, nil
+}
+
+// findByAnyDigest is LookupDuplicates for an event that may be stored with either kind of digest.
+func findByAnyDigest(r state.Reader, e *relay.Event) (Accepted, error) {
+	found, err := LookupDuplicates(r, []NewEvent{{Event: e, Digest: SHA256Digest(e)}, {Event: e, Digest: Digest(e)}})
+	switch {
+	case err != nil:
+		return Accepted{}, err
+	case found[0].Duplicate:
+		return found[0], nil
+	default:
+		return found[1], nil
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
@@ -20,7 +21,7 @@ func withReferences(n NewEvent, data string, fields ...string) NewEvent {
 	e := n.Event
 	e.Data = []byte(data)
 	e.IndexedFields = reference.Fingerprint(fields)
-	e.References = reference.Hashes(e.Store, fields, e.Data)
+	e.References = reference.Hashes(e.Store, fields, canonical.Outline(e.Data))
 	return n
 }
 

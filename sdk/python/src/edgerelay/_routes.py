@@ -1441,6 +1441,10 @@ class NewWebhook(TypedDict):
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    signature_headers: NotRequired[Literal["both", "standard", "omnisales", None]]
+    """Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+    Sending only the one that the receiver verifies saves CPU.
+    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -2962,6 +2966,10 @@ class Webhook(TypedDict):
     """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    signature_headers: Literal["both", "standard", "omnisales"]
+    """Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+    Sending only the one that the receiver verifies saves CPU.
+    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -3101,6 +3109,10 @@ class WebhookChange(TypedDict):
     """
     signing: NotRequired[list[Literal["v1", "v1a"]]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    signature_headers: NotRequired[Literal["both", "standard", "omnisales", None]]
+    """Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+    Sending only the one that the receiver verifies saves CPU.
+    """
     format: NotRequired[Literal["json", "slack", "teams", "text", None]]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.
@@ -3245,6 +3257,10 @@ class WebhookWithSecret(TypedDict):
     """
     signing: list[Literal["v1", "v1a"]]
     """`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."""
+    signature_headers: Literal["both", "standard", "omnisales"]
+    """Which HMAC signatures a request has: `standard` is `webhook-signature`, and `omnisales` is `X-Webhook-Signature`.
+    Sending only the one that the receiver verifies saves CPU.
+    """
     format: Literal["json", "slack", "teams", "text"]
     """The form of the request's body: the event as `json`, or a message for people as `slack` (incoming webhook),
     `teams` (workflow with an Adaptive Card) or plain `text`.

@@ -106,7 +106,17 @@ export function SignatureSecret({form}) {
       Remove the additional signature</>`;
 }
 
+const signatureHeaders = [
+  ['both', 'Both'],
+  ['standard', 'Only Standard Webhooks (webhook-signature)'],
+  ['omnisales', 'Only OmniSales (HMAC of the body, in hex)'],
+];
+
 export const Signatures = ({w, form}) => html`<${Panel} id="signatures" title="Signatures"><div class="stack">
+  <${Field} label="Signature headers" error=${form.errorOf('signature_headers')}
+    hint="Sending only the one that the receiver verifies saves CPU.">
+    <${Select} name="signature_headers" value=${form.values.signature_headers} options=${signatureHeaders}
+      onChange=${signature_headers => form.change({signature_headers})}/></>
   <${Checkbox} checked=${form.values.v1a} onChange=${v1a => form.change({v1a})}>Also sign with Ed25519 (v1a)</>
   ${w.public_key && html`<p><span class="soft">Public key</span> <code class="tag wrap">${w.public_key}</code></p>`}
   <${AdditionalSignature} form=${form}/>

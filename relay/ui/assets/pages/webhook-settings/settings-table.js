@@ -19,6 +19,7 @@ export const simpleSettings = {
   channels: {input: 'lines'},
   filter: {input: 'text', nullable: true},
   signing: {input: 'lines'},
+  signature_headers: {input: 'choice', choices: ['both', 'standard', 'omnisales', ]},
   format: {input: 'choice', choices: ['json', 'slack', 'teams', 'text', ]},
   timeout_seconds: {input: 'number'},
   max_retries: {input: 'number'},

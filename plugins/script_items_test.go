@@ -1,0 +1,76 @@
+package plugins
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/longtest"
+	"github.com/omnisales/edgerelay/relay/canonical"
+)
+
+// outlinedValue returns a value in which canonical.Outline doesn't stop.
+func (g jsonGenerator) outlinedValue() string {
+	for {
+		value, _, _ := canonical.Append(nil, []byte(g.value(3)))
+		if canonical.Outline(fmt.Appendf(nil, `["enough text to be in an outline",%s]`, value)).IsCanonical() {
+			return string(value)
+		}
+	}
+}
+
+// largeItems returns a list of objects whose members are lazy. Their keys are the same, or differ a little.
+func (g jsonGenerator) largeItems(count int) string {
+	keys := strings.Split(`a|b|id|price|price_1|__proto__|toJSON|length|é|\"|`, "|")
+	g.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+
+	var items []string
+	for range count {
+		members := []string{`"text":"` + strings.Repeat("x", 128) + `"`}
+		for _, key := range keys[:4+g.IntN(2)*g.IntN(4)] {
+			members = append(members, `"`+key+`":`+g.outlinedValue())
+		}
+		if g.IntN(4) == 0 {
+			slices.Reverse(members)
+		}
+		items = append(items, "{"+strings.Join(members, ",")+"}")
+	}
+	return "[" + strings.Join(items, ",") + "]"
+}
+
+// The longest list has more members than may be lazy.
+func TestScriptsGetTheSameResultsFromLazyItems(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	s := loadJSONScripts(t)
+	g := jsonGenerator{Rand: rand.New(rand.NewPCG(*jsonSeed, 1))}
+
+	for round := range *jsonEvents {
+		count := []int{1, 5, 5, 220}[round%4]
+		items := g.largeItems(count)
+		for line := round % 2; line < len(s.lines); line += 2 {
+			s.compare(t, line, fmt.Sprintf(`{"items":%s,"use_item":%d}`, items, g.IntN(count)))
+			if count < 10 {
+				s.compare(t, line, `{"items":`+items+"}")
+			}
+		}
+	}
+}
+
+func TestScriptsPayOnlyForTheMembersOfItemsThatTheyUse(t *testing.T) {
+	t.Parallel()
+	h := openHost(t)
+	fuel := func(taxLines int) int64 {
+		taxes := strings.Repeat(`{"title":"VAT","rate":0.19,"price":{"amount":"1.90"}},`, taxLines)
+		items := strings.Repeat(`{"sku":"A-1","tax_lines":[`+taxes+`{}]},`, 10)
+		out := h.runModule(transform(t, "return event.data.items.map(item => item.sku)"), "",
+			event("evt_1", `{"items":[`+items+`{}]}`))
+		return out.Steps[0].Fuel
+	}
+
+	if few, many := fuel(3), fuel(12); many > few*5/4 {
+		t.Errorf("a call uses %d fuel, but %d if the members that it ignores are larger", few, many)
+	}
+}
