@@ -106,6 +106,7 @@ func (f *fsm) apply(entries []Entry) ([]any, error) {
 
 // Snapshot returns a marker without data: the state stays where it is, and Persist makes sure that it is on disk.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
+	f.transport.spares.recall() // they get their entries during the flush, before an erasure cuts the whole log
 	return &flushMarker{f.node, f.applied.Load()}, nil
 }
 

@@ -28,7 +28,7 @@ type pipeline struct {
 	sentBacklog           bool
 	sentReady             chan struct{} // closed when it is answered
 
-	usualAnswer time.Duration // a moving average; only deliverInOrder uses it
+	usualAnswer atomic.Int64 // a moving average of durations; only deliverInOrder writes it
 }
 
 const (
@@ -82,6 +82,10 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	p.unanswered.Add(1)
 	f := p.t.send(p.ctx, p.to, args, resp)
 	p.sentReady = f.ready
+	if hasNewEntry(args) && p.t.spares.reliesOn(p.to) {
+		f.late = time.AfterFunc(2*time.Duration(p.usualAnswer.Load())+answerSlack, p.t.spares.recall)
+	}
+
 	select {
 	case p.inFlight <- f:
 	case <-p.ctx.Done():
@@ -122,7 +126,10 @@ func (p *pipeline) deliverInOrder() {
 		case <-p.ctx.Done():
 			return
 		}
-		if !p.waitFor(f) {
+		select {
+		case <-f.ready:
+			p.noteAnswer(f)
+		case <-p.ctx.Done():
 			return
 		}
 		select {
@@ -138,28 +145,24 @@ func (p *pipeline) deliverInOrder() {
 	}
 }
 
-// waitFor waits for the answer to a request, and reports false if the pipeline was closed instead. It recalls the spares
-// if a commit waits for this answer longer than usual.
-func (p *pipeline) waitFor(f *appendFuture) bool {
-	last := f.args.PrevLogEntry + uint64(len(f.args.Entries))
-	hasNewEntry := len(f.args.Entries) > 0 && last > f.args.LeaderCommitIndex
-	if hasNewEntry && p.t.spares.reliesOn(p.to) {
-		late := f.start.Add(2*p.usualAnswer + answerSlack)
-		defer time.AfterFunc(time.Until(late), p.t.spares.recall).Stop()
+// hasNewEntry reports whether a commit may wait for the answer to a request.
+func hasNewEntry(a *raft.AppendEntriesRequest) bool {
+	return len(a.Entries) > 0 && a.Entries[len(a.Entries)-1].Index > a.LeaderCommitIndex
+}
+
+// noteAnswer passes an answer on to the choice of spares.
+func (p *pipeline) noteAnswer(f *appendFuture) {
+	if f.late != nil {
+		f.late.Stop()
+	}
+	if f.failed || !hasNewEntry(f.args) {
+		return
 	}
 
-	select {
-	case <-f.ready:
-	case <-p.ctx.Done():
-		return false
-	}
-
-	if hasNewEntry && !f.failed {
-		took := time.Since(f.start)
-		p.usualAnswer = (7*cmp.Or(p.usualAnswer, took) + took) / 8
-		p.t.spares.noteAnswer(p.to, last)
-	}
-	return true
+	took := int64(time.Since(f.start))
+	usual := cmp.Or(p.usualAnswer.Load(), took)
+	p.usualAnswer.Store((7*usual + took) / 8)
+	p.t.spares.noteAnswer(p.to, f.args.PrevLogEntry+uint64(len(f.args.Entries)))
 }
 
 // Consumer implements raft.AppendPipeline.
@@ -179,6 +182,7 @@ type appendFuture struct {
 	resp      *raft.AppendEntriesResponse
 	partsLeft atomic.Int32
 	ready     chan struct{}
+	late      *time.Timer // recalls the spares; nil: there are none, or no commit waits
 
 	mu     sync.Mutex
 	err    error

@@ -19,7 +19,7 @@ type spares struct {
 	isMajority func(followers []raft.ServerID) bool
 
 	mu       sync.Mutex
-	matches  map[raft.ServerID]uint64    // the last entry that each other follower has confirmed
+	matches  map[raft.ServerID]uint64    // the last entry that each needed follower has confirmed
 	since    map[raft.ServerID]time.Time // when each spare was chosen
 	recalled chan struct{}               // recall closes and replaces it
 
@@ -104,7 +104,8 @@ func (s *spares) noteSent(server raft.ServerID, entries []*raft.Log) <-chan stru
 	case !isSpare:
 		s.missedEntries += len(entries)
 		s.missedBytes += entryBytes(entries)
-		if s.missedEntries >= maxMissedEntries || s.missedBytes >= maxMissedBytes || hasOwnEntry(entries) {
+		missedMuch := s.missedEntries >= maxMissedEntries || s.missedBytes >= maxMissedBytes
+		if missedMuch || slices.ContainsFunc(entries, isUrgent) {
 			s.recallLocked()
 		}
 		return nil
@@ -118,16 +119,8 @@ func (s *spares) noteSent(server raft.ServerID, entries []*raft.Log) <-chan stru
 	}
 }
 
-// hasOwnEntry reports whether one of the entries is not a command. Those change the members, or are there because a
-// follower waits: see PushCommitIndex.
-func hasOwnEntry(entries []*raft.Log) bool {
-	for _, e := range entries {
-		if e.Type != raft.LogCommand {
-			return true
-		}
-	}
-	return false
-}
+// isUrgent reports whether an entry changes the members, or is there because a follower waits: see PushCommitIndex.
+func isUrgent(e *raft.Log) bool { return e.Type != raft.LogCommand }
 
 // recall makes all followers get each entry at once, until one of them is late again.
 func (s *spares) recall() {

@@ -199,13 +199,17 @@ func meta(c *invocation, stack []uint64) {
 // appendOutline appends the outline of the input to c.scratch: the start and the end of each span, as 32 bits in little
 // endian. It is not part of the ABI. Only the JavaScript engine reads it.
 func (c *invocation) appendOutline() {
-	c.charge(len(c.body) * bytesPerFuel)
 	c.spans = canonical.AppendOutline(c.spans[:0], c.body)
 
+	var covered uint32
 	for _, s := range c.spans {
 		c.scratch = binary.LittleEndian.AppendUint32(c.scratch, s.Start)
 		c.scratch = binary.LittleEndian.AppendUint32(c.scratch, s.End)
+		covered = max(covered, s.End)
 	}
+
+	// The engine saves more than this. It pays nothing for a part that it still has to scan.
+	c.charge(int(covered) * bytesPerFuel)
 }
 
 // copyIfFound is copyOut for the result of a lookup.

@@ -67,6 +67,9 @@ type Outcome struct {
 	StartedAt  int64      // unix ms
 	DurationUS int64
 	NextAt     int64 // of the next attempt, unix ms; only if State is Retrying
+	// BodyBytes is the size of the event that stays in memory until the outcome is committed. It is not stored or sent
+	// to other nodes.
+	BodyBytes int `json:"-" since:"-"`
 	// ResponseBytes is the number of bytes read of the response body.
 	ResponseBytes int
 	// Details is the encoded AttemptDetails; nil: no details are kept.

@@ -47,6 +47,9 @@ func (w *Webhook) requestSettings() RequestSettings {
 
 		SignatureHeaders: w.SignatureHeaders,
 	}
+	if w.SignatureHeaders == OnlyOmniSales && w.PublicKey != "" {
+		s.SignatureHeaders = "" // webhook-signature has the Ed25519 signature
+	}
 	if s.Signature != nil {
 		s.Signature.Secret = nil
 	}
@@ -118,6 +121,7 @@ func (w *Webhook) AtAttempt(a *Attempt) (past *Webhook, known bool) {
 	past.Format = s.Format
 	past.Signature = s.Signature
 	past.SignatureHeaders = s.SignatureHeaders
+	past.PublicKey = ""
 	past.Batch = s.Batch
 	past.Auth = nil
 

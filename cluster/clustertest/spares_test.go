@@ -3,6 +3,7 @@ package clustertest
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -81,6 +82,57 @@ func TestCommitsHardlyWaitForAFollowerThatHangs(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The follower hangs at a message without entries, which no commit waits for.
+func TestSpareIsRecalledIfAFollowerHangsInAQuietGroup(t *testing.T) {
+	t.Parallel()
+	withSteadyGroup(t, func(g *steadyGroup) {
+		g.near.Host.Freeze()
+		time.Sleep(450 * time.Millisecond)
+		if took := g.commit(20); slices.Max(took) > 5*time.Millisecond {
+			t.Errorf("the commits took %v", took)
+		}
+	})
+}
+
+func TestErasureCostsASpareNoSnapshot(t *testing.T) {
+	t.Parallel()
+	withSteadyGroup(t, func(g *steadyGroup) {
+		for range 5 {
+			g.commit(13)
+			g.truncateAll(g.leader.Name)
+		}
+		if sent := g.snapshotsToConverge(); sent > 0 {
+			t.Errorf("%d snapshots were sent", sent)
+		}
+	})
+}
+
+func TestFiveReplicasHaveTwoSpares(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := New(t, 1, nil)
+		defer c.Close()
+		for i, name := range Names(5) {
+			c.Add(name).Host.SetDelay(time.Duration(1+i) * 100 * time.Microsecond)
+		}
+		c.Bootstrap(1, Names(5)...)
+
+		g := &steadyGroup{Cluster: c}
+		if took := g.commit(500); slices.Max(took[20:]) > time.Millisecond {
+			t.Errorf("the commits took %v", took)
+		}
+
+		syncs := 0
+		for _, p := range c.Processes() {
+			syncs += p.Disk.Syncs()
+		}
+		if syncs > 3*500+450 {
+			t.Errorf("the replicas have synced %d times for 500 entries", syncs)
+		}
+		c.WaitConverged()
+	})
 }
 
 func TestSpareLearnsOfACommitAtOnceIfAReadWaits(t *testing.T) {

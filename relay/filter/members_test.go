@@ -9,7 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
-const membersOrder = `{"total":5,"a b":1,"key":"total","items":[{"data":{"total":7},"sku":"long enough for an outline"}]}`
+const membersOrder = `{"total":5,"a b":1,"key":"total","items":[{"data":{"total":7},"sku":"long enough to skip"}]}`
 
 var memberUses = map[string][]string{ // the members that an expression decodes
 	`event == "x"`:                                           nil,

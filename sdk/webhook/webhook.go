@@ -1,7 +1,7 @@
 // Package webhook signs and verifies deliveries. Receivers need only Verifier; the gateway uses the rest. The package
 // depends on the standard library only, starts no goroutines, and is safe for concurrent use.
 //
-// Every delivery is signed in two ways. X-Webhook-Signature is the hex HMAC-SHA256 of the body, and its key is the
+// By default a delivery is signed twice. X-Webhook-Signature is the hex HMAC-SHA256 of the body, and its key is the
 // whole secret string. webhook-signature follows Standard Webhooks 1.0 (https://www.standardwebhooks.com). It is a list
 // of signatures of "id.timestamp.body": "v1," and a base64 HMAC-SHA256, whose key is the decoded secret, and "v1a," and
 // a base64 Ed25519 signature, if the webhook asks for it.

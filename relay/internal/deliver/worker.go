@@ -56,6 +56,7 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.
 		o.OrderingGroup = dl.orderingGroup
 	}
+	o.BodyBytes = len(dl.body)
 	record, handedOver := dl.end(o), dl.handedOver
 	e.mu.Unlock()
 	if cap(w.chainResult.Body) > maxKeptBody {

@@ -212,23 +212,30 @@ func split(body []byte, ndjson bool) (raws []canonical.Text, err error) {
 	if len(body) > MaxBatchBytes {
 		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: "the batch is larger than the limit of 8 MiB; split it"}
 	}
+
+	count := 0
+	add := func(raw canonical.Text) error {
+		count++
+		if count <= MaxBatchEvents {
+			raws = append(raws, raw)
+		}
+		return nil
+	}
+
 	if ndjson {
 		for line := range bytes.Lines(body) {
 			if line = bytes.TrimSpace(line); len(line) > 0 {
-				raws = append(raws, canonical.Outline(line))
+				_ = add(canonical.Outline(line))
 			}
 		}
-	} else if err := canonical.EachOutlinedElement(body, func(raw canonical.Text) error {
-		raws = append(raws, raw)
-		return nil
-	}); err != nil {
+	} else if err := canonical.EachOutlinedElement(body, add); err != nil {
 		return nil, relay.Invalid("", "the batch "+err.Error()+"; send a JSON array of events, or one event per line with Content-Type: application/x-ndjson")
 	}
 	switch {
-	case len(raws) == 0:
+	case count == 0:
 		return nil, relay.Invalid("", "the batch is empty; send at least one event")
-	case len(raws) > MaxBatchEvents:
-		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: fmt.Sprintf("the batch has %d events, more than the limit of 1000; split it", len(raws))}
+	case count > MaxBatchEvents:
+		return nil, &relay.Error{Code: relay.CodeTooLarge, Message: fmt.Sprintf("the batch has %d events, more than the limit of 1000; split it", count)}
 	}
 	return raws, nil
 }

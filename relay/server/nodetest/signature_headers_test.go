@@ -49,7 +49,7 @@ func TestWebhookChoosesItsSignatures(t *testing.T) {
 				}
 
 				// The log shows the headers of that attempt, whatever the webhook has now.
-				n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"signature_headers":null}`)
+				n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"signature_headers":null,"signing":["v1"]}`)
 				logs := "/api/webhooks/" + w.ID + "/logs"
 				awaitText(t, n, logs, event)
 				logged := string(n.Must(t, 200, "GET", logs, "").Raw)

@@ -50,16 +50,16 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err != nil {
 		return nil, err
 	}
-	return p.findReordered(events, accepted)
+	return p.resolveConflicts(events, accepted)
 }
 
-// findReordered corrects the conflicts that are duplicates with another kind of digest, or with their keys
+// resolveConflicts corrects the conflicts that are duplicates with another kind of digest, or with their keys
 // in another order.
-func (p *Partition) findReordered(events []partitionstate.NewEvent, accepted []partitionstate.Accepted) ([]partitionstate.Accepted, error) {
+func (p *Partition) resolveConflicts(events []partitionstate.NewEvent, accepted []partitionstate.Accepted) ([]partitionstate.Accepted, error) {
 	if !slices.ContainsFunc(accepted, isConflict) {
 		return accepted, nil
 	}
-	accepted, err := partitionstate.FindReordered(p.localReader(), events, accepted)
+	accepted, err := partitionstate.ResolveConflicts(p.localReader(), events, accepted)
 	if err != nil {
 		p.opt.Logger.Error("failed to compare an event with the one that has its id", "partition", p.ID, "error", err)
 		return nil, peer.ErrOutcomeUnknown()
@@ -89,7 +89,7 @@ func (p *Partition) lookupDuplicates(events []partitionstate.NewEvent) ([]partit
 		p.opt.Logger.Error("failed to look up event ids in an earlier partition", "partition", p.ID, "error", err)
 		return nil, peer.ErrNoLeader
 	}
-	return p.findReordered(events, accepted)
+	return p.resolveConflicts(events, accepted)
 }
 
 func (p *Partition) readDuplicates(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {

@@ -26,6 +26,7 @@ type outcomeWriter struct {
 	// sentCursor is the cursor in the last entry. Only run uses it.
 	sentCursor uint64
 	outcomes   chan *relay.Outcome
+	heldBytes  atomic.Int64 // the sum of Outcome.BodyBytes since the last entry
 	positions  chan *partitionstate.Positions
 	flushSoon  chan struct{} // something waits for a queued outcome, or there are enough for an entry
 	stop       chan struct{}
@@ -38,12 +39,14 @@ type outcomeWriter struct {
 const (
 	// batchWindow is the time between two entries of outcomes. Every entry costs a sync on each replica, however small
 	// it is, and publishes wait for these syncs. So busy partitions write at the same moments, on all nodes, and share
-	// them. Only the cursor and the attempt log are delayed by it. An idle partition doesn't wait for the window.
+	// them. An idle partition doesn't wait for the window.
 	//
 	// Outcomes that a crash loses are delivered again, so the manual states this time and entryOutcomes.
 	batchWindow = 200 * time.Millisecond
-	// urgentBatchWindow replaces batchWindow if an ordering key, a retry row or an early retry waits for the outcome.
+	// urgentBatchWindow replaces batchWindow if an ordering key or a retry waits for the outcome, or if the events of
+	// the queued outcomes have maxHeldBytes. They stay in memory until the commit.
 	urgentBatchWindow = 4 * time.Millisecond
+	maxHeldBytes      = 8 << 20
 	entryOutcomes     = 1024
 	// restOfRequest is how long an entry waits for the other outcomes of a request with several events. If they were
 	// committed separately, the next events of their ordering keys would be sent in ever smaller batches.
@@ -140,8 +143,9 @@ func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
 	case <-w.stop: // the term is over, so the outcome would be dropped anyway
 	}
 
-	retriesSoon := o.State == relay.Retrying && o.NextAt < w.p.stamp()+batchWindow.Milliseconds()
-	if o.OrderingGroup != 0 || o.HadRow || retriesSoon || len(w.outcomes) >= entryOutcomes {
+	isAwaited := o.OrderingGroup != 0 || o.HadRow || o.State == relay.Retrying
+	held := w.heldBytes.Add(int64(o.BodyBytes))
+	if isAwaited || held >= maxHeldBytes || len(w.outcomes) >= entryOutcomes {
 		queue.Wake(w.flushSoon)
 	}
 }
@@ -149,6 +153,7 @@ func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
 func (w *outcomeWriter) run() {
 	var last time.Time
 	var lag <-chan time.Time
+	wasFull := false // the last entry has left outcomes behind, which may be urgent
 	for {
 		var first *relay.Outcome
 		select {
@@ -171,9 +176,12 @@ func (w *outcomeWriter) run() {
 			w.drain()
 			return
 		}
-		w.waitBatchWindow(last)
+
+		if !wasFull {
+			w.waitBatchWindow(last)
+		}
 		last = time.Now()
-		w.commitBatch(first)
+		wasFull = w.commitBatch(first)
 	}
 }
 
@@ -211,8 +219,9 @@ func (w *outcomeWriter) drain() {
 }
 
 // fillEntry returns the given outcome, if any, and as many of the queued ones as fit into an entry.
-func (w *outcomeWriter) fillEntry(first *relay.Outcome) []*relay.Outcome {
-	var entry []*relay.Outcome
+func (w *outcomeWriter) fillEntry(first *relay.Outcome) (entry []*relay.Outcome, full bool) {
+	w.heldBytes.Store(0)
+
 	size := 0
 	if first != nil {
 		entry = append(entry, first)
@@ -227,13 +236,13 @@ func (w *outcomeWriter) fillEntry(first *relay.Outcome) []*relay.Outcome {
 			size += outcomeSize(o)
 		default:
 			if waited || !endsWithinRequest(entry) {
-				return entry
+				return entry, false
 			}
 			time.Sleep(restOfRequest)
 			waited = true
 		}
 	}
-	return entry
+	return entry, true
 }
 
 // endsWithinRequest reports whether an entry lacks outcomes of the request that its last outcome belongs to.
@@ -256,9 +265,9 @@ func endsWithinRequest(entry []*relay.Outcome) bool {
 }
 
 // commitBatch writes one entry with the given outcome, if any, and those queued behind it, and waits until it is
-// committed. More outcomes are queued in the meantime.
-func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
-	batch := w.fillEntry(first)
+// committed. More outcomes are queued in the meantime. It reports whether the entry was full.
+func (w *outcomeWriter) commitBatch(first *relay.Outcome) bool {
+	batch, full := w.fillEntry(first)
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
@@ -284,13 +293,13 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) {
 		select {
 		case <-proposal.Done():
 		case <-w.ctx.Done():
-			return
+			return full
 		}
 		_, err := proposal.Wait()
 		// Proposals are also rejected during a leadership transfer, which may fail.
 		refused := overloaded(err) || errors.Is(err, cluster.ErrNotLeader)
 		if !refused || !w.p.group.IsLeader() || w.p.group.Term() != w.term {
-			return // recorded, or the term is over and its outcomes are void
+			return full // recorded, or the term is over and its outcomes are void
 		}
 		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
 	}

@@ -73,3 +73,39 @@ func TestCursorAdvancesWithoutOutcomes(t *testing.T) {
 		return err == nil && status.Cursor == 2
 	})
 }
+
+func TestOutcomesDoNotWaitForTheWindowIfThereAreMany(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		count   int
+		outcome relay.Outcome
+	}{
+		"several entries": {2500, relay.Outcome{}},
+		"large events":    {10, relay.Outcome{BodyBytes: 1 << 20}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := replicatest.OpenService(t, vfs.NewMem())
+			defer s.Close(t)
+			time.Sleep(time.Second)
+
+			record := func(count int) {
+				for range count {
+					o := c.outcome
+					o.Webhook = 7
+					o.Test = true
+					s.Dispatchers[0].Source.RecordOutcome(&o)
+				}
+			}
+			<-cluster.AlignedTick(time.Second)
+			record(1) // it begins a window
+			time.Sleep(time.Millisecond)
+			record(c.count)
+			time.Sleep(20 * time.Millisecond)
+
+			status, err := partitionstate.LoadStatus(s.Service.Partitions.Started()[0].Reader())
+			if err != nil || int(status.LastAttempt) != 1+c.count {
+				t.Errorf("%s: %d of %d outcomes are committed: %v", name, status.LastAttempt, 1+c.count, err)
+			}
+		})
+	}
+}

@@ -9,16 +9,16 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// maxWastedBytes limits how much stored data of another size FindReordered reads. Without it, a small batch with the
+// maxWastedBytes limits how much stored data of another size ResolveConflicts reads. Without it, a small batch with the
 // ids of large events could make a node read a gigabyte.
 const maxWastedBytes = 16 << 20
 
-// FindReordered returns the results of publishing events, with duplicates in place of the conflicts that differ from
-// the stored event only in the kind of digest, or in the order of keys. It does not change accepted.
+// ResolveConflicts returns the results of publishing events, with duplicates in place of the conflicts that differ
+// from the stored event only in the kind of digest, or in the order of keys. It does not change accepted.
 //
 // The digest depends on that order, so this compares the data itself. If the stored data was deleted, a conflict stays.
 // The state machine stores nothing for a duplicate or a conflict, so replicas need not agree on this.
-func FindReordered(r state.Reader, events []NewEvent, accepted []Accepted) ([]Accepted, error) {
+func ResolveConflicts(r state.Reader, events []NewEvent, accepted []Accepted) ([]Accepted, error) {
 	results := slices.Clone(accepted)
 	wasted := 0
 	for i, a := range accepted {

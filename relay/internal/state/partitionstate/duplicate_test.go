@@ -16,7 +16,7 @@ func TestSmallConflictsDoNotReadAllLargeEvents(t *testing.T) {
 	large.Digest = Digest(large.Event)
 	r.accept(large)
 	events := slices.Repeat([]NewEvent{small}, 1000)
-	got, err := FindReordered(&failingReader{r.rows, 20}, events, r.accept(events...).Accepted)
+	got, err := ResolveConflicts(&failingReader{r.rows, 20}, events, r.accept(events...).Accepted)
 	if err != nil || slices.ContainsFunc(got, func(a Accepted) bool { return !a.Conflict }) {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -52,7 +52,7 @@ func TestRepeatIsRecognizedByEitherDigest(t *testing.T) {
 			}
 
 			repeat := []NewEvent{event(c.data, digests[1])}
-			got, err := FindReordered(r.rows, repeat, r.accept(repeat...).Accepted)
+			got, err := ResolveConflicts(r.rows, repeat, r.accept(repeat...).Accepted)
 			if err != nil || got[0].Duplicate != c.duplicate || got[0].Conflict == c.duplicate || got[0].Sequence != 1 {
 				t.Errorf("%s, case %d: %+v, %v", c.name, i, got, err)
 			}

@@ -114,7 +114,7 @@ const signatureHeaders = [
 
 export const Signatures = ({w, form}) => html`<${Panel} id="signatures" title="Signatures"><div class="stack">
   <${Field} label="Signature headers" error=${form.errorOf('signature_headers')}
-    hint="Sending only the one that the receiver verifies saves CPU.">
+    hint="Sending only one saves CPU. The libraries and sample receivers need webhook-signature.">
     <${Select} name="signature_headers" value=${form.values.signature_headers} options=${signatureHeaders}
       onChange=${signature_headers => form.change({signature_headers})}/></>
   <${Checkbox} checked=${form.values.v1a} onChange=${v1a => form.change({v1a})}>Also sign with Ed25519 (v1a)</>
