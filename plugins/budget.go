@@ -17,6 +17,13 @@ func (h *Host) fuelFor(size int) int64 {
 	return min(max(h.limits.Fuel, proportional), MaxFuel)
 }
 
+// withScriptMargin returns the fuel that a script gets for a limit. Lazy members cost a script that reads all of them
+// a little more than eager ones. With the margin, a script that fits the limit with an older engine still does.
+func withScriptMargin(fuel int64) int64 {
+	const forLazyItems = 1_000_000
+	return fuel + fuel/16 + forLazyItems
+}
+
 // maxOutputFor returns the limit of a call's output for an event of size bytes.
 func (h *Host) maxOutputFor(size int) int { return max(h.maxOutput, outputPerByte*size) }
 

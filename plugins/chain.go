@@ -184,7 +184,12 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 		wall *= extraTimeFactor
 	}
 
-	code, f := in.run(fuel, wall, step)
+	granted := fuel
+	if c.isScript {
+		granted = withScriptMargin(fuel)
+	}
+
+	code, f := in.run(granted, wall, step)
 	if f == errTime && r.in.ExtraTime {
 		f = errExtraTime
 	}

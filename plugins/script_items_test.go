@@ -28,7 +28,7 @@ func (g jsonGenerator) largeItems(count int) string {
 
 	var items []string
 	for range count {
-		members := []string{`"text":"` + strings.Repeat("x", 128) + `"`}
+		members := []string{`"texts":["` + strings.Repeat("x", 128) + `"]`}
 		for _, key := range keys[:4+g.IntN(2)*g.IntN(4)] {
 			members = append(members, `"`+key+`":`+g.outlinedValue())
 		}
@@ -72,5 +72,20 @@ func TestScriptsPayOnlyForTheMembersOfItemsThatTheyUse(t *testing.T) {
 
 	if few, many := fuel(3), fuel(12); many > few*5/4 {
 		t.Errorf("a call uses %d fuel, but %d if the members that it ignores are larger", few, many)
+	}
+}
+
+// The limit is what the script needs if its items are not lazy. A long number at the start ends the outline.
+func TestLazyItemsMakeNoScriptExceedItsLimit(t *testing.T) {
+	t.Parallel()
+	item := `{"a":1,"text":"` + strings.Repeat("x", 100) + `","inner":{"key":"` + strings.Repeat("y", 30) + `"}}`
+	items := `"items":[` + strings.Repeat(item+",", 400) + item + "]}"
+	copyAll := transform(t, "return event.data.items.map(item => ({...item})).length")
+
+	eager := openHost(t).runModule(copyAll, "", event("evt_1", `{"id":12345678901234567890,`+items)).Steps[0]
+	h := openHost(t, func(o *Options) { o.Limits.Fuel = eager.Fuel })
+	out := h.runModule(copyAll, "", event("evt_1", "{"+items))
+	if string(out.Body) != "401" {
+		t.Errorf("with a limit of %d: %s", eager.Fuel, out.Reason)
 	}
 }

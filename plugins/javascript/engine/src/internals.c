@@ -225,13 +225,13 @@ static struct {
     size_t count;
 } outline;
 
-// Returns the end of an array or object, or NULL if the outline lacks it.
-static no_inline Text outlined_end(Text at) {
+// Returns the span of an array or object, or NULL if the outline lacks it.
+static no_inline const Span *find_span(Text at) {
     uint32_t start = (uintptr_t)at - (uintptr_t)outline.event;
     for (size_t low = 0, high = outline.count; low < high;) {
         size_t middle = (low + high) / 2;
         const Span *span = &outline.spans[middle];
-        if (span->start == start) return outline.event + span->end;
+        if (span->start == start) return span;
         if (span->start < start) low = middle + 1;
         else high = middle;
     }
@@ -265,8 +265,8 @@ static ALWAYS_INLINE Text value_end(Text at, bool *has_long_number) {
     if (*at == 'n' || *at == 't') return at + 4;
     if (*at == 'f') return at + 5;
 
-    Text end = (*at | 32) == '{' ? outlined_end(at) : NULL;
-    return end ? end : scanned_end(at, has_long_number);
+    const Span *span = (*at | 32) == '{' ? find_span(at) : NULL;
+    return span ? outline.event + span->end : scanned_end(at, has_long_number);
 }
 
 // Long numbers. A whole number beyond 2^53 becomes a BigInt. Other digits beyond those of a double matter only if they
@@ -371,8 +371,8 @@ static bool is_lazy_member(void *opaque) { return (uintptr_t)opaque > 255; }
 // Members of objects above this depth are lazy, except in arrays. Without an outline, each level scans the text again.
 enum { LAZY_DEPTH = 4 };
 
-// Other objects are items. The members of an item are lazy if the outline has it, and if it has this many bytes.
-enum { LARGE_ITEM = 128 };
+// A shorter value is read whole. So is a deeper object, an item, unless it is large: see is_large_item.
+enum { MIN_LAZY_BYTES = 128 };
 
 // An object with lazy members needs several times the usual memory, because it can't share its shape. So a call has a
 // limited number of them. These are the numbers that are left.
@@ -522,16 +522,20 @@ static no_inline JSValue read_large_item(JSContext *ctx, Text *at) {
     return item;
 }
 
+// Reports whether lazy members pay for an item. They do if the outline has a value in it, which can then be skipped.
 static ALWAYS_INLINE bool is_large_item(Text at) {
-    Text end = lazy_item_members_left >= MAX_GUESSED_KEYS ? outlined_end(at) : NULL;
-    return end && end - at >= LARGE_ITEM;
+    const Span *span = lazy_item_members_left >= MAX_GUESSED_KEYS ? find_span(at) : NULL;
+    if (!span || span->end - span->start < MIN_LAZY_BYTES) return false;
+
+    const Span *next = span + 1;
+    return next < outline.spans + outline.count && next->start < span->end;
 }
 
 static JSValue js_bytecode_autoinit(JSContext *ctx, JSObject *p, JSAtom atom, void *opaque) {
     if (!is_lazy_member(opaque)) return original_autoinit(ctx, p, atom, opaque);
     LazyMember *lazy = opaque;
     Text at = lazy->value;
-    return read_value(ctx, &at, lazy->end - at < LARGE_ITEM ? LAZY_DEPTH : lazy->depth);
+    return read_value(ctx, &at, lazy->end - at < MIN_LAZY_BYTES ? LAZY_DEPTH : lazy->depth);
 }
 
 static no_inline JSValue read_object(JSContext *ctx, Text *at) {

@@ -56,7 +56,8 @@ export function SettingsForm({w, onChange, onSave}) {
   };
 
   const secret = html`<div class="stack">
-    ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/>`}<${Verification} id="verify"/></div>`;
+    ${canEdit && html`<${SecretRotation} w=${w} onChange=${onChange}/>`}
+    ${w.signature_headers !== 'omnisales' && html`<${Verification} id="verify"/>`}</div>`;
 
   return html`<div class="settings">
     <nav aria-label="Settings">${sections.map(link)}</nav>

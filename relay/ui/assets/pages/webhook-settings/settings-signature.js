@@ -109,11 +109,11 @@ export function SignatureSecret({form}) {
 const signatureHeaders = [
   ['both', 'Both'],
   ['standard', 'Only Standard Webhooks (webhook-signature)'],
-  ['omnisales', 'Only OmniSales (HMAC of the body, in hex)'],
+  ['omnisales', 'Only OmniSales (X-Webhook-Signature)'],
 ];
 
 export const Signatures = ({w, form}) => html`<${Panel} id="signatures" title="Signatures"><div class="stack">
-  <${Field} label="Signature headers" error=${form.errorOf('signature_headers')}
+  <${Field} label="Signatures to send" error=${form.errorOf('signature_headers')}
     hint="Sending only one saves CPU. The libraries and sample receivers need webhook-signature.">
     <${Select} name="signature_headers" value=${form.values.signature_headers} options=${signatureHeaders}
       onChange=${signature_headers => form.change({signature_headers})}/></>
