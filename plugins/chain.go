@@ -190,6 +190,7 @@ func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.Plugi
 	}
 
 	code, f := in.run(granted, wall, step)
+	step.Fuel = min(step.Fuel, in.startFuel+fuel) // the margin is not shown
 	if f == errTime && r.in.ExtraTime {
 		f = errExtraTime
 	}

@@ -80,7 +80,8 @@ func TestLazyItemsMakeNoScriptExceedItsLimit(t *testing.T) {
 	t.Parallel()
 	item := `{"a":1,"text":"` + strings.Repeat("x", 100) + `","inner":{"key":"` + strings.Repeat("y", 30) + `"}}`
 	items := `"items":[` + strings.Repeat(item+",", 400) + item + "]}"
-	copyAll := transform(t, "return event.data.items.map(item => ({...item})).length")
+	const busy = "for (let i = 0; i < 300_000; i++);" // the engine's start needs a higher limit than the items
+	copyAll := transform(t, busy+"return event.data.items.map(item => ({...item})).length")
 
 	eager := openHost(t).runModule(copyAll, "", event("evt_1", `{"id":12345678901234567890,`+items)).Steps[0]
 	h := openHost(t, func(o *Options) { o.Limits.Fuel = eager.Fuel })
