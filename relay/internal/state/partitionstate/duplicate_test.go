@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 func TestSmallConflictsDoNotReadAllLargeEvents(t *testing.T) {
@@ -16,10 +17,26 @@ func TestSmallConflictsDoNotReadAllLargeEvents(t *testing.T) {
 	large.Digest = Digest(large.Event)
 	r.accept(large)
 	events := slices.Repeat([]NewEvent{small}, 1000)
-	got, err := ResolveConflicts(&failingReader{r.rows, 20}, events, r.accept(events...).Accepted)
+	reader := &measuringReader{Reader: r.rows}
+	got, err := ResolveConflicts(reader, events, r.accept(events...).Accepted)
 	if err != nil || slices.ContainsFunc(got, func(a Accepted) bool { return !a.Conflict }) {
 		t.Errorf("%+v, %v", got, err)
 	}
+	if reader.bytes > 20<<20 {
+		t.Errorf("%d MB were read", reader.bytes>>20)
+	}
+}
+
+// measuringReader adds up the sizes of the values that Get returns.
+type measuringReader struct {
+	state.Reader
+	bytes int
+}
+
+func (r *measuringReader) Get(key []byte) ([]byte, bool, error) {
+	value, ok, err := r.Reader.Get(key)
+	r.bytes += len(value)
+	return value, ok, err
 }
 
 // During an upgrade, and for as long as older events are kept, a repeat may have another kind of digest.
