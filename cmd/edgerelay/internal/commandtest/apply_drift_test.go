@@ -38,6 +38,7 @@ webhooks:
     url: http://127.0.0.1:1/«a≠A»?key=«a≠b»
     method: «PUT≠PATCH»
     allow_encoded_slashes: «true≠false»
+    signature_headers: «standard≠omnisales»
     events: [«bill, order.*≈order.*, bill, bill»«≠, product.*»]
     description: "«a≠A»«\n≈\r\n»b"
     is_active: «true≠false»
