@@ -10,7 +10,7 @@ import (
 type State uint8
 
 // A delivery starts as Pending. Retrying, Backlog and Replaying deliveries have a row of their own on disk.
-// Succeeded, Dead, Filtered and Cancelled are terminal until somebody replays or resends the delivery.
+// Succeeded, Dead, Filtered, Cancelled and Superseded are terminal until somebody replays or resends the delivery.
 const (
 	Pending State = iota
 	Succeeded
@@ -20,16 +20,21 @@ const (
 	Cancelled
 	Backlog
 	Replaying
+	Superseded // a newer event is sent in its place: see LatestOnly
 )
 
 func (s State) String() string {
-	return [...]string{"pending", "succeeded", "retrying", "dead", "filtered", "cancelled", "pending", "retrying"}[s]
+	return [...]string{
+		"pending", "succeeded", "retrying", "dead", "filtered", "cancelled", "pending", "retrying", "superseded",
+	}[s]
 }
 
 // Terminal reports whether the delivery has ended: only a replay or a resend changes its state.
-func (s State) Terminal() bool { return s == Succeeded || s == Dead || s == Filtered || s == Cancelled }
+func (s State) Terminal() bool {
+	return s == Succeeded || s == Dead || s == Filtered || s == Cancelled || s == Superseded
+}
 
-// Undelivered reports whether the delivery ended without reaching the webhook.
+// Undelivered reports whether the delivery ended without reaching the webhook, although the webhook wanted it.
 func (s State) Undelivered() bool { return s == Dead || s == Cancelled }
 
 // Outcome is a result that the dispatcher records for a delivery: of an attempt, or that the delivery went into the
@@ -58,6 +63,8 @@ type Outcome struct {
 	RequestVersion uint32 `json:",omitempty" since:"9,gateway"`
 	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
 	OrderingGroup uint64 `json:"Line"`
+	// SupersededBy is the id of the event that is sent in its place; only if State is Superseded.
+	SupersededBy string `json:",omitempty" since:"11"`
 	// Batch is the request that the event was part of; nil: it was not sent in a batch.
 	Batch      *SentBatch `json:",omitempty" since:"8,gateway"`
 	Attempt    int        // from 1; 0: no request was made

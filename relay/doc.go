@@ -18,6 +18,7 @@
 //	Pending     the last attempt fails, a user gives up    Dead
 //	Pending     the webhook is paused, or memory is full   Backlog
 //	Pending     the webhook is deleted, the event erased   Cancelled
+//	Pending     a newer event of its key replaces it       Superseded
 //	Retrying    like Pending; also: past the retention     Dead
 //	Backlog     like Retrying
 //	Replaying   like Retrying
@@ -26,6 +27,7 @@
 //	Succeeded   it is sent again                           Replaying
 //	Filtered    it is sent again                           Replaying
 //	Cancelled   it is sent again                           Replaying
+//	Superseded  it is sent again by its id                 Replaying
 //
 // A Pending delivery holds back the cursor; Retrying, Backlog, Replaying and Dead have a row. Users see Backlog as
 // pending and Replaying as retrying. Pausing or disabling a webhook and an open circuit breaker change no state: pending

@@ -67,6 +67,8 @@ type Webhook struct {
 	BackOff string `json:"back_off,omitempty" since:"11"`
 	// Ordered sends the events of an ordering key one at a time, in the order in which they were accepted.
 	Ordered bool `json:"ordered,omitempty"`
+	// LatestOnly skips waiting events that newer ones replace. nil: all are sent. It is only set with Ordered.
+	LatestOnly *LatestOnly `json:"latest_only,omitempty" since:"11"`
 	// AutoReplay delivers what failed in an outage of the receiver when it works again.
 	AutoReplay  bool       `json:"auto_replay,omitempty" since:"7"`
 	MaxInFlight int        `json:"max_in_flight"`
@@ -132,6 +134,19 @@ type RateLimit struct {
 	PerSecond float64 `json:"per_second"`
 	Burst     int     `json:"burst"`
 }
+
+// LatestOnly describes the events of which a webhook gets only the newest one that waits. An event replaces others
+// with the same ordering key, type and customer.
+type LatestOnly struct {
+	Events []string `json:"events"`            // patterns, as in Webhook.Events
+	WaitMs int      `json:"wait_ms,omitempty"` // how long after its acceptance an event waits for newer ones
+	// By is LatestByCreatedAt, or "" if the event that was accepted last is the newest.
+	By string `json:"by,omitempty" values:"created_at:11"`
+}
+
+// LatestByCreatedAt is the LatestOnly.By with which the latest Event.CreatedAt wins. Among equal times, the event that
+// was accepted last wins.
+const LatestByCreatedAt = "created_at"
 
 // Batch describes the requests of a webhook that gets several events at once. The three limits are always set.
 type Batch struct {

@@ -122,7 +122,7 @@ func (q *outcomeQueue) take() (batch []*relay.Outcome) {
 }
 
 func outcomeSize(o *relay.Outcome) int {
-	size := 64 + len(o.Details)
+	size := 64 + len(o.Details) + len(o.SupersededBy)
 	for _, e := range o.SystemEvents {
 		size += 128 + len(e.Data) + 4*len(e.Targets)
 	}

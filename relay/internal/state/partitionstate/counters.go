@@ -19,8 +19,8 @@ type Counter struct {
 }
 
 // Kinds of counters. A delivery is counted in the bucket in which its event was accepted, and its counters follow its
-// state: in every bucket, created = succeeded + dead + filtered + cancelled + pending. An attempt is counted in the
-// bucket in which its outcome was recorded.
+// state: in every bucket, created = succeeded + dead + filtered + cancelled + superseded + pending. An attempt is
+// counted in the bucket in which its outcome was recorded.
 const (
 	CountCreated      byte = 'D'
 	CountState        byte = 'S' // Arg: state

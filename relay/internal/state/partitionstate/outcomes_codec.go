@@ -47,7 +47,7 @@ const (
 func (r *RecordOutcomes) Encode() []byte {
 	size := 38
 	for _, o := range r.Outcomes {
-		if size += 64 + len(o.Error) + len(o.Details); o.Batch != nil {
+		if size += 64 + len(o.Error) + len(o.Details) + len(o.SupersededBy); o.Batch != nil {
 			size += 4 + len(o.Batch.ID)
 		}
 	}
@@ -97,6 +97,9 @@ func appendOutcome(b []byte, o *relay.Outcome) []byte {
 	if o.RequestVersion != 0 {
 		b = binary.AppendUvarint(b, uint64(o.RequestVersion))
 	}
+	if o.State == relay.Superseded {
+		b = codec.AppendBytes(b, o.SupersededBy)
+	}
 	return b
 }
 
@@ -125,7 +128,7 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	first := d.Byte()
 	flags := d.Byte()
 	state := relay.State(first &^ (stateUncountedForReceiver | stateRequestVersion))
-	if state > relay.Replaying {
+	if state > relay.Superseded {
 		d.Fail()
 	}
 	*o = relay.Outcome{
@@ -162,6 +165,9 @@ func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	}
 	if first&stateRequestVersion != 0 {
 		o.RequestVersion = readRequestVersion(d)
+	}
+	if state == relay.Superseded {
+		o.SupersededBy = readSame(d, before.SupersededBy)
 	}
 }
 

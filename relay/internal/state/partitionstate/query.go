@@ -98,7 +98,8 @@ type Delivery struct {
 	NextAt     int64 // unix ms, while retrying
 	Dismissed  bool  // only if it is dead
 
-	Drop Drop // as stored; LoadDrop completes it
+	Drop         Drop   // as stored; LoadDrop completes it
+	SupersededBy string `json:",omitempty"` // see relay.Outcome.SupersededBy
 }
 
 // Deliveries returns the state of each of an event's deliveries, in the order of its targets.
@@ -190,6 +191,9 @@ func eachFinalOutcome(v []byte, fn func(Delivery)) error {
 		e.StatusCode = d.Int()
 		if e.Drop.Cause == DropAfterError {
 			e.Drop.At = d.Sint()
+		}
+		if e.State == relay.Superseded {
+			e.SupersededBy = d.String()
 		}
 
 		if !d.Malformed() {

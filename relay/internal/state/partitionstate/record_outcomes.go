@@ -66,6 +66,9 @@ func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int, dro
 	if drop.Cause == DropAfterError {
 		b = binary.AppendVarint(b, drop.At)
 	}
+	if o.State == relay.Superseded {
+		b = codec.AppendBytes(b, o.SupersededBy)
+	}
 	(*f)[i].value = b
 }
 

@@ -94,6 +94,9 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		if !was.State.Terminal() || c.Missing && !was.State.Undelivered() {
 			return
 		}
+		if was.State == relay.Superseded && a.job != 0 {
+			return // it was still waiting when the job selected it
+		}
 		a.countState(e.Sequence, c.Webhook, e.AcceptedAt, was.State, e.Type, -1)
 		if !c.AsAccepted || c.Revision&relay.RevisionAsAccepted != 0 {
 			p.Revision = c.Revision
