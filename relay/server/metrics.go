@@ -90,6 +90,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 		deleted(float64(failures), reason)
 	}
 	count("deliveries_filtered_total", "Deliveries that a plugin skipped.")(float64(s.Filtered))
+	count("deliveries_superseded_total", "Deliveries that were skipped for a newer event.")(float64(s.Superseded))
 	gauge("attempts_in_flight", "Attempts in flight. Each event of a batch counts.")(float64(s.InFlight))
 	gauge("plugin_chains_running", "Plugin chains running.")(float64(s.ChainsRunning))
 	gauge("plugin_chains_waiting", "Attempts that wait for a free slot to run their plugin chain.")(float64(s.Waiting))

@@ -127,9 +127,16 @@ func (l *lane) batchDue() time.Time {
 	if l.overdue() {
 		wait = min(wait, spillAfter)
 	}
+	if !l.isOrdered(first.orderingGroup) {
+		return first.since.Add(wait)
+	}
+	if l.ordering.byGroup[first.orderingGroup].hasWon(first) { // its batch was due when its turn began
+		return first.since
+	}
+
 	// An ordering key would otherwise get only one delivery for each wait.
-	if accepted := time.UnixMilli(first.acceptedAt); l.isOrdered(first.orderingGroup) && accepted.Before(first.since) {
-		return accepted.Add(wait)
+	if ready := time.UnixMilli(first.acceptedAt).Add(l.ordering.gatherTime(first)); ready.Before(first.since) {
+		return ready.Add(wait)
 	}
 	return first.since.Add(wait)
 }
@@ -193,7 +200,7 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 	}
 	dl := l.queue.At(0)
 	l.countMemory(b, b.memory)
-	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) {
+	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) || l.mustCombine(dl) {
 		return nil
 	}
 
@@ -210,15 +217,13 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 // putBack returns the delivery that did not fit into its batch to the front of the queue. It returns false if that is
 // not possible, because something has happened to the delivery while it was in flight.
 func (l *lane) putBack(dl *delivery) bool {
-	if dl.stage != stageAttempting || dl.erased || dl.superseded || l.d.stopped {
+	if dl.stage != stageAttempting || dl.erased || dl.endedEarly || l.d.stopped {
 		return false
 	}
 	l.inFlight.remove(dl)
 	l.d.inFlight--
 	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
-	l.queue.PushFront(dl.source, dl)
-	l.countQueued(dl, 1)
-	l.updateMaintenance()
+	l.pushFront(dl)
 	return true
 }
 

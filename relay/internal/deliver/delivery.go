@@ -32,7 +32,7 @@ type delivery struct {
 	held          *relay.Outcome // with stageHolding: the outcome
 	handedOver    bool           // its dispatcher has stopped, and the next leader gets the outcome
 	givenUp       bool           // it is recorded as a failure without an attempt
-	superseded    bool           // another outcome made it final while the attempt runs, for example because it expired
+	endedEarly    bool           // another outcome made it final while the attempt runs, for example because it expired
 
 	payload    []byte             // the event's body, kept while the attempt runs
 	batch      *batch             // that it is in; nil: the webhook has no batches
@@ -116,6 +116,7 @@ func (dl *delivery) leave(what string, allowed ...stage) {
 func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.Source) *delivery {
 	dl := &delivery{
 		windowEvent:   newWindowEvent(e),
+		lane:          l,
 		parked:        true,
 		source:        s,
 		waitsSince:    max(e.AcceptedAt, row.Due),

@@ -47,6 +47,7 @@ type Dispatcher struct {
 	spillers        []*lane   // they have spills, whose rows run writes
 	spilling        int       // the spills of all lanes
 	erasures        erasures
+	turns           queue.Fair[uint32, *keyTurn] // those whose next step run can take, by webhook
 	past            map[deliveryKey]*pastAttempts
 	queued          int           // deliveries that wait in memory
 	queuedNew       int           // those of them without a row, which hold the window
@@ -197,7 +198,7 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
 	switch {
 	case erased || dl.givenUp:
-		d.erasures.cancel(l, dl)
+		d.erasures.cancel(dl)
 	case l.paused || ev.sequence <= l.rowsThrough:
 		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):

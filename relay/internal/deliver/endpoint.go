@@ -138,6 +138,9 @@ func (ep *endpoint) waitingInOrder() (n int) {
 			continue
 		}
 		for _, q := range l.ordering.byGroup {
+			if q.head == headGathering {
+				continue
+			}
 			if n += q.waiting.Len(); n >= quota.MaxPermits {
 				return n
 			}

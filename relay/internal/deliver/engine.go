@@ -277,13 +277,14 @@ func (e *Engine) webhookChanged(ordinal uint32) {
 
 // counters count since the start of the engine.
 type counters struct {
-	succeeded, failed, filtered, retried, dead, micros atomic.Uint64
+	succeeded, failed, filtered, superseded, retried, dead, micros atomic.Uint64
 }
 
 // Stats are the engine's numbers for metrics and for operators.
 type Stats struct {
 	Succeeded, Failed uint64 // attempts
 	Filtered          uint64 // deliveries
+	Superseded        uint64
 	Retried, Dead     uint64
 	AttemptSeconds    float64
 	InFlight, Workers int
@@ -327,6 +328,7 @@ func (e *Engine) Stats() Stats {
 		Succeeded:      e.stats.succeeded.Load(),
 		Failed:         e.stats.failed.Load(),
 		Filtered:       e.stats.filtered.Load(),
+		Superseded:     e.stats.superseded.Load(),
 		Retried:        e.stats.retried.Load(),
 		Dead:           e.stats.dead.Load(),
 		AttemptSeconds: float64(e.stats.micros.Load()) / 1e6,

@@ -54,7 +54,7 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 
 	for _, dl := range l.removeEvent(sequence) {
 		dl.givenUp = true
-		d.erasures.cancel(l, dl)
+		d.erasures.cancel(dl)
 	}
 	d.wake()
 }
@@ -124,10 +124,7 @@ func (e *erasures) includes(ev *windowEvent) bool {
 }
 
 // cancel lets the next round record a delivery of an erased event as cancelled.
-func (e *erasures) cancel(l *lane, dl *delivery) {
-	dl.lane = l
-	e.cancels = append(e.cancels, dl)
-}
+func (e *erasures) cancel(dl *delivery) { e.cancels = append(e.cancels, dl) }
 
 // cancelErased records the deliveries of erased events as cancelled, and those that were given up as failures.
 func (d *Dispatcher) cancelErased() {

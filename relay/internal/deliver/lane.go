@@ -67,6 +67,9 @@ func (l *lane) refresh() {
 		l.paused = w.DeliveriesPaused()
 		l.endpoint.configure(w)
 		l.setOrdered(w.Ordered)
+		if w.Ordered {
+			l.ordering.configureLatest(w)
+		}
 		l.batching.configure(w)
 	} else {
 		l.batching = batching{open: l.batching.open}
@@ -164,7 +167,7 @@ func (l *lane) obstacle() relay.Wait {
 	case l.d.engine.bursts.holdsBack(l):
 		return relay.WaitTurn
 	case l.deleted: // nothing is sent, so no slot is needed
-	case l.batching.open != nil:
+	case l.batching.open != nil, l.awaitsWinners():
 		return relay.WaitTurn
 	case l.queue.Len() > 0 && l.requests() == 0:
 		return relay.WaitBatch
@@ -209,6 +212,13 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 	l.d.engine.schedule(l)
 }
 
+// pushFront makes a delivery the first one of its source.
+func (l *lane) pushFront(dl *delivery) {
+	l.queue.PushFront(dl.source, dl)
+	l.countQueued(dl, 1)
+	l.updateMaintenance()
+}
+
 // dequeue removes the deliveries that match from the queue, and returns those that have not expired.
 func (l *lane) dequeue(match func(*delivery) bool) []*delivery {
 	removed := l.queue.Remove(match)
@@ -242,13 +252,18 @@ func (l *lane) countQueued(dl *delivery, n int) {
 // because its row is gone.
 func (l *lane) isExpired(dl *delivery) bool { return dl.parked && l.parked[dl.sequence] != dl }
 
-// take returns the next delivery, or nil if that has expired or another node got the last slot.
+// take returns the next delivery, or nil if that has expired or may have been replaced, or if another node got the last
+// slot.
 func (l *lane) take() *delivery {
 	if l.chainsDone.Len() > 0 {
 		dl := l.chainsDone.Pop()
 		l.d.engine.capacity.acquire(l.endpoint, dl)
 		return dl
 	}
+	if l.sendsLatestOnly() && l.beginTurns() {
+		return nil
+	}
+
 	dl, now := l.queue.At(0), l.d.engine.opt.Now()
 	expired := l.isExpired(dl)
 	if !expired && !l.endpoint.start(dl, now, !l.deleted) {
@@ -317,7 +332,7 @@ func (l *lane) endAttempt(dl *delivery) {
 	l.inFlight.remove(dl)
 	l.pace.finished++
 	l.d.inFlight--
-	if dl.superseded && l.ordering != nil {
+	if dl.endedEarly && l.ordering != nil {
 		l.ordering.releaseEnded(dl)
 	}
 }

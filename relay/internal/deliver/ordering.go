@@ -17,13 +17,15 @@ type orderQueue struct {
 	head    uint64                // sequence of the active delivery: waiting, in flight, or to be retried; 0: none
 	waiting queue.Ring[*delivery] // behind the head
 	hasRows bool                  // more deliveries have rows behind these, and new ones get rows too
-	// spilling has the deliveries whose rows are being written. Rows behind the first of them must not be read yet.
+	// spilling has the deliveries whose rows are being written, or that are being recorded as superseded. Rows behind
+	// the first of them must not be read yet.
 	spilling  []uint64
 	written   uint64 // rows written since the queue exists; shows whether one was written during a read
 	wantsRows bool   // it is in one of the lists of orderQueues that wait for a read
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
+	turn     *keyTurn // nil unless its deliveries are being combined, or winners of that are left
 }
 
 // orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
@@ -44,6 +46,9 @@ type orderQueues struct {
 	unconfirmed     []uint64
 	rowsUnknown     bool // the groups with rows are not known yet, so no delivery with a key may start
 	startedBefore   int  // how many deliveries were in flight when the lane became ordered
+
+	latest    *relay.LatestOnly // nil: all deliveries are sent
+	combining int               // the number of queues with headCombining
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -134,6 +139,9 @@ func (o *orderQueues) enqueue(dl *delivery) {
 	dl.lane = o.lane
 	q := o.queue(dl.orderingGroup)
 	o.lane.lendFirstAttempt(q)
+	if !q.hasRows && !o.rowsUnknown {
+		o.gather(q, dl)
+	}
 
 	switch {
 	case q.hasRows:
@@ -174,7 +182,19 @@ func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
 	}
 
 	o.setHead(q, dl.sequence)
-	o.lane.add(dl)
+	if !q.hasWon(dl) {
+		q.turn = nil
+		o.lane.add(dl)
+		return
+	}
+
+	dl.since = q.turn.since
+	dl.waitsSince = q.turn.waitsSince
+	if dl.parked {
+		o.lane.park(dl)
+	}
+	o.lane.pushFront(dl)
+	o.lane.d.engine.schedule(o.lane)
 }
 
 func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
@@ -186,8 +206,13 @@ func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
 func (o *orderQueues) markSpilling(sequence, group uint64) {
 	q := o.queue(group)
 	q.hasRows = true
+	o.awaitOutcome(q, sequence)
+}
+
+// awaitOutcome adds a delivery to orderQueue.spilling.
+func (o *orderQueues) awaitOutcome(q *orderQueue, sequence uint64) {
 	q.spilling = append(q.spilling, sequence)
-	o.groupOf[sequence] = group
+	o.groupOf[sequence] = q.group
 }
 
 // spillWaiting gives rows to the deliveries that wait in memory.
@@ -243,7 +268,7 @@ func (o *orderQueues) addRow(group uint64) {
 // ends.
 func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	if dl != nil && o.lane.inFlight.has(dl) && out.State.Terminal() {
-		dl.superseded = true
+		dl.endedEarly = true
 		return
 	}
 	group, ok := o.groupOf[out.Sequence]
@@ -268,20 +293,30 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	}
 	delete(o.groupOf, out.Sequence)
 	if at := slices.Index(q.spilling, out.Sequence); at >= 0 {
-		q.spilling = slices.Delete(q.spilling, at, at+1)
+		q.spilling[at] = q.spilling[0] // it is usually the first, and a long list must not be copied for each
+		q.spilling = q.spilling[1:]
+		if len(q.spilling) == 0 {
+			q.spilling = nil
+		}
 	}
 	if q.head == out.Sequence {
 		q.head = 0
 		if out.State == relay.Backlog { // deliveries behind it must not overtake
 			o.spillWaiting(q)
+		} else if q.turn != nil && out.Sequence >= q.turn.lastWinner {
+			q.turn = nil
 		}
 	}
 	if !out.State.Terminal() {
 		q.hasRows = true
 		q.written++
 	}
-	if q.head == 0 {
+
+	switch q.head {
+	case 0:
 		o.startNext(q)
+	case headCombining:
+		q.turn.requestStep()
 	}
 }
 
@@ -307,7 +342,10 @@ func (o *orderQueues) startNext(q *orderQueue) {
 	switch {
 	case o.rowsUnknown:
 	case q.waiting.Len() > 0:
-		o.makeHead(q, o.takeWaiting(q))
+		o.gather(q, q.waiting.At(0))
+		if q.head == 0 {
+			o.makeHead(q, o.takeWaiting(q))
+		}
 	case !q.hasRows && len(q.spilling) == 0:
 		delete(o.byGroup, q.group)
 	case !q.wantsRows:
@@ -319,6 +357,10 @@ func (o *orderQueues) startNext(q *orderQueue) {
 // requestRows lets the next round read a queue's rows.
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
-	o.wanting(sourceOf(q.group)).Push(q.group)
+	if wanting := o.wanting(sourceOf(q.group)); q.turn != nil {
+		wanting.PushFront(q.group)
+	} else {
+		wanting.Push(q.group)
+	}
 	o.lane.updateMaintenance()
 }

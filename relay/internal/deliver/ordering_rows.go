@@ -136,21 +136,27 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	return err
 }
 
+// firstGap returns the sequence from which a queue's rows may be incomplete.
+func (o *orderQueues) firstGap(q *orderQueue) uint64 {
+	first := uint64(math.MaxUint64)
+	if len(q.spilling) > 0 {
+		first = slices.Min(q.spilling)
+	}
+
+	// An earlier leader may have written rows for events that are not read yet.
+	if !relay.IsResentGroup(q.group) && o.lane.position.isUnread(first) {
+		return o.lane.position.firstUnread
+	}
+	return first
+}
+
 // admitRows adds deliveries that were read from their rows to a queue without an active delivery. settled has those
 // that became final meanwhile.
 func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint64]bool, failed bool) {
 	d := o.lane.d
-	first := uint64(math.MaxUint64) // deliveries from here on may not be the next
-	if len(q.spilling) > 0 {
-		first = slices.Min(q.spilling)
-	}
-	// An earlier leader may have written rows for events that are not read yet.
-	resent := relay.IsResentGroup(q.group)
-	unread := !resent && o.lane.position.isUnread(first)
+	first := o.firstGap(q) // deliveries from here on may not be the next
+	unread := !relay.IsResentGroup(q.group) && o.lane.position.isUnread(first)
 	next := rows.later // the first delivery that is not taken
-	if unread {
-		first = o.lane.position.firstUnread
-	}
 	for _, dl := range rows.deliveries {
 		// The latter is in flight since before the lane was ordered.
 		if settled[dl.sequence] || o.lane.parked[dl.sequence] != nil {
@@ -161,6 +167,11 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 			next = dl.sequence
 			rows.whole = false // the rest is read again
 			break
+		}
+
+		o.gather(q, dl)
+		if q.head == headGathering {
+			return // its rows are read again after the wait, so they need no memory
 		}
 		o.admitRow(q, dl)
 	}
@@ -190,7 +201,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 	case o.lane.d.erasures.includes(dl.windowEvent):
 		o.setHead(q, dl.sequence)
 		o.lane.park(dl)
-		o.lane.d.erasures.cancel(o.lane, dl)
+		o.lane.d.erasures.cancel(dl)
 	default:
 		if dl.source == turn.FromKey {
 			o.rowsSince = dl.acceptedAt

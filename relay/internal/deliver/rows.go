@@ -264,7 +264,7 @@ func (l *lane) admitParked(dl *delivery) bool {
 	case l.parked[dl.sequence] != nil || l.settledDuringRead[dl.sequence]:
 	case l.d.erasures.includes(dl.windowEvent):
 		l.park(dl)
-		l.d.erasures.cancel(l, dl)
+		l.d.erasures.cancel(dl)
 	case l.isOrdered(dl.orderingGroup) && !l.ordering.isHead(dl):
 		l.ordering.addRow(dl.orderingGroup) // it is read again when its key has come to it
 	case l.paused || !l.hasMemoryFor(dl.source):

@@ -2,7 +2,9 @@ package partitionstate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
+	"iter"
 	"math"
 	"slices"
 
@@ -133,25 +135,28 @@ type OrderedEntry struct {
 
 // ReadOrderingGroup returns the first deliveries with a row of a webhook's ordering group, at most limit, in order.
 func ReadOrderingGroup(r state.Reader, webhook uint32, group uint64, limit int) (found []OrderedEntry, err error) {
-	for k := range state.Scan(r, keyOrderingGroup(webhook, group, 0), keyOrderingGroup(webhook, group, 1<<64-1), false, &err) {
-		if found = append(found, OrderedEntry{Sequence: be64(k[13:])}); len(found) >= limit {
+	for entry := range OrderingGroupRows(r, webhook, group, 0, &err) {
+		if found = append(found, entry); len(found) >= limit {
 			break
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	kept := found[:0]
-	for _, entry := range found {
-		var there bool
-		if entry.DeliveryRow, there, err = LoadDeliveryRow(r, entry.Sequence, webhook); err != nil {
-			return nil, err
+	return found, err
+}
+
+// OrderingGroupRows returns the deliveries with a row of a webhook's ordering group after a sequence, in order. It
+// handles errors like state.Scan.
+func OrderingGroupRows(r state.Reader, webhook uint32, group, after uint64, err *error) iter.Seq[OrderedEntry] {
+	return func(yield func(OrderedEntry) bool) {
+		lower, upper := keyOrderingGroup(webhook, group, after+1), keyOrderingGroup(webhook, group, allEvents)
+		for k := range state.Scan(r, lower, upper, false, err) {
+			sequence := be64(k[13:])
+			row, there, rowErr := LoadDeliveryRow(r, sequence, webhook) // it may have ended since the scan began
+			*err = cmp.Or(*err, rowErr)
+			if rowErr != nil || there && !yield(OrderedEntry{sequence, row}) {
+				return
+			}
 		}
-		if there { // otherwise the delivery ended between the two reads
-			kept = append(kept, entry)
-		}
 	}
-	return kept, nil
 }
 
 // OrderingGroups returns the ordering groups of a webhook that have a delivery with a row. It takes one seek per group.

@@ -1,0 +1,171 @@
+package deliver
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
+
+// This file decides when the waiting deliveries of an ordering key are combined (relay.LatestOnly), and
+// ordering_combine.go does it. Callers hold Engine.mu.
+
+// Like headUnknown, these mark a queue without an active delivery that must not start one yet. Its first delivery is
+// among the waiting ones, so it can be erased, expire or get a row as they can.
+const (
+	headGathering = math.MaxUint64 - 1 // it waits for relay.LatestOnly.WaitMs
+	headCombining = math.MaxUint64 - 2 // see keyTurn
+)
+
+// configureLatest applies the webhook's setting.
+func (o *orderQueues) configureLatest(w *relay.Webhook) {
+	o.latest = w.LatestOnly
+	if o.latest == nil || !w.DeliveriesPaused() {
+		return
+	}
+
+	for _, q := range o.byGroup {
+		if q.head != headCombining {
+			q.turn = nil // its winners may be outdated after the pause
+		}
+	}
+}
+
+// sendsLatestOnly reports whether the lane combines deliveries.
+func (l *lane) sendsLatestOnly() bool { return l.ordering != nil && l.ordering.latest != nil }
+
+// isReplaceable reports whether a setting, which may be nil, lets a delivery replace others and be replaced.
+func isReplaceable(latest *relay.LatestOnly, dl *delivery) bool {
+	switch {
+	case latest == nil || dl.orderingGroup == 0:
+		return false
+	case dl.retried || dl.replayed: // the breaker and the alarms depend on how it ends
+		return false
+	case dl.failedFilters.contains(dl.lane.webhook): // it will probably not be sent
+		return false
+	}
+	return slices.ContainsFunc(latest.Events, func(p string) bool { return catalogue.PatternMatches(p, dl.eventType) })
+}
+
+// hasWon reports whether a delivery was kept when its key had the turn. It is not replaced any more, because one of
+// two alternating event types would otherwise never be sent.
+func (q *orderQueue) hasWon(dl *delivery) bool {
+	return q != nil && q.turn != nil && dl.sequence <= q.turn.lastWinner
+}
+
+// gatherTime returns how long after its acceptance a delivery waits for newer ones.
+func (o *orderQueues) gatherTime(dl *delivery) time.Duration {
+	if !isReplaceable(o.latest, dl) {
+		return 0
+	}
+	return time.Duration(o.latest.WaitMs) * time.Millisecond
+}
+
+// gather holds a queue without an active delivery while its first delivery waits for newer ones.
+func (o *orderQueues) gather(q *orderQueue, first *delivery) {
+	wait := o.gatherTime(first)
+	if wait == 0 || q.head != 0 || q.hasWon(first) {
+		return
+	}
+
+	d := o.lane.d
+	age := d.clock.now().Sub(time.UnixMilli(first.acceptedAt))
+	if age < 0 || age >= wait { // it is negative if the partition's time was set back
+		return
+	}
+
+	q.head = headGathering
+	time.AfterFunc(wait-age, func() {
+		d.engine.mu.Lock()
+		defer d.engine.mu.Unlock()
+		if o.lane.ordering == o && !d.stopped {
+			q.head = 0
+			o.startNext(q)
+		}
+	})
+}
+
+// mustCombine reports whether a delivery in the lane's queue may have been replaced by one that waits behind it.
+func (l *lane) mustCombine(dl *delivery) bool {
+	if !l.sendsLatestOnly() || !isReplaceable(l.ordering.latest, dl) || l.isExpired(dl) {
+		return false
+	}
+
+	q := l.ordering.byGroup[dl.orderingGroup]
+	return q != nil && q.head == dl.sequence && !q.hasWon(dl) && (q.waiting.Len() > 0 || q.hasRows)
+}
+
+// awaitsWinners reports whether the lane's next request waits until some keys are combined.
+func (l *lane) awaitsWinners() bool {
+	switch {
+	case !l.sendsLatestOnly() || l.queue.Ready() == 0:
+		return false
+	case l.batching.limits != nil && l.ordering.combining > 0: // the first winner would go alone
+		return true
+	case !l.mustCombine(l.queue.At(0)) || l.endpoint.mayCombine():
+		return false
+	}
+
+	l.endpoint.wakeAt(l.d.engine.opt.Now().Add(leaseRetry)) // the lane that combines may lose its partition
+	return true
+}
+
+// combineAhead is the part of a second for whose requests keys are combined at the same time. It should cover a commit.
+// With more, winners would become outdated in the queue.
+const combineAhead = 8
+
+// mayCombine reports whether the keys of another request may be combined now.
+func (ep *endpoint) mayCombine() bool {
+	requests, perSecond := 0, 0
+	behind := false
+	for _, l := range ep.lanes {
+		if !l.sendsLatestOnly() || l.d.stopped || !l.d.partition.HasLease() {
+			continue
+		}
+
+		events := l.batching.maxEvents()
+		requests += (l.ordering.combining + events - 1) / events
+		perSecond += l.pace.recent() / events
+		behind = behind || l.position.behind()
+	}
+
+	// Unread events may replace the winners, so reading them comes first.
+	return requests == 0 || !behind && requests <= perSecond/combineAhead
+}
+
+// beginTurns takes the deliveries that may have been replaced out of the lane's next request, and has their keys
+// combined. It reports whether there were any. They use no permit of the webhook.
+func (l *lane) beginTurns() bool {
+	o := l.ordering
+	first := l.queue.At(0)
+	if o.byGroup[first.orderingGroup].hasWon(first) {
+		return false
+	}
+
+	n := min(l.queue.Ready(), l.batching.maxEvents())
+	found := false
+	for i := 0; i < n && !found; i++ {
+		found = l.mustCombine(l.queue.At(i))
+	}
+	if !found {
+		return false
+	}
+
+	l.pace.measure(l.d.engine.opt.Now())
+	l.queue.Served(first.source)
+
+	var unchanged []*delivery
+	for range n {
+		if dl := l.popFirst(); l.mustCombine(dl) {
+			o.beginTurn(dl)
+		} else {
+			unchanged = append(unchanged, dl)
+		}
+	}
+	for _, dl := range slices.Backward(unchanged) {
+		l.pushFront(dl)
+	}
+	return true
+}
