@@ -59,9 +59,9 @@ func (l *life) deleteWebhook(ordinal uint32) {
 }
 
 func (l *life) changeOne() {
-	n, ordinal := l.rng.IntN(8), l.one()
+	n, ordinal := l.rng.IntN(9), l.one()
 	limit := []*relay.RateLimit{nil, {PerSecond: 1, Burst: 1}, {PerSecond: 5, Burst: 3}}[l.rng.IntN(3)]
-	some, batch := 1+l.rng.IntN(8), l.drawBatch()
+	some, batch, latest := 1+l.rng.IntN(8), l.drawBatch(), l.drawLatestOnly()
 	l.change(ordinal, func(w *relay.Webhook) {
 		switch n {
 		case 0, 1:
@@ -76,6 +76,8 @@ func (l *life) changeOne() {
 			w.Ordered = !w.Ordered
 		case 6:
 			w.Batch = batch
+		case 7:
+			w.LatestOnly = latest
 		default:
 			w.MaxInFlight, w.MaxRetries, w.URL = some, 1+some/2, fmt.Sprintf("http://127.0.0.1:%d", 1000+some%3)
 		}
@@ -88,6 +90,14 @@ func (l *life) drawBatch() *relay.Batch {
 		return nil
 	}
 	return &relay.Batch{MaxEvents: 2 + l.rng.IntN(8), MaxBytes: 200 + l.rng.IntN(600), MaxWaitMs: 700 * l.rng.IntN(4)}
+}
+
+// drawLatestOnly returns nil, or a setting that takes effect while the webhook is ordered.
+func (l *life) drawLatestOnly() *relay.LatestOnly {
+	if l.rng.IntN(3) == 0 {
+		return nil
+	}
+	return &relay.LatestOnly{Events: replaceable, WaitMs: 900 * l.rng.IntN(3)}
 }
 
 func (l *life) turnReceiver() {

@@ -180,8 +180,8 @@ var sieveSeed = maphash.MakeSeed()
 
 func (l *life) run() {
 	for _, ordinal := range l.webhooks {
-		batch := l.drawBatch()
-		l.change(ordinal, func(w *relay.Webhook) { w.Batch = batch })
+		batch, latest := l.drawBatch(), l.drawLatestOnly()
+		l.change(ordinal, func(w *relay.Webhook) { w.Batch, w.LatestOnly = batch, latest })
 	}
 	steps := *lifeSteps
 	if testing.Short() {
@@ -249,7 +249,7 @@ func (l *life) draw() (events []partitionstate.NewEvent) {
 			Event: &relay.Event{
 				Store:       1,
 				ID:          fmt.Sprintf("evt_%d", l.sent),
-				Type:        "order.created",
+				Type:        []string{"order.created", replaceable[0], replaceable[0], replaceable[1]}[l.rng.IntN(4)],
 				OrderingKey: []string{"", "a", "b"}[l.rng.IntN(3)],
 				CreatedAt:   time.Now().Unix(),
 				Data:        []byte(`{}`),

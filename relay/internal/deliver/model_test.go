@@ -32,6 +32,8 @@ var stateNames = map[string]relay.State{
 	"Cancelled": relay.Cancelled,
 	"Backlog":   relay.Backlog,
 	"Replaying": relay.Replaying,
+
+	"Superseded": relay.Superseded,
 }
 
 // readRules reads the rules from relay/doc.go, so that the documentation is what is tested.
@@ -54,7 +56,7 @@ func readRules(t *testing.T) rules {
 			r[from][stateNames[row[3]]] = true
 		}
 	}
-	if len(r) != len(stateNames) || len(r[relay.Replaying]) != 6 || len(r[relay.Filtered]) != 1 {
+	if len(r) != len(stateNames) || len(r[relay.Replaying]) != 7 || len(r[relay.Filtered]) != 1 {
 		t.Fatalf("cannot read the table of states in relay/doc.go")
 	}
 	return r
@@ -229,6 +231,9 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 		because = h.drops && f.respond == 0
 	case relay.Cancelled:
 		because = h.deleted || m.erased[o.Sequence]
+	case relay.Superseded:
+		untried := f.attempts == 0 && f.respond == 0 && !f.inFlight && !f.resent
+		because = untried && m.replaces(m.events[m.ids[o.SupersededBy]], m.events[o.Sequence], o.Webhook)
 	}
 	if !because {
 		m.fail("delivery %v is %v without a cause: outcome %+v of %+v", p, o.State, o, f)
@@ -237,6 +242,28 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 		f.attempts = max(f.attempts, o.Attempt)
 	}
 	f.respond = 0
+}
+
+// replaceable are the event types that a life's webhooks may get only the latest of.
+var replaceable = []string{"order.updated", "stock.updated"}
+
+// replaces reports whether an event may be sent to a webhook in place of an older one.
+func (m *model) replaces(newer, older *relay.Event, webhook uint32) bool {
+	if newer == nil || newer.Sequence <= older.Sequence || !slices.Contains(replaceable, older.Type) ||
+		newer.Type != older.Type || older.OrderingKey == "" || newer.OrderingKey != older.OrderingKey {
+		return false
+	}
+
+	for sequence := older.Sequence; sequence <= newer.Sequence; sequence++ {
+		f := m.deliveries[deliveryKey{sequence, webhook}]
+		waits := f != nil && !f.resent && !f.state.Terminal() && !m.erased[sequence]
+		if e := m.events[sequence]; waits && e.OrderingKey == older.OrderingKey && !slices.Contains(replaceable, e.Type) {
+			return false
+		}
+	}
+
+	f := m.deliveries[deliveryKey{newer.Sequence, webhook}]
+	return f != nil && !f.state.Terminal() && !m.erased[newer.Sequence]
 }
 
 // begin takes over the state that a node finds when it starts to lead. The model may have missed the last entries, but
