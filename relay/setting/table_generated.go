@@ -33,6 +33,7 @@ var All = []Setting{
 	{Name: "batch", Customers: AccessChange, Clearable: true},
 	{Name: "max_in_flight", Customers: AccessChange},
 	{Name: "ordered", Customers: AccessChange, Plain: true, Clearable: true},
+	{Name: "latest_only", Customers: AccessChange, Clearable: true},
 	{Name: "auto_replay", Customers: AccessChange, Plain: true},
 	{Name: "plugins", Customers: AccessNone, Clearable: true},
 }
@@ -126,6 +127,11 @@ var Fields = map[string]Field{
 	"batch.item_give_up":        {Nullable: true, Max: 4096},
 	"max_in_flight":             {Default: `64`, Min: 1, Max: 1000},
 	"ordered":                   {Default: `false`, Nullable: true},
+	"latest_only":               {Default: `null`, Nullable: true},
+	"latest_only.events":        {Max: 100},
+	"latest_only.events.*":      {},
+	"latest_only.wait_ms":       {Default: `0`, Max: 30000},
+	"latest_only.by":            {Default: `"arrival"`, Values: []string{"arrival", "created_at"}},
 	"auto_replay":               {Default: `false`},
 	"plugins":                   {Nullable: true, Max: 10},
 	"plugins.*":                 {},
@@ -204,5 +210,7 @@ const (
 	LimitBatchItemSuccess        = 4096
 	LimitBatchItemGiveUp         = 4096
 	LimitMaxInFlight             = 1000
+	LimitLatestOnlyEvents        = 100
+	LimitLatestOnlyWaitMS        = 30000
 	LimitPlugins                 = 10
 )

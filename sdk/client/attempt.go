@@ -109,6 +109,7 @@ type Stats struct {
 	Pending     int64     `json:"pending"`
 	Filtered    int64     `json:"filtered"`
 	Cancelled   int64     `json:"cancelled"`
+	Superseded  int64     `json:"superseded"` // skipped for a newer event: see LatestOnly
 	// FilterErrors counts the events for which the webhook's filter failed. Such events do not match.
 	FilterErrors int64 `json:"filter_errors"`
 	Attempts     int64 `json:"attempts"`
@@ -135,6 +136,7 @@ type EventStats struct {
 	Succeeded  int64 `json:"succeeded"`
 	Failed     int64 `json:"failed"`
 	Filtered   int64 `json:"filtered"`
+	Superseded int64 `json:"superseded"`
 }
 
 // Point is one step of the time series.
@@ -145,6 +147,7 @@ type Point struct {
 	Failed                int64     `json:"failed"`
 	Pending               int64     `json:"pending"`
 	Filtered              int64     `json:"filtered"`
+	Superseded            int64     `json:"superseded"`
 	Attempts              int64     `json:"attempts"`
 	FailedAttempts        int64     `json:"failed_attempts"`
 	AverageResponseTimeMS *float64  `json:"average_response_time_ms"` // nil if there was no attempt

@@ -144,7 +144,8 @@ type FilterError struct {
 type Delivery struct {
 	ID            string    `json:"id"`
 	WebhookID     string    `json:"webhook_id"`
-	Status        string    `json:"status"` // pending retrying succeeded dead filtered cancelled
+	Status        string    `json:"status"`        // pending retrying succeeded dead filtered cancelled superseded
+	SupersededBy  string    `json:"superseded_by"` // the id of the event that has replaced this one
 	Dismissed     bool      `json:"dismissed"`
 	PluginFailed  bool      `json:"plugin_failed"` // it is filtered because a plugin had an error
 	Attempts      int       `json:"attempts"`
@@ -169,7 +170,7 @@ type Waiting struct {
 // EventFilter selects events. The zero value selects all.
 type EventFilter struct {
 	Event     string
-	Status    string // of a delivery: pending retrying succeeded failed filtered cancelled
+	Status    string // of a delivery: pending retrying succeeded failed filtered cancelled superseded
 	WebhookID string
 	Customer  string
 	// Text selects events whose data contains it, or whose id or ordering key it is, ignoring case. The client requests

@@ -150,6 +150,23 @@ func (b BatchFields) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(b))
 }
 
+// LatestOnly makes an ordered webhook skip a waiting event when a newer one of the same type, ordering key and customer
+// waits too. An update replaces all fields. The zero value removes the setting.
+type LatestOnly struct {
+	Events []string `json:"events"`           // types and patterns whose events carry the whole state
+	WaitMS int      `json:"wait_ms,omitzero"` // how long an event waits for newer ones
+	By     string   `json:"by,omitzero"`      // arrival or created_at; "" is arrival
+}
+
+// MarshalJSON encodes the zero value as null.
+func (l LatestOnly) MarshalJSON() ([]byte, error) {
+	if reflect.ValueOf(l).IsZero() {
+		return []byte("null"), nil
+	}
+	type plain LatestOnly
+	return json.Marshal(plain(l))
+}
+
 // RetryFields are the fields of a retry schedule to set.
 type RetryFields struct {
 	// Preset is the name of a schedule (see ListRetryPresets). The other fields and MaxRetries override parts of it.

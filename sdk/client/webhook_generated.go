@@ -73,6 +73,9 @@ type Webhook struct {
 	// If true, events with the same ordering_key are delivered one at a time, in the order in which they were
 	// published.
 	Ordered bool `json:"ordered"`
+	// If set, a waiting event of a listed type is skipped when a newer one with the same type, ordering_key and
+	// customer waits too.
+	LatestOnly *LatestOnly `json:"latest_only"`
 	// If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
 	// automatic.
 	AutoReplay bool `json:"auto_replay"`
@@ -133,6 +136,7 @@ type WebhookFields struct {
 	Batch               *BatchFields      `json:"batch,omitzero"`
 	MaxInFlight         int               `json:"max_in_flight,omitzero"`
 	Ordered             *bool             `json:"ordered,omitzero"`
+	LatestOnly          *LatestOnly       `json:"latest_only,omitzero"`
 	AutoReplay          *bool             `json:"auto_replay,omitzero"`
 	Plugins             []PluginUse       `json:"plugins,omitzero"`
 	Secret              string            `json:"secret,omitzero"` // only when creating a webhook

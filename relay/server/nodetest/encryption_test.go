@@ -48,6 +48,7 @@ func fullWebhooks(t *testing.T, receiver, provider string) []string {
 				"scopes":["§"],"parameters":{"audience":"§"},"credentials_in":"body"},
 			"signature":{"preset":"github","secret":"§"}}`,
 		`{"name":"§","url":"` + receiver + `","events":["order.*"],"customer":"§","channels":["§"],
+			"ordered":true,"latest_only":{"events":["order.*"],"wait_ms":1,"by":"created_at"},
 			"batch":{"max_events":2,"max_bytes":2048,"max_wait_ms":0,"format":"lines","body":"§{items}","path":"/§{id}",
 				"item_success":"text == '§'","item_give_up":"text == '§'"},
 			"ip_whitelist":["127.0.0.1"],"signature":{"headers":{"X-Signed":"§ {signature}"},"content":"§{body}",

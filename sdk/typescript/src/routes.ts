@@ -420,7 +420,13 @@ export interface Delivery {
   /** Sent as the header `X-Webhook-Delivery`. */
   id: string;
   webhook_id: string;
-  status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled';
+  /** `superseded`: it was skipped for a newer event, because of the webhook's `latest_only`. */
+  status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled' | 'superseded';
+  /**
+   * The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is
+   * `superseded`.
+   */
+  superseded_by?: string;
   /** Present if the delivery has failed and was dismissed. */
   dismissed?: true;
   /** Present if the delivery has failed because a plugin had an error. Not in lists. */
@@ -1116,6 +1122,37 @@ export interface KeyWithKey {
   expires_at: string | null;
 }
 
+export interface LatestOnly {
+  /**
+   * Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An
+   * event of another type is never skipped or passed.
+   */
+  events: string[];
+  /**
+   * How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are
+   * skipped only while the receiver is behind.
+   */
+  wait_ms: number;
+  /** Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. */
+  by: 'arrival' | 'created_at';
+}
+
+/** The events of which the receiver needs only the newest. The deliveries of the others end as `superseded`. */
+export interface LatestOnlyInput {
+  /**
+   * Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An
+   * event of another type is never skipped or passed.
+   */
+  events: string[];
+  /**
+   * How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are
+   * skipped only while the receiver is behind.
+   */
+  wait_ms?: number;
+  /** Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. */
+  by?: 'arrival' | 'created_at';
+}
+
 /** Webhooks whose failed deliveries a replay for all webhooks leaves out. */
 export interface LeftOut {
   /**
@@ -1250,7 +1287,7 @@ export interface ListEventsQuery {
    * Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the
    * delivery has used up its attempts. Responses have `dead` for `failed`.
    */
-  status?: 'pending' | 'retrying' | 'succeeded' | 'failed' | 'filtered' | 'cancelled' | 'dead';
+  status?: 'pending' | 'retrying' | 'succeeded' | 'failed' | 'filtered' | 'cancelled' | 'superseded' | 'dead';
   /** Only events that matched this webhook. */
   webhook_id?: string;
   /** Only events that name this customer. */
@@ -1567,6 +1604,11 @@ export interface NewWebhook {
    * are not ordered. Resent events keep their order among themselves.
    */
   ordered?: boolean | null;
+  /**
+   * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   */
+  latest_only?: LatestOnlyInput | null;
   /**
    * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
    * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
@@ -2635,6 +2677,8 @@ export interface Stats {
   pending: number;
   filtered: number;
   cancelled: number;
+  /** Deliveries that were skipped for a newer event, because of `latest_only`. */
+  superseded: number;
   /**
    * Events on which the webhook's filter failed when they were published. Until they are resent, they count in `failed`
    * too.
@@ -2677,6 +2721,7 @@ export interface StatsByEvent {
   succeeded: number;
   failed: number;
   filtered: number;
+  superseded: number;
 }
 
 export interface StatsSeries {
@@ -2686,6 +2731,7 @@ export interface StatsSeries {
   failed: number;
   pending: number;
   filtered: number;
+  superseded: number;
   attempts: number;
   failed_attempts: number;
   average_response_time_ms: number | null;
@@ -2891,6 +2937,8 @@ export interface Totals {
   pending: number;
   filtered: number;
   cancelled: number;
+  /** Deliveries that were skipped for a newer event, because of `latest_only`. */
+  superseded: number;
   /** succeeded / (succeeded + failed); null if there is neither yet. */
   success_rate: number | null;
   /** Attempts that ended in this time. */
@@ -2979,6 +3027,7 @@ export interface TotalsSeries {
   pending: number;
   filtered: number;
   cancelled: number;
+  superseded: number;
   success_rate: number | null;
   attempts: number;
   failed_attempts: number;
@@ -3108,8 +3157,9 @@ export interface Warning {
   'plugin_on_error_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' |
   'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
   'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' | 'same_for_all_items' |
-  'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' |
-  'secret_missing' | 'event_id_missing' | 'no_recent_event_matches';
+  'latest_only_with_plugins' | 'latest_only_not_subscribed' | 'latest_only_not_previewed' | 'not_pruned' | 'url_in_use'
+  | 'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' |
+  'no_recent_event_matches';
   message: string;
   field?: string;
 }
@@ -3235,6 +3285,11 @@ export interface Webhook {
    * are not ordered. Resent events keep their order among themselves.
    */
   ordered: boolean;
+  /**
+   * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   */
+  latest_only: LatestOnly | null;
   /**
    * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
    * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
@@ -3406,6 +3461,11 @@ export interface WebhookChange {
    * are not ordered. Resent events keep their order among themselves.
    */
   ordered?: boolean | null;
+  /**
+   * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   */
+  latest_only?: LatestOnlyInput | null;
   /**
    * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
    * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
@@ -3581,6 +3641,11 @@ export interface WebhookWithSecret {
    * are not ordered. Resent events keep their order among themselves.
    */
   ordered: boolean;
+  /**
+   * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   */
+  latest_only: LatestOnly | null;
   /**
    * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
    * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver

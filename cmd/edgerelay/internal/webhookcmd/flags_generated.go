@@ -85,6 +85,8 @@ func clearField(f *client.WebhookFields, name string) {
 		f.Batch = &client.BatchFields{Off: true}
 	case "ordered":
 		f.Ordered = new(bool(false))
+	case "latest-only":
+		f.LatestOnly = &client.LatestOnly{}
 	case "plugins":
 		f.Plugins = []client.PluginUse{}
 	}

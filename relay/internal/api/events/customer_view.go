@@ -41,9 +41,18 @@ func customerDeliveries(
 	return slices.DeleteFunc(all, func(d partitionstate.Delivery) bool {
 		w := webhooks.Webhook(d.Webhook)
 		own := w != nil && w.Customer == customer
-		mayBeKept := d.State == relay.Filtered || d.State != relay.Succeeded && e.FilterFailed(d.Webhook)
-		return !own || mayBeKept || !webhooks.Offers(w, e.Type)
+		unfiltered := d.State != relay.Succeeded && e.FilterFailed(d.Webhook)
+		return !own || unfiltered || mayBeDropped(webhooks, w, e, d.State) || !webhooks.Offers(w, e.Type)
 	})
+}
+
+// mayBeDropped reports whether a delivery was dropped, or might have been if it had reached the webhook's plugins. A
+// superseded delivery also names a later event, which a plugin that was removed since may have dropped.
+func mayBeDropped(webhooks *registry.Registry, w *relay.Webhook, e *relay.Event, state relay.State) bool {
+	if state == relay.Superseded {
+		return attempts.HasOrHadPlugins(webhooks, w, e) || webhooks.LastPluginRemoval(w.Ordinal).Follows(e)
+	}
+	return state == relay.Filtered
 }
 
 // customerEvent returns an event as the customer may see it. It has data only if one of the customer's deliveries has

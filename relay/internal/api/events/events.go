@@ -126,6 +126,7 @@ type deliveryJSON struct {
 	ID            string `json:"id"`
 	WebhookID     string `json:"webhook_id"`
 	Status        string `json:"status"`
+	SupersededBy  string `json:"superseded_by,omitempty"`
 	Dismissed     bool   `json:"dismissed,omitempty"`
 	PluginFailed  bool   `json:"plugin_failed,omitempty"`
 	Attempts      int    `json:"attempts"`
@@ -193,6 +194,7 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 	s = deliveryJSON{
 		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
 		Status:        displayState(h.Node.Registry, d).String(),
+		SupersededBy:  d.SupersededBy,
 		Dismissed:     d.Dismissed,
 		PluginFailed:  d.Drop.Cause == partitionstate.DropAfterError,
 		Attempts:      d.Attempts,

@@ -29,7 +29,7 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
 	f.Search = partitionstate.Search{Store: r.Tenant, Budget: eventBudget}
 	f.Summary = p.Choice("summary", summaryDelivered, summaryWaiting, summaryFailed, summarySkipped)
-	f.Status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled")
+	f.Status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "superseded")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.Status) // an index finds these deliveries
 	f.WithRow = f.Open && f.Status != "pending"
 	f.readType(&p)

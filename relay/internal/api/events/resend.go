@@ -177,13 +177,15 @@ func (h Handler) restrictCustomer(
 		return nil
 	}
 
-	if d == nil || d.State == relay.Filtered || h.Node.Registry.Hides(w, e.Type) {
+	if d == nil || mayBeDropped(h.Node.Registry, w, e, d.State) || h.Node.Registry.Hides(w, e.Type) {
 		notFound, _ := relay.AsError(errNoEvent())
 		notFound.Field = "event_id"
 		return notFound
 	}
-	if d.State == relay.Succeeded && e.Data != nil && !h.stillAllows(w, e) {
-		const message = "the webhook has changed since this event was delivered; ask the sender to resend it"
+
+	settled := d.State == relay.Succeeded || d.State == relay.Superseded
+	if settled && e.Data != nil && !h.stillAllows(w, e) {
+		const message = "the webhook has changed since this event was published; ask the sender to resend it"
 		return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: message}
 	}
 
@@ -192,8 +194,8 @@ func (h Handler) restrictCustomer(
 	return nil
 }
 
-// stillAllows reports whether a delivered event passes the webhook's current settings, and would pass through all
-// plugins that it met then. Failed deliveries are not checked, because changing a plugin is how they get repaired.
+// stillAllows reports whether a delivered or superseded event passes the webhook's current settings, and would pass
+// through all plugins that it met then. Failed deliveries are not checked, because changing a plugin repairs them.
 func (h Handler) stillAllows(w *relay.Webhook, e *relay.Event) bool {
 	if !registry.Matches(w, e.Type, e.Channels, e.Customer) || h.Node.Registry.LastPluginRemoval(w.Ordinal).Follows(e) {
 		return false

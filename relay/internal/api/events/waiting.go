@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // waitingJSON says why a delivery isn't finished.
@@ -54,6 +55,11 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 	if i >= 0 && all[i].Waiting != attention.WaitsQueued {
 		return w.because(all[i])
 	}
+	if until := w.gathersUntil(webhook, d); until > w.Node.Now().UnixMilli() {
+		message := "The delivery waits for newer events that may replace it, until " + attention.TimeInText(until) +
+			" at the latest."
+		return &waitingJSON{attention.WaitsQueued, message, web.TimeOfMS(w.event.AcceptedAt)}
+	}
 	if w.behindEarlier[d.Webhook] {
 		message := fmt.Sprintf("An earlier event with the ordering key %s must be delivered first.", w.event.OrderingKey)
 		return &waitingJSON{attention.WaitsOrder, message, nil}
@@ -83,6 +89,17 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		message += " or for its batch to fill"
 	}
 	return &waitingJSON{attention.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}
+}
+
+// gathersUntil returns the unix ms until which latest_only may hold a delivery back, or 0. The wait ends sooner if an
+// older event of the key has started it.
+func (w *waitingReasons) gathersUntil(webhook *relay.Webhook, d partitionstate.Delivery) int64 {
+	l := webhook.LatestOnly
+	untried := d.State == relay.Pending || d.State == relay.Backlog
+	if l == nil || l.WaitMs == 0 || !untried || w.event.OrderingKey == "" || !registry.Covers(l.Events, w.event.Type) {
+		return 0
+	}
+	return w.event.AcceptedAt + int64(l.WaitMs)
 }
 
 // because returns a condition of the webhook as the reason why a delivery waits.

@@ -774,7 +774,7 @@ components:
         data: {type: object}
     Totals:
       type: object
-      required: [window, since, until, complete_since, step_seconds, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99, backlog, by_event, series, attention]
+      required: [window, since, until, complete_since, step_seconds, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, superseded, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99, backlog, by_event, series, attention]
       additionalProperties: false
       properties:
         window: {enum: [1h, 24h, 7d, null], description: "Null if the request has `since` or `until`."}
@@ -792,6 +792,7 @@ components:
         pending: {type: integer, minimum: 0}
         filtered: {type: integer, minimum: 0}
         cancelled: {type: integer, minimum: 0}
+        superseded: {type: integer, minimum: 0, description: "Deliveries that were skipped for a newer event, because of `latest_only`."}
         success_rate: {type: [number, 'null'], minimum: 0, maximum: 1, description: "succeeded / (succeeded + failed); null if there is neither yet."}
         attempts: {type: integer, minimum: 0, description: "Attempts that ended in this time."}
         failed_attempts: {type: integer, minimum: 0}
@@ -814,7 +815,7 @@ components:
           description: "The values over time, in the same steps as a webhook's statistics. There are no steps before `complete_since`."
           items:
             type: object
-            required: [at, backlog, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99]
+            required: [at, backlog, seconds, events, events_per_second, deliveries_per_second, deliveries, succeeded, failed, pending, filtered, cancelled, superseded, success_rate, attempts, failed_attempts, average_response_time_ms, p50, p95, p99]
             additionalProperties: false
             properties:
               at: {$ref: '#/components/schemas/Milliseconds'}
@@ -829,6 +830,7 @@ components:
               pending: {type: integer, minimum: 0}
               filtered: {type: integer, minimum: 0}
               cancelled: {type: integer, minimum: 0}
+              superseded: {type: integer, minimum: 0}
               success_rate: {type: [number, 'null'], minimum: 0, maximum: 1}
               attempts: {type: integer, minimum: 0}
               failed_attempts: {type: integer, minimum: 0}
@@ -859,7 +861,7 @@ components:
               items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, customer_webhooks: {type: integer}, silent_flows: {type: integer}, unsent_events: {type: integer}, missed_while_off: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
     Stats:
       type: object
-      required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]
+      required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, superseded, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]
       additionalProperties: false
       properties:
         window: {enum: [1h, 24h, 7d, null], description: "Null if the request has `since` or `until`."}
@@ -874,6 +876,7 @@ components:
         pending: {type: integer, minimum: 0}
         filtered: {type: integer, minimum: 0}
         cancelled: {type: integer, minimum: 0}
+        superseded: {type: integer, minimum: 0, description: "Deliveries that were skipped for a newer event, because of `latest_only`."}
         filter_errors: {type: integer, minimum: 0, description: "Events on which the webhook's filter failed when they were published. Until they are resent, they count in `failed` too."}
         attempts: {type: integer, minimum: 0, description: Attempts that ended in this time range.}
         failed_attempts: {type: integer, minimum: 0, description: "The attempts without a 2xx response, or that the webhook's rule `success` did not accept. They stay counted after a retry or replay has succeeded."}
@@ -894,15 +897,15 @@ components:
           type: object
           additionalProperties:
             type: object
-            required: [deliveries, succeeded, failed, filtered]
+            required: [deliveries, succeeded, failed, filtered, superseded]
             additionalProperties: false
-            properties: {deliveries: {type: integer}, succeeded: {type: integer}, failed: {type: integer}, filtered: {type: integer}}
+            properties: {deliveries: {type: integer}, succeeded: {type: integer}, failed: {type: integer}, filtered: {type: integer}, superseded: {type: integer}}
         by_status_code: {type: object, propertyNames: {pattern: '^[0-9]{3}$'}, additionalProperties: {type: integer}, description: The number of attempts by response status code.}
         series:
           type: array
           description: "The values over time, in steps of 5 minutes (`1h`), 1 hour (`24h`) or 6 hours (`7d`). With `since` or `until` the step fits the time range, so that there are at most about 100."
           items:
             type: object
-            required: [at, deliveries, succeeded, failed, pending, filtered, attempts, failed_attempts, average_response_time_ms, p50, p95, p99]
+            required: [at, deliveries, succeeded, failed, pending, filtered, superseded, attempts, failed_attempts, average_response_time_ms, p50, p95, p99]
             additionalProperties: false
-            properties: {at: {$ref: '#/components/schemas/Milliseconds'}, deliveries: {type: integer}, succeeded: {type: integer}, failed: {type: integer}, pending: {type: integer}, filtered: {type: integer}, attempts: {type: integer}, failed_attempts: {type: integer}, average_response_time_ms: {type: [number, 'null']}, p50: {type: [number, 'null']}, p95: {type: [number, 'null']}, p99: {type: [number, 'null']}}
+            properties: {at: {$ref: '#/components/schemas/Milliseconds'}, deliveries: {type: integer}, succeeded: {type: integer}, failed: {type: integer}, pending: {type: integer}, filtered: {type: integer}, superseded: {type: integer}, attempts: {type: integer}, failed_attempts: {type: integer}, average_response_time_ms: {type: [number, 'null']}, p50: {type: [number, 'null']}, p95: {type: [number, 'null']}, p99: {type: [number, 'null']}}

@@ -12,7 +12,7 @@ paths:
         - {name: event_id, in: query, description: Only the event with this id., schema: {type: string, pattern: '^[A-Za-z0-9_-]{1,128}$'}, example: order-789-created}
         - {$ref: '#/components/parameters/Since'}
         - {$ref: '#/components/parameters/Until'}
-        - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the delivery has used up its attempts. Responses have `dead` for `failed`.", schema: {enum: [pending, retrying, succeeded, failed, filtered, cancelled, dead]}}
+        - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the delivery has used up its attempts. Responses have `dead` for `failed`.", schema: {enum: [pending, retrying, succeeded, failed, filtered, cancelled, superseded, dead]}}
         - {name: webhook_id, in: query, description: Only events that matched this webhook., schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}
@@ -314,7 +314,8 @@ components:
       properties:
         id: {type: string, description: "Sent as the header `X-Webhook-Delivery`."}
         webhook_id: {type: string, format: uuid}
-        status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled]}
+        status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled, superseded], description: "`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."}
+        superseded_by: {type: string, description: "The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is `superseded`."}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
         plugin_failed: {const: true, description: "Present if the delivery has failed because a plugin had an error. Not in lists."}
         attempts: {type: integer, minimum: 0}

@@ -258,6 +258,15 @@ components:
           x-customers: change
           x-generate:
             flag: {help: "Deliver events with the same ordering key one at a time, in order."}
+        latest_only:
+          anyOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {type: 'null'}]
+          default: null
+          description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event."
+          x-customers: change
+          x-generate:
+            own-code: true
+            response: {anyOf: [{$ref: '#/components/schemas/LatestOnly'}, {type: 'null'}]}
+            go: {server: '*latestOnlyJSON', client: '*LatestOnly', fields: '*LatestOnly'}
         auto_replay:
           type: boolean
           default: false
@@ -462,5 +471,16 @@ components:
         item_success: {type: [string, 'null'], maxLength: 4096, description: "A rule like `success` for each event of a request that has succeeded. `index` is the event's place in the request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.", examples: ['body[index].ok']}
         item_give_up: {type: [string, 'null'], maxLength: 4096, description: "A rule like `give_up` for an event that `item_success` has not accepted.", examples: ['body[index].status == 400']}
       examples: [{max_events: 100, max_bytes: 102400, max_wait_ms: 1000}]
+    LatestOnly: {allOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {required: [wait_ms, by]}]}
+    LatestOnlyInput:
+      type: object
+      required: [events]
+      additionalProperties: false
+      description: "The events of which the receiver needs only the newest. The deliveries of the others end as `superseded`."
+      properties:
+        events: {type: array, minItems: 1, maxItems: 100, items: {type: string, examples: [product.updated]}, description: "Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An event of another type is never skipped or passed."}
+        wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 0, description: "How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are skipped only while the receiver is behind."}
+        by: {enum: [arrival, created_at], default: arrival, description: "Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."}
+      examples: [{events: [product.updated, inventory.updated], wait_ms: 2000, by: arrival}]
     Customer: {type: string, pattern: '^[A-Za-z0-9_.:@-]{1,128}$', examples: [cus_456]}
     Channel: {type: string, pattern: '^[A-Za-z0-9_.:-]{1,64}$', examples: [eu]}

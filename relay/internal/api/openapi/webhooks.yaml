@@ -83,6 +83,7 @@ paths:
                   batch: null
                   max_in_flight: 64
                   ordered: false
+                  latest_only: null
                   auto_replay: false
                   plugins: []
                   quarantined: []

@@ -26,7 +26,7 @@ func comparedPath(path string) string {
 // The order of keys in a plugin's config counts, because the plugin can see it.
 func comparedValue(path, value string) string {
 	switch path {
-	case "events", "channels", "auth.scopes", "references", "portal.origins":
+	case "events", "latest_only.events", "channels", "auth.scopes", "references", "portal.origins":
 		return asSet(value)
 	case "ip_whitelist":
 		return asRanges(value)

@@ -153,6 +153,8 @@ func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 			w.URL, w.SealedURL = old.URL, old.SealedURL
 		case "events":
 			w.Events = old.Events
+		case "latest_only":
+			w.LatestOnly = old.LatestOnly
 		case "headers":
 			w.Headers = old.Headers
 		case "auth":

@@ -47,6 +47,7 @@ type typeStats struct {
 	Succeeded  int64 `json:"succeeded"`
 	Failed     int64 `json:"failed"`
 	Filtered   int64 `json:"filtered"`
+	Superseded int64 `json:"superseded"`
 }
 
 // countsJSON has the numbers of a webhook in some time.
@@ -56,6 +57,7 @@ type countsJSON struct {
 	Failed     int64 `json:"failed"`
 	Pending    int64 `json:"pending"`
 	Filtered   int64 `json:"filtered"`
+	Superseded int64 `json:"superseded"`
 	Attempts   int64 `json:"attempts"`
 	// FailedAttempts counts attempts when they ended, so a later replay does not change it.
 	FailedAttempts int64 `json:"failed_attempts"`
@@ -148,6 +150,8 @@ func summary(c partitionstate.Counters) *statsJSON {
 				s.ofType(k.Type).Failed = n
 			case relay.Filtered:
 				s.ofType(k.Type).Filtered = n
+			case relay.Superseded:
+				s.ofType(k.Type).Superseded = n
 			}
 		}
 	}
@@ -174,10 +178,10 @@ func latencyOf(c partitionstate.Counters) latency {
 func countsOf(c partitionstate.Counters) countsJSON {
 	n := countsJSON{
 		Deliveries: c[partitionstate.Counter{Kind: partitionstate.CountCreated}], Succeeded: c.Count(relay.Succeeded),
-		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered),
+		Failed: c.Count(relay.Dead), Filtered: c.Count(relay.Filtered), Superseded: c.Count(relay.Superseded),
 		Attempts: c[partitionstate.Counter{Kind: partitionstate.CountAttempts}], latency: latencyOf(c),
 	}
 	n.FailedAttempts = n.Attempts - c.SucceededAttempts()
-	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-c.Count(relay.Cancelled))
+	n.Pending = max(0, n.Deliveries-n.Succeeded-n.Failed-n.Filtered-n.Superseded-c.Count(relay.Cancelled))
 	return n
 }

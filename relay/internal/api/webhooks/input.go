@@ -45,7 +45,12 @@ func (in *Input) Apply(body []byte) error {
 	if err := in.setLogin(&was); err != nil {
 		return err
 	}
-	if err := in.checkEvents(was.Events); err != nil {
+	if in.Given["events"] {
+		if err := in.checkPatterns("events", in.Webhook.Events, was.Events); err != nil {
+			return err
+		}
+	}
+	if err := in.checkLatestOnly(was.LatestOnly); err != nil {
 		return err
 	}
 	if err := in.fitToKind(was.URL); err != nil {

@@ -88,6 +88,7 @@ func withOwnCode(w *relay.Webhook) settingsJSON {
 		GiveUp:         web.OrNull(w.GiveUp),
 		RateLimit:      w.RateLimit,
 		Batch:          w.Batch,
+		LatestOnly:     newLatestOnlyJSON(w.LatestOnly),
 		MaxInFlight:    w.MaxInFlight,
 	}
 }

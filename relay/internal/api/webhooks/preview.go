@@ -3,6 +3,7 @@ package webhooks
 import (
 	"cmp"
 	"context"
+	"reflect"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
@@ -34,6 +35,11 @@ func (h Handler) Preview(w *relay.Webhook) error {
 	if (changed.Batch == nil) != (w.Batch == nil) || shapeDiffers {
 		in.warn("batch_not_previewed", "batch", "the preview compares single events, so it doesn't show how batch "+
 			"changes the request that the receiver gets, such as a JSON array instead of an object")
+	}
+
+	if !reflect.DeepEqual(changed.LatestOnly, w.LatestOnly) {
+		in.warn("latest_only_not_previewed", "latest_only", "the preview compares single events, so it doesn't show "+
+			"which events latest_only skips")
 	}
 	return h.WhileConnected(func(ctx context.Context) error {
 		p := dryrun.Previewer{Runner: h.DryRuns.For(h.Request)}

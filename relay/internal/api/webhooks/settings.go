@@ -93,39 +93,45 @@ func (in *Input) readCustomer(raw []byte) error {
 }
 
 func (in *Input) readEvents(raw []byte) error {
+	return readPatterns(raw, "events", &in.Webhook.Events)
+}
+
+// readPatterns reads a list of event types and patterns that must not be empty, and removes duplicates.
+func readPatterns(raw []byte, field string, to *[]string) error {
 	var list []string
-	if err := readStrings(raw, "events", &list); err != nil {
+	if err := readStrings(raw, field, &list); err != nil {
 		return err
 	}
 	if len(list) == 0 {
-		return relay.Invalid("events", fmt.Sprintf("must have 1 to %d event types, such as order.created, order.* or *",
-			maxOf("events")))
+		return relay.Invalid(field, fmt.Sprintf("must have 1 to %d event types, such as order.created, order.* or *",
+			maxOf(field)))
 	}
-	in.Webhook.Events = nil
+
+	*to = nil
 	for _, e := range list {
-		if !slices.Contains(in.Webhook.Events, e) {
-			in.Webhook.Events = append(in.Webhook.Events, e)
+		if !slices.Contains(*to, e) {
+			*to = append(*to, e)
 		}
 	}
 	return nil
 }
 
-// checkEvents returns an error for a new entry of events that matches no type which the webhook can get. That depends
-// on its customer, so all fields must have been read.
-func (in *Input) checkEvents(was []string) error {
+// checkPatterns returns an error for a new entry of a field that matches no type which the webhook can get. That
+// depends on its customer, so all fields must have been read. was has the entries before the change.
+func (in *Input) checkPatterns(field string, patterns, was []string) error {
 	types := eventtypes.Of(in.Request).Of(in.Webhook)
-	for _, e := range in.Webhook.Events {
+	for _, e := range patterns {
 		switch {
-		case !in.Given["events"] || types.Covered(e):
+		case types.Covered(e):
 		case types.Expected(e):
 			if _, topic, _ := strings.Cut(e, "."); topic != "*" {
-				in.warn("type_unknown", "events", "no event of "+e+" has arrived yet, so its spelling can't be checked")
+				in.warn("type_unknown", field, "no event of "+e+" has arrived yet, so its spelling can't be checked")
 			}
 		case !slices.Contains(was, e):
-			return types.UnknownPattern("events", e)
+			return types.UnknownPattern(field, e)
 		default:
-			in.warn("type_unknown", "events", "events contains "+e+", an event type that was deleted or is no longer offered; "+
-				"it brings nothing until the type is back")
+			in.warn("type_unknown", field, field+" contains "+e+", an event type that was deleted or is no longer "+
+				"offered; it brings nothing until the type is back")
 		}
 	}
 	return nil

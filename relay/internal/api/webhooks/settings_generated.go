@@ -40,6 +40,7 @@ type settingsJSON struct {
 	Batch               *relay.Batch      `json:"batch"`
 	MaxInFlight         int               `json:"max_in_flight"`
 	Ordered             bool              `json:"ordered"`
+	LatestOnly          *latestOnlyJSON   `json:"latest_only"`
 	AutoReplay          bool              `json:"auto_replay"`
 	Plugins             []chainEntryJSON  `json:"plugins"`
 }
@@ -105,6 +106,8 @@ func (in *Input) readSetting(key string, raw []byte) error {
 		return in.readMaxInFlight(raw)
 	case "ordered":
 		return readPlain(raw, key, &in.Webhook.Ordered, decode.Bool)
+	case "latest_only":
+		return in.readLatestOnly(raw)
 	case "auto_replay":
 		return readPlain(raw, key, &in.Webhook.AutoReplay, decode.Bool)
 	case "plugins":

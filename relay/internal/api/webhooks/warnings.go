@@ -30,6 +30,8 @@ func (in *Input) addWarnings() {
 		{in.warnRetries, []string{"retry", "max_retries", "ordered"}},
 		{in.warnRate, []string{"rate_limit"}},
 		{in.warnBatch, []string{"batch"}},
+		{in.warnLatestTypes, []string{"latest_only", "events"}},
+		{in.warnLatestPlugins, []string{"latest_only", "plugins"}},
 		{in.warnEvents, []string{"events"}},
 		{in.warnFilter, []string{"filter", "events"}},
 		{in.warnChannels, []string{"channels"}},

@@ -24,28 +24,28 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
 "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
 "InboundRequest", "InboundRetry", "InboundRetryFailure", "InboundSample", "InboundTest", "InboundTestResult",
-"InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "Key", "KeyWithKey", "LeftOut",
-"LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery", "ListAttemptsQuery", "ListAuditQuery",
-"ListConcernsQuery", "ListCustomersQuery", "ListEventTypesQuery", "ListEventsQuery", "ListExpiriesQuery",
-"ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery",
-"ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery", "LostPartition", "Message", "NewEvent",
-"NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan",
-"PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType", "PlannedInbound", "PlannedPlugin",
-"Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined", "PluginRun", "PluginStats",
-"PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs", "PortalLink",
-"PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery", "Problem",
-"PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "Reference", "RefusedEvents",
-"RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest", "RepartitionClusterRequest",
-"ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus", "ResendEventsRequest",
-"ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput", "RetryPreset", "Role",
-"RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview", "SchemaPreviewReason", "SecretKeys",
-"SetLeaderZonesRequest", "SetReplicasRequest", "Signature", "StateName", "StateSummary", "Stats", "StatsBacklog",
-"StatsByEvent", "StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal",
-"TestCodeRequest", "TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals",
-"TotalsAttention", "TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest",
-"Tried", "UnsentEvents", "UseCurrentPluginsRequest", "Utilization", "Verification", "VerificationStatus",
-"VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "WaitingDeliveries", "Warning", "Webhook",
-"WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "Key", "KeyWithKey", "LatestOnly",
+"LatestOnlyInput", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
+"ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListEventTypesQuery",
+"ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
+"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery",
+"LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage",
+"Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
+"PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
+"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
+"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
+"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "Reference",
+"RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
+"RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus",
+"ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
+"RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
+"SchemaPreviewReason", "SecretKeys", "SetLeaderZonesRequest", "SetReplicasRequest", "Signature", "StateName",
+"StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings",
+"StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest",
+"TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog",
+"TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest",
+"Utilization", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting",
+"WaitingDeliveries", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -469,7 +469,12 @@ class Delivery(TypedDict):
     id: str
     """Sent as the header `X-Webhook-Delivery`."""
     webhook_id: str
-    status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled"]
+    status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled", "superseded"]
+    """`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."""
+    superseded_by: NotRequired[str]
+    """The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is
+    `superseded`.
+    """
     dismissed: NotRequired[Literal[True]]
     """Present if the delivery has failed and was dismissed."""
     plugin_failed: NotRequired[Literal[True]]
@@ -1142,6 +1147,34 @@ class KeyWithKey(TypedDict):
     expires_at: str | None
 
 
+class LatestOnly(TypedDict):
+    events: list[str]
+    """Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An
+    event of another type is never skipped or passed.
+    """
+    wait_ms: int
+    """How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are
+    skipped only while the receiver is behind.
+    """
+    by: Literal["arrival", "created_at"]
+    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."""
+
+
+class LatestOnlyInput(TypedDict):
+    """The events of which the receiver needs only the newest. The deliveries of the others end as `superseded`."""
+
+    events: list[str]
+    """Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An
+    event of another type is never skipped or passed.
+    """
+    wait_ms: NotRequired[int]
+    """How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are
+    skipped only while the receiver is behind.
+    """
+    by: NotRequired[Literal["arrival", "created_at"]]
+    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."""
+
+
 class LeftOut(TypedDict):
     """Webhooks whose failed deliveries a replay for all webhooks leaves out."""
 
@@ -1267,7 +1300,8 @@ class ListEventsQuery(TypedDict):
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
     """Only rows up to this time, as RFC 3339 or Unix seconds. It must not be before `since`."""
-    status: NotRequired[Literal["pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "dead"]]
+    status: NotRequired[Literal["pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "superseded",
+    "dead"]]
     """Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that
     the delivery has used up its attempts. Responses have `dead` for `failed`.
     """
@@ -1559,6 +1593,10 @@ class NewWebhook(TypedDict):
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
     are not ordered. Resent events keep their order among themselves.
+    """
+    latest_only: NotRequired[LatestOnlyInput | None]
+    """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
     """
     auto_replay: NotRequired[bool]
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -2573,6 +2611,8 @@ class Stats(TypedDict):
     pending: int
     filtered: int
     cancelled: int
+    superseded: int
+    """Deliveries that were skipped for a newer event, because of `latest_only`."""
     filter_errors: int
     """Events on which the webhook's filter failed when they were published. Until they are resent, they count in
     `failed` too.
@@ -2612,6 +2652,7 @@ class StatsByEvent(TypedDict):
     succeeded: int
     failed: int
     filtered: int
+    superseded: int
 
 
 class StatsSeries(TypedDict):
@@ -2621,6 +2662,7 @@ class StatsSeries(TypedDict):
     failed: int
     pending: int
     filtered: int
+    superseded: int
     attempts: int
     failed_attempts: int
     average_response_time_ms: float | None
@@ -2811,6 +2853,8 @@ class Totals(TypedDict):
     pending: int
     filtered: int
     cancelled: int
+    superseded: int
+    """Deliveries that were skipped for a newer event, because of `latest_only`."""
     success_rate: float | None
     """succeeded / (succeeded + failed); null if there is neither yet."""
     attempts: int
@@ -2897,6 +2941,7 @@ class TotalsSeries(TypedDict):
     pending: int
     filtered: int
     cancelled: int
+    superseded: int
     success_rate: float | None
     attempts: int
     failed_attempts: int
@@ -3015,7 +3060,8 @@ class Warning(TypedDict):
     "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "plugin_on_error_removed",
     "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use",
     "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed",
-    "batch_not_previewed", "nested_array", "same_for_all_items", "not_pruned", "url_in_use", "references_missing",
+    "batch_not_previewed", "nested_array", "same_for_all_items", "latest_only_with_plugins",
+    "latest_only_not_subscribed", "latest_only_not_previewed", "not_pruned", "url_in_use", "references_missing",
     "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing", "no_recent_event_matches"]
     """For programs; never changes."""
     message: str
@@ -3124,6 +3170,10 @@ class Webhook(TypedDict):
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
     are not ordered. Resent events keep their order among themselves.
+    """
+    latest_only: LatestOnly | None
+    """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
     """
     auto_replay: bool
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -3272,6 +3322,10 @@ class WebhookChange(TypedDict):
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
     are not ordered. Resent events keep their order among themselves.
+    """
+    latest_only: NotRequired[LatestOnlyInput | None]
+    """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
     """
     auto_replay: NotRequired[bool]
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -3425,6 +3479,10 @@ class WebhookWithSecret(TypedDict):
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
     published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
     are not ordered. Resent events keep their order among themselves.
+    """
+    latest_only: LatestOnly | None
+    """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
+    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
     """
     auto_replay: bool
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with

@@ -49,6 +49,7 @@ export const numbers = {
   'batch.max_bytes': {min: 1024, max: 1048576, initial: 102400},
   'batch.max_wait_ms': {min: 0, max: 30000, initial: 1000},
   'max_in_flight': {min: 1, max: 1000, initial: 64},
+  'latest_only.wait_ms': {min: 0, max: 30000, initial: 0},
 };
 
 /**
