@@ -34,7 +34,7 @@ func (l *Losses) AddList(setting string, stored, given []string) {
 func MissingEntries(setting string, stored, given []string) []string {
 	return slices.DeleteFunc(slices.Clone(stored), func(entry string) bool {
 		covers := func(pattern string) bool { return catalogue.PatternMatches(pattern, entry) }
-		return slices.Contains(given, entry) || setting == "events" && slices.ContainsFunc(given, covers)
+		return slices.Contains(given, entry) || strings.HasSuffix(setting, "events") && slices.ContainsFunc(given, covers)
 	})
 }
 

@@ -99,6 +99,7 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 		}
 		pairs = append(pairs, plainSettings(w, "method", "allow_encoded_slashes", "description", "paused", "format")...)
 		pairs = append(pairs,
+			"latest only", latestText(w.LatestOnly),
 			"plugins", pluginUses(w.Plugins),
 			"stopped plugins", quarantines(w),
 			"created", LocalTime(w.CreatedAt),
@@ -123,6 +124,13 @@ func batchText(b *client.BatchLimits) string {
 		return ""
 	}
 	return fmt.Sprintf("at most %d events, %d bytes and %d ms of waiting", b.MaxEvents, b.MaxBytes, b.MaxWaitMS)
+}
+
+func latestText(l *client.LatestOnly) string {
+	if l == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s (by %s, with %d ms of waiting)", strings.Join(l.Events, ", "), l.By, l.WaitMS)
 }
 
 // headerNames returns only the names of the headers, because their values are often credentials.

@@ -14,7 +14,7 @@ var deliveryWords = map[string]string{
 	"succeeded": "delivered", "replayed": "resent",
 	"pending": "waiting", "retrying": "waiting", "replaying": "waiting",
 	"dead": "failed", "dismissed": "failed, dismissed",
-	"filtered": "skipped", "cancelled": "skipped",
+	"filtered": "skipped", "cancelled": "skipped", "superseded": "skipped",
 }
 
 // DeliveryStatus returns delivered, waiting, failed or skipped for the status of a delivery, an attempt or a failure.

@@ -60,6 +60,8 @@ webhooks:
     rate_limit: {per_second: «2≠3», burst: «2≠3»}
     batch: {max_events: «2≠3», max_wait_ms: «0≠1000», format: «array≠lines», path: '/«a≠b»{id}'}
     max_in_flight: «2≠3»
+    ordered: true
+    latest_only: {events: [«bill, order.*≈order.*, bill, bill»«≠, product.*»], wait_ms: «0≠5», by: «arrival≠created_at»}
     auto_replay: «true≠false»
     plugins: [{name: a, on_error: «drop≠retry», config: {«a: 1, b: 2≠b: 2, a: 1», c: «1.5≈1.50», d: «a≠b»}}]
   - name: OAuth
@@ -81,12 +83,16 @@ webhooks:
   - name: Role
     url: http://127.0.0.1:1/
     events: ['*']
+    ordered: true
+    latest_only: «{events: [bill], wait_ms: 0, by: arrival}≈{events: [bill]}»
     auth: {type: aws, region: eu-west-1, service: sqs, access_key_id: a, secret_access_key: a,
       role_arn: 'arn:aws:iam::123456789012:role/«a≠b»', external_id: «aa≠bb»}
   - name: Defaults
     url: http://127.0.0.1:1/
     events: ['*']
     customer: a
+    ordered: true
+    latest_only: «{events: [order.*]}≠null»
     auth: {type: aws, region: «a≠b», service: «a≠b», access_key_id: «a≠b», secret_access_key: «a≠b»}
     <<: {«≈method: POST, format: json, timeout_seconds: 30, headers: {}, channels: [], filter: '', tls: {}»}
 `

@@ -34,7 +34,7 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,dead" default:"" placeholder:"STATUS" help:"Only events that are delivered, waiting, failed or skipped. With --webhook: at that webhook."`
+	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,superseded,dead" default:"" placeholder:"STATUS" help:"Only events that are delivered, waiting, failed or skipped. With --webhook: at that webhook."`
 	Webhook  string       `placeholder:"NAME|ID" help:"Only events for this webhook."`
 	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
@@ -217,6 +217,8 @@ func reasonOf(d *client.Delivery) string {
 	switch {
 	case d.Waiting != nil:
 		return cli.StripControl(cli.WithLocalTimes(d.Waiting.Message))
+	case d.Status == "superseded":
+		return "replaced by " + cli.StripControl(d.SupersededBy)
 	case d.Status == "cancelled":
 		return "the webhook was deleted, or the event was erased"
 	case d.Status == "filtered" && len(d.Plugins) > 0:

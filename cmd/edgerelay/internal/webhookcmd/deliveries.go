@@ -180,7 +180,9 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 			"window", n.Window, "since", cli.LocalTime(n.Since), "until", cli.LocalTime(n.Until),
 			"deliveries", fmt.Sprint(n.Deliveries), "delivered", fmt.Sprint(n.Succeeded),
 			"waiting", fmt.Sprint(n.Pending), "failed", fmt.Sprint(n.Failed),
-			"skipped", fmt.Sprint(n.Filtered+n.Cancelled), "filter errors", fmt.Sprint(n.FilterErrors),
+			"skipped", fmt.Sprint(n.Filtered+n.Cancelled+n.Superseded),
+			"of those, replaced", cli.Unless(n.Superseded == 0, fmt.Sprint(n.Superseded)),
+			"filter errors", fmt.Sprint(n.FilterErrors),
 			"attempts", fmt.Sprint(n.Attempts), "failed attempts", fmt.Sprint(n.FailedAttempts),
 			"success rate", number(n.SuccessRate, 100, " %"),
 			"response time", number(n.AverageResponseTimeMS, 1, " ms on average"),
@@ -191,7 +193,9 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 		}
 		for _, event := range slices.Sorted(maps.Keys(n.ByEvent)) {
 			e := n.ByEvent[event]
-			fmt.Fprintf(w, "%s: deliveries %d, delivered %d, failed %d\n", event, e.Deliveries, e.Succeeded, e.Failed)
+			replaced := cli.Unless(e.Superseded == 0, fmt.Sprint(", replaced ", e.Superseded))
+			fmt.Fprintf(w, "%s: deliveries %d, delivered %d, failed %d%s\n",
+				event, e.Deliveries, e.Succeeded, e.Failed, replaced)
 		}
 	})
 }

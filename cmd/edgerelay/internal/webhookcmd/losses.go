@@ -19,6 +19,9 @@ func lossesOf(w *client.Webhook, f client.WebhookFields) (losses cli.Losses) {
 	losses.AddList("channels", w.Channels, f.Channels)
 	losses.AddList("ip_whitelist", w.IPWhitelist, f.IPWhitelist)
 	losses.AddList("signing", w.Signing, f.Signing)
+	if w.LatestOnly != nil && f.LatestOnly != nil {
+		losses.AddList("latest_only.events", w.LatestOnly.Events, f.LatestOnly.Events)
+	}
 	losses.AddObject("tls", w.TLS, f.TLS)
 	losses.AddObject("auth", w.Auth, f.Auth)
 	losses.AddObject("signature", w.Signature, f.Signature)

@@ -33,6 +33,9 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	if f.LatestOnly, err = c.latestOnly(nil); err != nil {
+		return err
+	}
 	f.Name, f.URL, f.Events, f.Secret, f.Customer = c.Name, c.URL, c.Events, c.Secret, c.Customer
 	if f.Name == "" {
 		f.Name = nameFromURL(c.URL)
@@ -88,7 +91,10 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.editsHeaders() && f.Headers != nil {
 		return userinput.Mistake("--add-header and --remove-header can't be combined with --header or --clear headers")
 	}
-	if reflect.ValueOf(f).IsZero() && !c.editsHeaders() {
+	if c.changesLatest() && f.LatestOnly != nil {
+		return userinput.Mistake("use either --clear latest-only, or the flags that start with --latest-")
+	}
+	if reflect.ValueOf(f).IsZero() && !c.editsHeaders() && !c.changesLatest() {
 		return userinput.Mistake("nothing to update: give at least one flag, such as --url")
 	}
 	id, err := s.WebhookID(ctx, c.ID)
@@ -106,7 +112,7 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 	addedHeaders map[string]string) error {
 	current, err := s.GetWebhook(ctx, id)
 	changesBatch := f.Batch != nil && !f.Batch.Off
-	needsCurrent := changesBatch || len(f.Plugins) > 0 || c.editsHeaders()
+	needsCurrent := changesBatch || c.changesLatest() || len(f.Plugins) > 0 || c.editsHeaders()
 	switch {
 	case cli.HasStatus(err, http.StatusInternalServerError) && !needsCurrent:
 		current = &client.Webhook{} // the change may replace headers that can't be decrypted
@@ -116,6 +122,11 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 
 	if changesBatch {
 		f.Batch = c.changeBatch(current.Batch)
+	}
+	if c.changesLatest() {
+		if f.LatestOnly, err = c.latestOnly(current.LatestOnly); err != nil {
+			return err
+		}
 	}
 	f.Plugins = slices.Clone(f.Plugins)
 	if err := completePlugins(current.Plugins, f.Plugins); err != nil {
@@ -218,6 +229,7 @@ type webhookFlags struct {
 	Burst        cli.Positive      `placeholder:"N" help:"Burst size of --rate-limit."`
 	Plugins      []string          `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order. In an update, a plugin without =CONFIG keeps its configuration; ={} removes it."`
 	batchFlags
+	latestFlags
 }
 
 func (w *webhookFlags) fields() (client.WebhookFields, error) {
