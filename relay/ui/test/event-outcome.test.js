@@ -28,6 +28,7 @@ test('the words name what is worst', () => {
   assert.equal(textOf(delivery('old', 'succeeded')), 'Delivered');
   assert.equal(textOf(delivery('shop', 'succeeded'), delivery('shop', 'filtered')), 'Delivered');
   assert.equal(textOf(delivery('crm', 'cancelled')), 'Skipped');
+  assert.equal(textOf(delivery('crm', 'superseded')), 'Skipped');
   assert.equal(textOf(), 'Skipped');
 });
 

@@ -3,8 +3,8 @@
 
 /**
  * @typedef {{at: string, deliveries: number, succeeded: number, failed: number, pending: number, filtered: number,
- *   attempts: number, failed_attempts: number, p50: number | null, p95: number | null, p99: number | null}} Point a
- *   period of the API's statistics
+ *   superseded: number, attempts: number, failed_attempts: number, p50: number | null, p95: number | null,
+ *   p99: number | null}} Point a period of the API's statistics
  * @typedef {{since: string, until: string}} Range
  */
 

@@ -100,12 +100,15 @@ function Delivery({e, d, name = 'Webhook', onChange}) {
     onChange();
     return result;
   };
+  const [, setParams] = useParams();
+  const openNewer = () => setParams({open: d.superseded_by});
   const attempts = `/webhooks/${d.webhook_id}/attempts` + query({event_id: e.id});
 
   return html`<div class="note row spread" role="group" aria-label=${name}>
     <div><div class="row"><b><${Text}>${name}</></b><${Badge} is=${d.status}/></div>
       <div class="row small"><${Link} href=${attempts}>View attempts</>
         ${skipReasons[d.status]}
+        ${d.superseded_by && html`<button class="plain" onClick=${openNewer}>View the newer event</button>`}
         ${d.response_code && html`<span>HTTP ${d.response_code}</span>`}
         ${d.next_attempt_at && html`<span>Next attempt <${TimeUntil} at=${d.next_attempt_at}/></span>`}</div></div>
     ${!e.erased_at && html`<${ActionButton} action=${resend} success=${resendResult}>Resend</>`}</div>`;

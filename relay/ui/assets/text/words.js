@@ -36,6 +36,7 @@ export const outcomes = {
   skipped,
   filtered: skipped,
   cancelled: skipped,
+  superseded: skipped,
   drop: skipped,
   dropped: skipped,
 };
@@ -50,6 +51,7 @@ export const attemptStatus = a => (a.status === 'failed' && a.next_attempt_at ? 
 export const skipReasons = {
   filtered: 'A plugin or the filter left the event out.',
   cancelled: 'The event was erased, or the webhook was deleted.',
+  superseded: 'The webhook gets only the newest state.',
 };
 
 /** @type {Record<string, string>} */

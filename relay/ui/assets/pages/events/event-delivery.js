@@ -8,6 +8,7 @@ import {
   useParams,
   apiRequest,
   query,
+  eventAddress,
   plural,
   duration,
   hasRole,
@@ -61,6 +62,11 @@ export function Delivery({d, e, webhook, onChange}) {
       </span>
     </button>
     ${webhook && hasRole('resend') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
+    ${
+      d.superseded_by &&
+      html`<p class="replaced">Replaced by${' '}
+        <${Link} class="mono" href=${eventAddress(d.superseded_by, e.ordering_key)}><${Text}>${d.superseded_by}</></></p>`
+    }
     ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
   </li>`;
 }

@@ -53,7 +53,7 @@ const NotFound = ({id}) => html`<${Panel}><${Empty} title="Event not found">
     ${' ' + tenantHint()}</p>
   <${Link} class="button" href=${searchPath + query({text: id})}>Search payloads for it</></></>`;
 
-const worstFirst = ['dead', 'retrying', 'pending', 'succeeded', 'filtered', 'cancelled'];
+const worstFirst = ['dead', 'retrying', 'pending', 'succeeded', 'filtered', 'superseded', 'cancelled'];
 
 function Deliveries({e, webhooks, onChange}) {
   // A delivery keeps its place when its status changes.

@@ -41,6 +41,10 @@ function fromInput(value, {input, nullable}) {
   return nullable ? value.trim() || null : value;
 }
 
+const latestForm = latest => latest && {...latest, events: joinLines(latest.events)};
+const parseLatest = latest =>
+  latest && {...latest, events: splitLines(latest.events), wait_ms: +latest.wait_ms};
+
 export const formOf = w => ({
   ...convertSimple(w, toInput),
   events: w.events,
@@ -48,6 +52,7 @@ export const formOf = w => ({
   per_second: w.rate_limit?.per_second ?? '',
   burst: w.rate_limit?.burst ?? '',
   batch: w.batch,
+  latest_only: latestForm(w.latest_only),
   v1a: w.signing.includes('v1a'),
   signature: signatureForm(w.signature),
   headers: headerLines(w.headers),
@@ -68,6 +73,7 @@ export const blankWebhook = {
   max_retries: NaN, // differs from any input, so that it is always sent
   retry: {},
   batch: null,
+  latest_only: null,
   headers: {},
   plugins: [],
 };
@@ -102,6 +108,7 @@ function parseForm(form) {
     retry: Object.fromEntries(Object.entries(form.retry).map(([name, value]) => [name, +value])),
     rate_limit: per_second === '' ? null : {per_second: +per_second, ...(burst !== '' && {burst: +burst})},
     batch: parseBatch(form.batch),
+    latest_only: parseLatest(form.latest_only),
     signing: v1a ? ['v1', 'v1a'] : ['v1'],
     headers: parseHeaders(form.headers, 'headers'),
     signature: parseSignature(form.signature),
@@ -332,10 +339,43 @@ export const Limits = ({w, form}) => html`<${Panel} id="limits" title="Limits"><
       disabled=${form.values.per_second === ''} label="Burst"
       hint="Requests allowed at once before the rate limit applies."/>
     <div class="field"><span class="label">Ordered delivery</span>
-      <${Checkbox} checked=${form.values.ordered} onChange=${ordered => form.change({ordered})}>
+      <${Checkbox} checked=${form.values.ordered}
+        onChange=${ordered => form.change({ordered, ...(!ordered && {latest_only: null})})}>
         One event at a time per ordering key</></div>
   </div>
+  <${LatestOnly} w=${w} form=${form}/>
 </div></>`;
+
+const defaultLatest = {events: '', wait_ms: numbers['latest_only.wait_ms'].initial, by: 'arrival'};
+const newestChoices = [
+  ['arrival', 'The one that arrived last'],
+  ['created_at', 'The one with the latest created_at'],
+];
+
+// LatestOnly edits latest_only. Switching it on switches ordered on too, because it needs that.
+function LatestOnly({w, form}) {
+  const {values, change, errorOf} = form;
+  const latest = values.latest_only;
+  const toggle = on =>
+    change(
+      on ? {ordered: true, latest_only: latestForm(w.latest_only) ?? defaultLatest} : {latest_only: null},
+    );
+  const edit = part => change({latest_only: {...latest, ...part}});
+
+  const fields = () => html`
+    <${Field} label="Types that a newer event replaces" error=${errorOf('latest_only.events')}
+      hint="One per line, such as product.updated. List only types whose events carry the whole state.">
+      <textarea class="low" spellcheck=${false} value=${latest.events} onInput=${e => edit({events: e.target.value})}/></>
+    <div class="two">
+      <${DurationField} form=${form} path="latest_only.wait_ms" label="Wait for newer events"/>
+      <${Field} label="Which event is the newest" error=${errorOf('latest_only.by')}>
+        <${Select} value=${latest.by} options=${newestChoices} onChange=${by => edit({by})}/></></div>`;
+
+  return html`<${Checkbox} checked=${Boolean(latest)} onChange=${toggle}>
+      <span>Send only the newest state${' '}
+        <span class="soft small">– skips a waiting event if a newer one has its type and ordering key</span></span></>
+    ${latest && fields()}`;
+}
 
 const batchFormats = [
   ['', 'JSON array'],

@@ -55,11 +55,15 @@ export const rateColour = (rate, {state}) =>
 function Numbers({s, w}) {
   const pending = s.backlog.since ? html`waiting, oldest <${Age} since=${s.backlog.since}/>` : 'waiting';
   const failed = s.failed ? html`<${Link} href=${`/webhooks/${w.id}/failures`}>failed</>` : 'failed';
+  // The events of a batch share a request, so the number of saved requests is unknown.
+  const [one, many] = w.batch ? ['event replaced', 'events replaced'] : ['request saved', 'requests saved'];
+  const saved = [count(s.superseded), s.superseded === 1 ? one : many];
   return html`<${Cards} all=${[
     [percent(s.success_rate), 'success rate', rateColour(s.success_rate, w)],
     [count(s.deliveries), s.deliveries === 1 ? 'delivery' : 'deliveries'],
     [count(s.backlog.pending), pending],
     [count(s.failed), failed, s.failed ? 'bad' : ''],
+    ...(w.latest_only || s.superseded > 0 ? [saved] : []),
     [duration(s.p50 || null), 'median (p50)'],
     [duration(s.p95 || null), 'p95'],
     [duration(s.p99 || null), 'p99'],
@@ -70,7 +74,9 @@ function Charts({id, s, onSelect}) {
   const onOpen = (/** @type {Range} */ period) => navigate(`/webhooks/${id}/attempts` + query(period));
   const bar = name => ({name, label: outcomes[name].label, colour: 'chart-' + name});
   const bars = [
-    ...['succeeded', 'filtered', 'pending', 'failed'].map(bar),
+    bar('succeeded'),
+    {name: 'superseded', label: 'Replaced', colour: 'chart-superseded'},
+    ...['filtered', 'pending', 'failed'].map(bar),
     {name: 'failed_attempts', label: 'Failed attempts', colour: 'chart-attempts', isLine: true},
   ]
     .map(series => ({...series, total: count(s[series.name])}))
@@ -78,6 +84,7 @@ function Charts({id, s, onSelect}) {
   const describeDeliveries = p => [
     ['Deliveries', count(p.deliveries)],
     ['Failed', count(p.failed) + (p.failed > 0 ? ` (${percent(shareOf(p.failed, p.deliveries))})` : '')],
+    ...(p.superseded > 0 ? [['Replaced', count(p.superseded)]] : []),
     ...(p.pending > 0 ? [['Waiting', count(p.pending)]] : []),
     ...(p.failed_attempts > 0
       ? [['Failed attempts', `${count(p.failed_attempts)} of ${count(p.attempts)}`]]

@@ -50,6 +50,10 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
         ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}
         ${
+          w.latest_only &&
+          html`<p class="sub">Gets only the newest state of <${Text}>${w.latest_only.events.join(', ')}</></p>`
+        }
+        ${
           w.customer &&
           hasRole('read') &&
           html`<p class="sub">Customer
