@@ -87,6 +87,17 @@ func (o *orderQueues) gather(q *orderQueue, first *delivery) {
 	})
 }
 
+// hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. That about
+// doubles the cost of a burst, so a lane that will soon have sent them does without.
+func (l *lane) hurryToNewest() {
+	const soon = 10 // seconds
+
+	p := &l.position
+	if l.sendsLatestOnly() && p.behind() && p.lastUnread-p.firstUnread > uint64(soon*l.pace.recent()) {
+		l.hurryTo(p.lastUnread)
+	}
+}
+
 // mustCombine reports whether a delivery in the lane's queue may have been replaced by one that waits behind it.
 func (l *lane) mustCombine(dl *delivery) bool {
 	if !l.sendsLatestOnly() || !isReplaceable(l.ordering.latest, dl) || l.isExpired(dl) {

@@ -37,10 +37,8 @@ func (d *Dispatcher) checkLanes() {
 	d.cursor.dropSettled()
 	for _, l := range d.cursor.holders {
 		l.rowsThrough = max(l.rowsThrough, wanted)
-		if l.sendsLatestOnly() {
-			l.hurryTo(l.position.lastUnread) // unread events can't replace older ones
-		}
 		l.pace.measure(now)
+		l.hurryToNewest()
 		l.spillLongWaiting(now)
 		l.requestEvents()
 		inFlight = append(inFlight, l.slowAttempts(now)...)
