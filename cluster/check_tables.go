@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster/internal/tables"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // CheckTables reads about limit bytes of the table files of both databases, and verifies the checksums of their blocks.
@@ -127,9 +128,7 @@ func IsTableDamaged(ctx context.Context, opt Options, name string) bool {
 func keepsFailing(ctx context.Context, read func() error) bool {
 	began := time.Now()
 	for pause := 2 * time.Second; ; pause *= 2 {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return false
 		}
 

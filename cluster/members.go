@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/omnisales/edgerelay/cluster/mux"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // Member is a server that belongs to a group.
@@ -181,9 +182,7 @@ func (g *Group) FindSuccessor(ctx context.Context, to string) (Member, error) {
 		case !candidates:
 			return found, fmt.Errorf("group %d has no other voter %s", g.id, to)
 		}
-		select {
-		case <-time.After(time.Millisecond):
-		case <-ctx.Done():
+		if !sleep.For(ctx, time.Millisecond) {
 			return found, fmt.Errorf("no other voter has all of group %d yet", g.id)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // Sending a snapshot competes with publishers for disk and network, so its rate is limited. That makes it take longer.
@@ -73,10 +75,7 @@ func (l *rateLimit) wait(n int) error {
 	}
 
 	if early := l.due.Sub(now); early >= minPause {
-		select {
-		case <-time.After(early):
-		case <-l.ctx.Done():
-		}
+		sleep.For(l.ctx, early)
 	}
 	return l.ctx.Err()
 }

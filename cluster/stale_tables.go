@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // unusedSuffix ends keys that no row has.
@@ -34,9 +36,7 @@ func (n *Node) rewriteStaleTables(ctx context.Context, ranges []KeyRange) error 
 			return err
 		}
 		for len(pinned) > 0 && n.Usage().Pinned {
-			select {
-			case <-time.After(100 * time.Millisecond):
-			case <-ctx.Done():
+			if !sleep.For(ctx, 100*time.Millisecond) {
 				return fmt.Errorf("wait for a backup or a replica move: %w", ctx.Err())
 			}
 		}

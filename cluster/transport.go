@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/omnisales/edgerelay/cluster/mux"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // transport sends a group's raft messages over the node's mesh. In raft's configuration the address of a server is its
@@ -170,10 +171,7 @@ func (t *transport) waitHeartbeatTick() {
 	if wait > moments*3/4 {
 		wait -= moments / 2
 	}
-	select {
-	case <-time.After(wait):
-	case <-t.ctx.Done():
-	}
+	sleep.For(t.ctx, wait)
 }
 
 // AlignedTick returns a channel that fires at the next multiple of a period: see mux.UntilAlignedTick.

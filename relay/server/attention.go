@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -57,9 +58,7 @@ func (n *Node) refreshConcerns(ctx context.Context) {
 			n.concerns.Store(new(n.findConcerns(partitionstate.AllTenants)))
 		}
 
-		select {
-		case <-time.After(concernsInterval):
-		case <-ctx.Done():
+		if !sleep.For(ctx, concernsInterval) {
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
@@ -33,8 +34,8 @@ func (n *Node) waitForCloneToEnd(ctx context.Context, options *cluster.Options, 
 				"If that process has ended and a member can't answer, delete only the fault file and restart this node. "+
 				seeDamagedData, "fault_file", dir.FaultPath(), "error", err)
 		}
-		if err := pause(ctx, time.Second); err != nil {
-			return err
+		if !sleep.For(ctx, time.Second) {
+			return ctx.Err()
 		}
 	}
 }

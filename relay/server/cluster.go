@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
@@ -80,9 +81,7 @@ func (c *Config) chooseAddresses(ctx context.Context, log *slog.Logger) error {
 			told = err.Error()
 			log.Info("waiting for DNS to resolve the other nodes", "error", err)
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !sleep.For(ctx, time.Second) {
 			return ctx.Err()
 		}
 	}

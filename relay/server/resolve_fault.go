@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -76,8 +77,8 @@ func (n *Node) resolveDamage(
 			n.log.Error("staying out of the cluster until the damaged data can be replaced. Keep the data directory. "+
 				seeDamagedData, "damage", fault.Reason, "error", err)
 		}
-		if err := pause(ctx, time.Second); err != nil {
-			return err
+		if !sleep.For(ctx, time.Second) {
+			return ctx.Err()
 		}
 	}
 }
@@ -85,20 +86,12 @@ func (n *Node) resolveDamage(
 // dismissDamage lets the node start with its data.
 func (n *Node) dismissDamage(ctx context.Context, fault *datadir.Fault) error {
 	// Without a pause, one short fault of the disk could fail two starts.
-	if err := pause(ctx, 3*time.Second); err != nil {
-		return err
+	if !sleep.For(ctx, 3*time.Second) {
+		return ctx.Err()
 	}
 
 	n.log.Warn("starting with the data again, because its damage is not confirmed. Check the disk", "damage", fault.Reason)
 	return n.config.dir().DismissFault(fault, time.Now())
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }
 
 // askAnyPeer returns nil if a call of the method succeeds on some node.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/plugins"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -182,10 +183,7 @@ func (n *Node) delayStop() {
 	}
 	n.replicas.Leaders.AnnounceStop()
 	n.log.Info("shutting down: still serving, so that load balancers notice that the node is not ready", "for", delay)
-	select {
-	case <-time.After(delay):
-	case <-n.ctx.Done():
-	}
+	sleep.For(n.ctx, delay)
 }
 
 // refreshGrace is how long after --drain-timeout a node waits for a new refresh token. An aborted attempt is repeated,

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -44,9 +45,7 @@ func (n *Node) watchUsage(context.Context) error {
 func (n *Node) measureUsage() {
 	before := n.workDone()
 	for {
-		select {
-		case <-time.After(usageInterval):
-		case <-n.ctx.Done():
+		if !sleep.For(n.ctx, usageInterval) {
 			return
 		}
 

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 const (
@@ -87,10 +89,7 @@ func (tr *Traffic) Start(pause time.Duration) {
 					return
 				}
 
-				select {
-				case <-ctx.Done():
-				case <-time.After(time.Duration(random.Int64N(int64(2 * pause)))):
-				}
+				sleep.For(ctx, time.Duration(random.Int64N(int64(2*pause))))
 			}
 		})
 	}

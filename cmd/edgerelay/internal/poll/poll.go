@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // Until calls ready every 20 ms until it returns true or an error, or ctx ends.
@@ -21,10 +23,6 @@ func Until(ctx context.Context, ready func() (bool, error)) error {
 
 // Sleep waits for that long. It returns an error if ctx ends before.
 func Sleep(ctx context.Context, long time.Duration) error {
-	select {
-	case <-time.After(long):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	sleep.For(ctx, long)
+	return ctx.Err()
 }

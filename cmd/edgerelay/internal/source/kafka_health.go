@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 const (
@@ -75,7 +77,7 @@ func (k *kafka) committed(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg
 // partition could stall unnoticed.
 func (k *kafka) watch(ctx context.Context, probe *kgo.Client) {
 	defer probe.Close()
-	for sleep(ctx, checkInterval) {
+	for sleep.For(ctx, checkInterval) {
 		if err := k.check(ctx, probe); err != nil && ctx.Err() == nil {
 			k.report(err)
 		}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -121,7 +122,7 @@ type side struct {
 func (l *loop) run(ctx context.Context) error {
 	var pause time.Duration
 	var stuckAt string
-	for sleep(ctx, pause) {
+	for sleep.For(ctx, pause) {
 		first, err := l.step(ctx)
 		switch _, isFatal := errors.AsType[fatalError](err); {
 		case isFatal:
@@ -207,13 +208,4 @@ func (l *loop) note(s *side, err error) error {
 		return nil
 	}
 	return err
-}
-
-// sleep waits for d, and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -231,7 +232,7 @@ func TestStoppedReaderFinishesItsBatch(t *testing.T) {
 type empty struct{ list }
 
 func (empty) read(ctx context.Context) ([]*record, error) {
-	sleep(ctx, pollInterval)
+	sleep.For(ctx, pollInterval)
 	return nil, nil
 }
 

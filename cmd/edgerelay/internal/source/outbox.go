@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 const (
@@ -48,7 +50,7 @@ func newOutbox(t *tables, log *slog.Logger) *outbox {
 }
 
 func (o *outbox) read(ctx context.Context) ([]*record, error) {
-	sleep(ctx, o.pause)
+	sleep.For(ctx, o.pause)
 	if time.Now().After(o.renewAt) {
 		if err := o.renew(ctx); err != nil {
 			return nil, err

@@ -19,6 +19,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
@@ -112,10 +113,7 @@ func (h *Hub) Close() {
 // streams.
 func (h *Hub) Notify() {
 	if h.listening.Load() {
-		select {
-		case h.wake <- struct{}{}:
-		default:
-		}
+		queue.Wake(h.wake)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
@@ -87,9 +88,7 @@ func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (receipt str
 		}
 		transient = err
 
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return "", transient
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
@@ -61,9 +62,7 @@ func (r *Router) surveyWhileDetoured() {
 	missing, unfit := 0, 0 // surveys in a row with that result
 	neededAt := time.Now()
 	for wait := confirmEvery; r.hasDetours(); {
-		select {
-		case <-time.After(wait):
-		case <-r.ctx.Done():
+		if !sleep.For(r.ctx, wait) {
 			return
 		}
 

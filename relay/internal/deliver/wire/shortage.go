@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // dialFunc is the type of net.Dialer.DialContext.
@@ -30,9 +32,7 @@ func retryShortage(dial dialFunc) dialFunc {
 			if err == nil || !isShortage(err) && !noPort(ctx, dial, err) {
 				return c, err
 			}
-			select {
-			case <-time.After(shortagePause):
-			case <-ctx.Done():
+			if !sleep.For(ctx, shortagePause) {
 				return nil, err
 			}
 		}

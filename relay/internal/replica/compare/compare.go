@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -83,7 +84,7 @@ func (c *Comparer) Serve() {
 
 // Run compares in the background. It returns when the node stops and no step is in progress.
 func (c *Comparer) Run() {
-	for pause := idlePause; sleep(c.ctx, pause); {
+	for pause := idlePause; sleep.For(c.ctx, pause); {
 		pause = c.advanceSlowly()
 		c.countMisses()
 	}
@@ -135,7 +136,7 @@ func (c *Comparer) verifyHere(ctx context.Context, restart bool) (*metastate.Com
 
 	for {
 		progress, busy, err := c.advance(func(last *metastate.Comparison) bool { return restart || last.StartedAt == 0 })
-		if err != nil || !progress.Running() || !sleep(ctx, busy) {
+		if err != nil || !progress.Running() || !sleep.For(ctx, busy) {
 			return progress, err
 		}
 		restart = false
@@ -211,13 +212,4 @@ func (c *Comparer) saveIfDue() error {
 	defer cancel()
 	c.saveAt = time.Now().Add(saveEvery)
 	return c.opt.Metadata.SaveComparison(ctx, c.current)
-}
-
-// sleep waits, and reports whether the context is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -174,7 +175,7 @@ func (c *Comparer) shouldRetry(allAnswered bool) bool {
 		c.tries = 0
 		return false
 	}
-	sleep(c.ctx, retryPause)
+	sleep.For(c.ctx, retryPause)
 	return true
 }
 

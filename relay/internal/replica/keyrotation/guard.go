@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -100,10 +101,7 @@ func (g *Guard) check() error {
 	}
 
 	g.wrong.Store(nil)
-	select {
-	case g.checked <- struct{}{}:
-	default:
-	}
+	queue.Wake(g.checked)
 	return nil
 }
 

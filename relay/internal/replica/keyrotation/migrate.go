@@ -2,8 +2,10 @@ package keyrotation
 
 import (
 	"context"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // The time between two steps of a migration. It grows, because a step reads all webhooks.
@@ -28,10 +30,8 @@ func (r *Rotator) Migrate() {
 // migrate returns when the plain text is gone, or when ctx ends.
 func (r *Rotator) migrate(ctx context.Context) {
 	for pause := firstPause; ; {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 		if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format8) {
 			continue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
@@ -114,10 +115,7 @@ type leaseResponse struct {
 
 // renewSoon makes renewLoop request the metadata lease immediately.
 func (l *Lease) renewSoon() {
-	select {
-	case l.renewNow <- struct{}{}:
-	default:
-	}
+	queue.Wake(l.renewNow)
 }
 
 // renewLoop renews the lease periodically, and immediately when there is a new applied index to report.

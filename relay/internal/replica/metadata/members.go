@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
@@ -42,10 +43,7 @@ func (m *Members) load(r state.Reader) error {
 
 func (m *Members) setPlacement(p *relay.Placement) {
 	m.current.Store(p)
-	select {
-	case m.placementChanged <- struct{}{}:
-	default:
-	}
+	queue.Wake(m.placementChanged)
 }
 
 func (m *Members) update(r *metastate.Result) {

@@ -7,6 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -45,10 +46,7 @@ func (g *Group) notePlainText() {
 	if g.plainText.seen++; g.plainText.absent {
 		_ = g.setNoPlainText(false) // a failed write ends the process
 	}
-	select {
-	case g.plainText.found <- struct{}{}:
-	default:
-	}
+	queue.Wake(g.plainText.found)
 }
 
 // PlainTextFound returns a channel that receives a value when the files of this node may have secrets in plain text.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
 
@@ -98,10 +99,7 @@ func (l *PluginLoader) runPrefetch(module pendingModule, ready chan<- struct{}) 
 	if err != nil {
 		l.group.opt.Logger.Warn("failed to prepare a plugin module", "store", l.group.opt.KeyStore.TenantName(module.Tenant), "module", module.SHA256, "error", err)
 	} else {
-		select {
-		case <-time.After(prefetchKept):
-		case <-l.group.ctx.Done():
-		}
+		sleep.For(l.group.ctx, prefetchKept)
 		done()
 	}
 	l.mu.Lock()
@@ -116,9 +114,7 @@ func (l *PluginLoader) waitModule(ctx context.Context, sha256 string) error {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-time.After(peer.LeaderRetry):
-		case <-ctx.Done():
+		if !sleep.For(ctx, peer.LeaderRetry) {
 			return err
 		}
 	}

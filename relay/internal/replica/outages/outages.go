@@ -18,6 +18,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -85,10 +86,7 @@ func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.down[w.Ordinal] = since.UnixMilli()
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	queue.Wake(r.wake)
 }
 
 const (

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -62,7 +63,7 @@ func (c *Clocks) logClockState(now clock.State) {
 	case clock.Off:
 		log.Warn("this machine's clock is wrong: this node uses the cluster's time and hands over its partitions. "+
 			"Set the clock by NTP", "clock", machine.Machine().UTC(), "time", machine.Now().UTC())
-		wake(c.changed)
+		queue.Wake(c.changed)
 	case clock.Disputed:
 		log.Warn("no majority of the nodes has the same time: nothing is deleted by age until one has. Set their clocks by NTP")
 	case clock.Unconfirmed:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -105,9 +106,7 @@ func (n *Node) retry(what string, do func(context.Context) error) {
 			return
 		}
 		n.Logger.Debug("retrying: failed to "+what, "error", err)
-		select {
-		case <-time.After(wait):
-		case <-n.ctx.Done():
+		if !sleep.For(n.ctx, wait) {
 			return
 		}
 	}

@@ -39,11 +39,3 @@ type host struct {
 }
 
 func (h *host) stamp() int64 { return h.Clock.Now().UnixMilli() }
-
-// wake sends to a channel of capacity 1 unless it is full.
-func wake(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

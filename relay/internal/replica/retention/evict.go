@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -38,10 +39,8 @@ func highWater(limit int64) int64 { return limit - max(limit/10, min(minHeadroom
 // keepWithinSize enforces the size limit and reclaims garbage, until the node stops.
 func (k *Keeper) keepWithinSize() {
 	for wait := sizeBackoff; ; {
-		select {
-		case <-k.ctx.Done():
+		if !sleep.For(k.ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 
 		began := time.Now()
