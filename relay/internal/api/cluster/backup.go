@@ -80,12 +80,8 @@ func (h Handler) Backup() error {
 // ConfirmBackup records a backup. Only the client knows whether the stream has reached a disk.
 func (h Handler) ConfirmBackup() error {
 	var at int64
-	if err := h.ReadFields(func(key string, raw []byte) error {
-		if key != "time" {
-			return decode.UnknownField(key)
-		}
-		return decode.Int(raw, key, &at, 1, math.MaxUint32)
-	}); err != nil {
+	readTime := func(raw []byte) error { return decode.Int(raw, "time", &at, 1, math.MaxUint32) }
+	if err := h.ReadFields(decode.Only("time", readTime)); err != nil {
 		return err
 	}
 	if at == 0 {

@@ -308,12 +308,8 @@ func (h Handler) Transfer() error {
 // Repartition serves POST /api/cluster/partitions.
 func (h Handler) Repartition() error {
 	n := 0
-	if err := h.ReadFields(func(key string, raw []byte) error {
-		if key != "partitions" {
-			return decode.UnknownField(key)
-		}
-		return decode.Int(raw, key, &n, 1, 64)
-	}); err != nil {
+	readCount := func(raw []byte) error { return decode.Int(raw, "partitions", &n, 1, 64) }
+	if err := h.ReadFields(decode.Only("partitions", readCount)); err != nil {
 		return err
 	}
 	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.Cluster.Repartition(ctx, n) })
@@ -410,9 +406,7 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 	}
 
 	if !n.Reachable {
-		if n.ConnectionError != "" {
-			s.ConnectionError = &n.ConnectionError
-		}
+		s.ConnectionError = web.OrNull(n.ConnectionError)
 		return s
 	}
 	for _, c := range n.Certificates.Expiries {
@@ -428,8 +422,7 @@ func newNodeJSON(n *relay.NodeStatus) nodeJSON {
 		s.Status = "ready"
 	}
 	if n.ClockOffset != nil {
-		ms := n.ClockOffset.Milliseconds()
-		s.ClockOffsetMS = &ms
+		s.ClockOffsetMS = new(n.ClockOffset.Milliseconds())
 	}
 	for _, g := range n.Groups {
 		if g.Leader {

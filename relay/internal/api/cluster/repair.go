@@ -29,12 +29,7 @@ func newLostJSON(l *placement.Lost) *lostJSON {
 // Repair serves POST /api/cluster/repair.
 func (h Handler) Repair() error {
 	dryRun := false
-	if err := h.ReadOptionalFields(func(key string, raw []byte) error {
-		if key != "dry_run" {
-			return decode.UnknownField(key)
-		}
-		return decode.Bool(raw, key, &dryRun)
-	}); err != nil {
+	if err := h.ReadOptionalFields(decode.OnlyBool("dry_run", &dryRun)); err != nil {
 		return err
 	}
 	do := h.Cluster.FindLost

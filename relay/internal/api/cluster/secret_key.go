@@ -25,12 +25,7 @@ type secretKeysJSON struct {
 // RotateSecretKey serves POST /api/cluster/rotate-secret-key.
 func (h Handler) RotateSecretKey() error {
 	finish := false
-	if err := h.ReadOptionalFields(func(key string, raw []byte) error {
-		if key != "finish" {
-			return decode.UnknownField(key)
-		}
-		return decode.Bool(raw, key, &finish)
-	}); err != nil {
+	if err := h.ReadOptionalFields(decode.OnlyBool("finish", &finish)); err != nil {
 		return err
 	}
 	do, target := h.KeyRotation.Rotate, ""

@@ -49,12 +49,7 @@ type verifiedDiskJSON struct {
 // Verify serves POST /api/cluster/verify.
 func (h Handler) Verify() error {
 	resume := false
-	if err := h.ReadOptionalFields(func(key string, raw []byte) error {
-		if key != "resume" {
-			return decode.UnknownField(key)
-		}
-		return decode.Bool(raw, key, &resume)
-	}); err != nil {
+	if err := h.ReadOptionalFields(decode.OnlyBool("resume", &resume)); err != nil {
 		return err
 	}
 

@@ -219,10 +219,20 @@ const InvalidCustomer = "must be 1 to 128 characters of A-Z, a-z, 0-9, _ . : @ a
 
 // OnlyText returns a function for ReadFields that accepts a single field, a string.
 func OnlyText(name string, to *string, maxLen int) func(key string, raw []byte) error {
+	return Only(name, func(raw []byte) error { return String(raw, name, to, maxLen) })
+}
+
+// OnlyBool returns a function for ReadFields that accepts a single field, a boolean.
+func OnlyBool(name string, to *bool) func(key string, raw []byte) error {
+	return Only(name, func(raw []byte) error { return Bool(raw, name, to) })
+}
+
+// Only returns a function for ReadFields that accepts a single field, and passes its value to read.
+func Only(name string, read func(raw []byte) error) func(key string, raw []byte) error {
 	return func(key string, raw []byte) error {
 		if key != name {
 			return UnknownField(key)
 		}
-		return String(raw, key, to, maxLen)
+		return read(raw)
 	}
 }
