@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
@@ -49,8 +50,8 @@ type Options struct {
 	// SaveKeys writes the content of secret.key to disk and syncs it.
 	SaveKeys func(content []byte) error
 	KeyFile  keyrotation.KeyFile
-	KeyStore metadata.KeyStore
-	Types    metadata.Types
+	KeyStore *access.KeyStore
+	Types    *catalogue.Types
 	// Fatal receives the reason why this node cannot continue. It may be called once.
 	Fatal          func(error)
 	Retention      func() time.Duration // may change at any time

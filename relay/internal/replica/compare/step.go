@@ -192,12 +192,9 @@ func (c *Comparer) commitCheckpoint(ctx context.Context, id cluster.GroupID, che
 }
 
 // replicasOf returns the nodes that should have a replica of a group, sorted.
-func (c *Comparer) replicasOf(id cluster.GroupID) (nodes []string) {
+func (c *Comparer) replicasOf(id cluster.GroupID) []string {
 	if id == metadata.GroupID {
-		for _, n := range c.opt.Metadata.Members.All() {
-			nodes = append(nodes, n.ID)
-		}
-		return nodes
+		return c.opt.Metadata.Members.IDs()
 	}
 	if p := c.partition(id); p != nil {
 		return slices.Sorted(slices.Values(p.Placement().Replicas))

@@ -76,7 +76,7 @@ func (c *Changes) deleteWebhooks(ctx context.Context, all []*relay.Webhook) erro
 	}
 	wg.Wait()
 	for _, err := range errs {
-		if e, ok := relay.AsError(err); err != nil && !(ok && e.Code == relay.CodeNotFound) { // someone else may delete them too
+		if err != nil && peer.CodeOf(err) != relay.CodeNotFound { // someone else may delete them too
 			return err
 		}
 	}

@@ -117,7 +117,7 @@ func (g *Group) Close() {
 func (g *Group) onLeadershipChange(l cluster.LeadershipChange) {
 	if l.Leader {
 		g.holders.begin(NodesOf(g.group))
-		g.holders.begin(g.Members.ids()) // a node that has just left may hold one, too
+		g.holders.begin(g.Members.IDs()) // a node that has just left may hold one, too
 	}
 	g.leads.Store(l.Leader)
 	g.renewSoon()

@@ -3,6 +3,7 @@ package metadata
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -81,12 +82,7 @@ func Votes(g *cluster.Group) bool {
 }
 
 func (m *Members) sorted() []*relay.Node {
-	all := make([]*relay.Node, 0, len(m.nodes))
-	for _, n := range m.nodes {
-		all = append(all, n)
-	}
-	slices.SortFunc(all, func(a, b *relay.Node) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+	return slices.SortedFunc(maps.Values(m.nodes), func(a, b *relay.Node) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // All returns all nodes, sorted by id.
@@ -96,7 +92,8 @@ func (m *Members) All() []*relay.Node {
 	return m.sorted()
 }
 
-func (m *Members) ids() (ids []string) {
+// IDs returns the ids of all nodes, sorted.
+func (m *Members) IDs() (ids []string) {
 	for _, n := range m.All() {
 		ids = append(ids, n.ID)
 	}
@@ -142,13 +139,8 @@ func (g *Group) IsMember(node string) bool {
 }
 
 // OtherNodes returns all registered members except this node.
-func (g *Group) OtherNodes() (nodes []string) {
-	for _, n := range g.Members.All() {
-		if n.ID != g.opt.Self.ID {
-			nodes = append(nodes, n.ID)
-		}
-	}
-	return nodes
+func (g *Group) OtherNodes() []string {
+	return slices.DeleteFunc(g.Members.IDs(), func(id string) bool { return id == g.opt.Self.ID })
 }
 
 // OtherRetentions returns the retention of all members except this node. It is nil for a node that has recorded none.

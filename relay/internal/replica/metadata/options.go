@@ -10,6 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/share"
@@ -29,36 +30,9 @@ type Options struct {
 	Founders map[string]string  // addresses of the founders, by node
 	Registry *registry.Registry // receives the webhooks and plugins
 	Keyring  *access.Keyring    // encrypts secrets
-	KeyStore KeyStore
-	Types    Types
+	KeyStore *access.KeyStore
+	Types    *catalogue.Types
 	Refusals *share.Refusals // of this node; nil: they are not reported
 	Logger   *slog.Logger
 	Clock    *clock.Clock
-}
-
-// KeyStore is the in-memory copy of the tenants and API keys. access.KeyStore implements it.
-type KeyStore interface {
-	Reset(tenants []relay.Tenant, keys []*relay.Key, keyed bool)
-	PutTenant(s relay.Tenant)
-	PutKey(k *relay.Key)
-	DeleteKey(id string)
-	EndSessions(ended, expired []string)
-	// TenantName returns the name of a tenant, for the log.
-	TenantName(ordinal uint32) string
-	// NameFreeUpTo is for metastate.FSM.
-	NameFreeUpTo(name string) uint32
-	// KeysOf returns the API keys and portal links of a tenant.
-	KeysOf(tenant uint32) []*relay.Key
-	// PendingLastUsed returns the keys whose last use is much later than the time recorded in the state.
-	PendingLastUsed() map[string]int64
-}
-
-// Types is the in-memory copy of the event types that tenants define. catalogue.Types implements it.
-type Types interface {
-	Put(t *relay.EventType)
-	PutTenant(t *relay.Tenant)
-	Delete(tenant uint32, name string)
-	Reset(all []*relay.EventType)
-	References(tenant uint32) map[string][]string
-	ReferencesOf(tenant uint32, name string) (fields []string, fingerprint uint32)
 }

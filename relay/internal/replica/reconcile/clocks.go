@@ -125,14 +125,11 @@ func (c *Cluster) ConfirmClock(ctx context.Context) error {
 			Message: "the clocks of the nodes differ; synchronize them with NTP first. GET /api/cluster shows the offset of each node",
 		}
 	}
-	for _, n := range c.Metadata.Members.All() {
-		if n.ID == c.Self.ID {
-			continue
-		}
-		if _, err := c.Metadata.Peers.Call(ctx, n.ID, peer.MethodConfirmClock, nil); err != nil {
+	for _, node := range c.Metadata.OtherNodes() {
+		if _, err := c.Metadata.Peers.Call(ctx, node, peer.MethodConfirmClock, nil); err != nil {
 			return &relay.Error{
 				Code:       relay.CodeUnavailable,
-				Message:    "node " + n.ID + " can't be reached; it may be down or run an older version. Confirm the time again when it is up",
+				Message:    "node " + node + " can't be reached; it may be down or run an older version. Confirm the time again when it is up",
 				RetryAfter: 5,
 			}
 		}
