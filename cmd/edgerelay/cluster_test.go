@@ -29,7 +29,7 @@ func startTrio(t testing.TB, flags ...string) *trio {
 func startTrioOf(t testing.TB, program string, flags ...string) *trio {
 	t.Helper()
 	flags = append([]string{"--log-level", "info"}, flags...)
-	c, err := child.StartClusterOf(t.Context(), program, t.TempDir(), 3, flags...)
+	c, err := child.StartCluster(t.Context(), program, t.TempDir(), 3, flags...)
 	if err != nil {
 		t.Fatal(err)
 	}

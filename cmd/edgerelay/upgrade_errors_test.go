@@ -15,7 +15,7 @@ import (
 )
 
 func TestUpgrade_ErrorsOfFiltersAndPluginsBecomeFailures(t *testing.T) {
-	old, err := child.StartClusterOf(t.Context(), previousRelease(t), t.TempDir(), 1)
+	old, err := child.StartCluster(t.Context(), previousRelease(t), t.TempDir(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 // doctor names a script of the previous release exactly if uploading it again makes a version with another engine.
 func TestUpgrade_DoctorNamesScriptsOfThePreviousRelease(t *testing.T) {
-	old, err := child.StartClusterOf(t.Context(), previousRelease(t), t.TempDir(), 1)
+	old, err := child.StartCluster(t.Context(), previousRelease(t), t.TempDir(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

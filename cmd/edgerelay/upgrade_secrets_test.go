@@ -116,7 +116,7 @@ func TestUpgrade_DataOfEveryReleaseOpens(t *testing.T) {
 
 // upgradeData lets a program write a data directory and a backup, and checks both with this build.
 func upgradeData(t *testing.T, program string) (dataDir string) {
-	old, err := child.StartClusterOf(t.Context(), program, t.TempDir(), 1, "--log-level", "info")
+	old, err := child.StartCluster(t.Context(), program, t.TempDir(), 1, "--log-level", "info")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -195,7 +195,7 @@ func (r *Runner) printf(format string, args ...any) { fmt.Fprintf(os.Stderr, for
 // start starts a node, or a cluster if the command asks for one.
 func (r *Runner) start(ctx context.Context, flags ...string) (*child.Cluster, error) {
 	flags = append(flags, debugFlags(r.cmd.DebugAddr)...)
-	return startNodesOf(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
+	return startNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
 }
 
 // debugFlags returns the flags that give each node its own address for profiles, or none if address is empty.

@@ -50,7 +50,7 @@ func (c *compareCmd) Run(ctx context.Context) error {
 	var all []*contender
 	for _, program := range c.Programs {
 		for _, size := range c.Nodes {
-			nodes, err := startNodesOf(ctx, program, c.DataDir, size)
+			nodes, err := startNodes(ctx, program, c.DataDir, size)
 			if err != nil {
 				return fmt.Errorf("%s: %w", program, err)
 			}

@@ -71,7 +71,7 @@ func (c *filledCmd) Run(ctx context.Context) (err error) {
 		defer os.RemoveAll(dir)
 	}
 
-	nodes, err := child.StartClusterOf(ctx, c.Program, dir, 1, "--debug-addr="+c.DebugAddr)
+	nodes, err := child.StartCluster(ctx, c.Program, dir, 1, "--debug-addr="+c.DebugAddr)
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (c *filledCmd) measureNewNode(ctx context.Context, filled *countedNode) (tu
 	}
 	defer resume()
 
-	nodes, err := startNodesOf(ctx, c.Program, filled.Dir, 1)
+	nodes, err := startNodes(ctx, c.Program, filled.Dir, 1)
 	if err != nil {
 		return turn{}, err
 	}

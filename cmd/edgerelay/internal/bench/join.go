@@ -21,7 +21,7 @@ type joinCmd struct {
 
 // Run prints the latency of accepted publishes before, during and after the join.
 func (c *joinCmd) Run(ctx context.Context) error {
-	nodes, err := startNodes(ctx, c.DataDir, 3)
+	nodes, err := startNodes(ctx, "", c.DataDir, 3)
 	if err != nil {
 		return err
 	}

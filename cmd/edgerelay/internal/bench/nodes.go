@@ -15,20 +15,15 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// startNodes starts a node, or a cluster of size nodes, with a new data directory in parent. It waits until each
-// partition has three replicas and all nodes lead one, because at first the founding nodes have replicas of all
-// partitions. The caller has to remove the nodes.
-func startNodes(ctx context.Context, parent string, size int, flags ...string) (*child.Cluster, error) {
-	return startNodesOf(ctx, "", parent, size, flags...)
-}
-
-// startNodesOf does the same as startNodes with another build. program is its executable, or "" for this program.
-func startNodesOf(ctx context.Context, program, parent string, size int, flags ...string) (*child.Cluster, error) {
+// startNodes starts a node, or a cluster of size nodes, with a new data directory in parent. program is their
+// executable, or "" for this program. It waits until each partition has three replicas and all nodes lead one, because
+// at first the founding nodes have replicas of all partitions. The caller has to remove the nodes.
+func startNodes(ctx context.Context, program, parent string, size int, flags ...string) (*child.Cluster, error) {
 	dir, err := os.MkdirTemp(parent, "edgerelay-bench-")
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := child.StartClusterOf(ctx, program, dir, size, flags...)
+	nodes, err := child.StartCluster(ctx, program, dir, size, flags...)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

@@ -102,7 +102,7 @@ func (r *Runner) measurePair(ctx context.Context, name string) (result pairResul
 		}
 		defer forget()
 	}
-	if base.nodes, err = startNodesOf(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1)); err != nil {
+	if base.nodes, err = startNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1)); err != nil {
 		return result, err
 	}
 	defer remove(base.nodes)

@@ -42,7 +42,7 @@ type streamsReport struct {
 
 // Run measures once.
 func (c *streamsCmd) Run(ctx context.Context) error {
-	nodes, err := startNodes(ctx, c.DataDir, 1, "--max-streams", strconv.Itoa(c.Streams))
+	nodes, err := startNodes(ctx, "", c.DataDir, 1, "--max-streams", strconv.Itoa(c.Streams))
 	if err != nil {
 		return err
 	}

@@ -27,15 +27,9 @@ type Cluster struct {
 	proxies    []net.Listener
 }
 
-// StartCluster starts size nodes that form a cluster, or a single node. In flags, {node} stands for the name of each
-// node, and {number} for its number, from 1.
-func StartCluster(ctx context.Context, dir string, size int, flags ...string) (*Cluster, error) {
-	return StartClusterOf(ctx, "", dir, size, flags...)
-}
-
-// StartClusterOf does the same as StartCluster with the nodes of another build. program is its executable, or "" for
-// this program.
-func StartClusterOf(ctx context.Context, program, dir string, size int, flags ...string) (*Cluster, error) {
+// StartCluster starts size nodes that form a cluster, or a single node. program is their executable, or "" for this
+// program. In flags, {node} stands for the name of each node, and {number} for its number, from 1.
+func StartCluster(ctx context.Context, program, dir string, size int, flags ...string) (*Cluster, error) {
 	c := &Cluster{Dir: dir, Program: program, Flags: flags}
 	if err := c.Bootstrap(ctx, size); err != nil {
 		c.Stop()

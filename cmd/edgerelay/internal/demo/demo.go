@@ -58,7 +58,7 @@ func (c *Command) Run(ctx context.Context) error {
 	}
 	defer receiver.close()
 	started := time.Now()
-	nodes, err := child.StartCluster(ctx, dir, 3)
+	nodes, err := child.StartCluster(ctx, "", dir, 3)
 	if err != nil {
 		return fmt.Errorf("start three nodes: %w", err)
 	}
