@@ -286,27 +286,13 @@ func setDefaults(opt *Options) {
 			os.Exit(1)
 		}
 	}
-	if opt.FlushBytes == 0 {
-		opt.FlushBytes = defaultFlushBytes
-	}
-	if opt.FlushInterval == 0 {
-		opt.FlushInterval = time.Minute
-	}
-	if opt.MaxPendingBytes == 0 {
-		opt.MaxPendingBytes = 64 << 20
-	}
-	if opt.MaxOpenTables == 0 {
-		opt.MaxOpenTables = 500
-	}
-	if opt.CacheBytes == 0 {
-		opt.CacheBytes = 120 << 20
-	}
-	if opt.SnapshotRate == 0 {
-		opt.SnapshotRate = 16 << 20
-	}
-	if opt.HeartbeatTimeout == 0 {
-		opt.HeartbeatTimeout = time.Second
-	}
+	opt.FlushBytes = cmp.Or(opt.FlushBytes, defaultFlushBytes)
+	opt.FlushInterval = cmp.Or(opt.FlushInterval, time.Minute)
+	opt.MaxPendingBytes = cmp.Or(opt.MaxPendingBytes, 64<<20)
+	opt.MaxOpenTables = cmp.Or(opt.MaxOpenTables, 500)
+	opt.CacheBytes = cmp.Or(opt.CacheBytes, 120<<20)
+	opt.SnapshotRate = cmp.Or(opt.SnapshotRate, 16<<20)
+	opt.HeartbeatTimeout = cmp.Or(opt.HeartbeatTimeout, time.Second)
 	if opt.Dial == nil {
 		opt.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "tcp", address)
@@ -361,7 +347,6 @@ func (n *Node) DiskSpace() (free, total uint64, err error) {
 // Metrics contains a node's figures for operators.
 type Metrics struct {
 	LogBytes, StateBytes uint64 // on disk
-	WALBytesWritten      uint64 // since the start
 	CompactionDebt       uint64 // bytes that compaction still has to move
 	Flushes              int64
 	SnapshotsSent        int64 // to other nodes, since the start
@@ -381,7 +366,7 @@ type GroupMetrics struct {
 // Metrics returns the current figures.
 func (n *Node) Metrics() Metrics {
 	l, s := n.log.Metrics(), n.state.Metrics()
-	m := Metrics{LogBytes: l.DiskSpaceUsage(), StateBytes: s.DiskSpaceUsage(), WALBytesWritten: l.WAL.BytesWritten,
+	m := Metrics{LogBytes: l.DiskSpaceUsage(), StateBytes: s.DiskSpaceUsage(),
 		CompactionDebt: s.Compact.EstimatedDebt, Flushes: n.flusher.rounds.Load(), SnapshotsSent: n.snapshotsSent.Load()}
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -23,7 +22,6 @@ type conn struct {
 	dialer  bool
 	urgent  chan []byte // heartbeats, votes, answers: small, and sent first
 	bulk    chan []byte // log entries, calls
-	rtt     atomic.Int64
 
 	once sync.Once
 	dead chan struct{}
@@ -181,12 +179,7 @@ func UntilAlignedTick(every time.Duration) time.Duration {
 }
 
 func (c *conn) ping() {
-	sent := time.Now()
-	id, ok := c.register(&request{done: func(_ []byte, err error) {
-		if err == nil {
-			c.rtt.Store(int64(time.Since(sent)))
-		}
-	}}, c.silence)
+	id, ok := c.register(&request{done: func([]byte, error) {}}, c.silence)
 	if ok {
 		c.sendUrgent(make([]byte, Headroom), kindPing, id)
 	}

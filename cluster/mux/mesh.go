@@ -22,7 +22,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -189,18 +191,14 @@ func (m *Mesh) peer(node string) *peer {
 type Status struct {
 	Peer      // the peer's own description, but with the address that is dialled
 	Connected bool
-	Since     time.Time     // when the connection was opened or lost
-	RTT       time.Duration // of the last ping; 0 if there was none yet
+	Since     time.Time // when the connection was opened or lost
 	Error     string
 }
 
 // Peers returns the state of the connection to each other node.
 func (m *Mesh) Peers() map[string]Status {
 	m.mu.Lock()
-	peers := make([]*peer, 0, len(m.peers))
-	for _, p := range m.peers {
-		peers = append(peers, p)
-	}
+	peers := slices.Collect(maps.Values(m.peers))
 	m.mu.Unlock()
 	all := make(map[string]Status, len(peers))
 	for _, p := range peers {

@@ -162,7 +162,7 @@ func (p *peer) status() Status {
 	defer p.mu.Unlock()
 	s := Status{Peer: Peer{Node: p.node}, Since: p.since}
 	if p.c != nil {
-		s.Peer, s.Connected, s.RTT = p.c.peer, true, time.Duration(p.c.rtt.Load())
+		s.Peer, s.Connected = p.c.peer, true
 	} else if p.err != nil {
 		s.Error = p.err.Error()
 	}

@@ -172,6 +172,11 @@ func (l *typedLine) values(v *kong.Value, prefix, before string) (all []string) 
 		before, prefix = before+prefix[:at+1], prefix[at+1:]
 	}
 	add := func(name, help string) { all = appendCandidate(all, before+prefix, before+name, help) }
+	fromNode := func(list func(*client.Client, func(name, help string))) {
+		if c, err := l.client(); err == nil {
+			list(c, add)
+		}
+	}
 	switch {
 	case v.Enum != "":
 		for _, value := range v.EnumSlice() {
@@ -181,11 +186,11 @@ func (l *typedLine) values(v *kong.Value, prefix, before string) (all []string) 
 			add(value, "")
 		}
 	case v.Name == "webhook":
-		l.webhooks(add)
+		fromNode(l.webhooks)
 	case v.Name == "endpoint" && v.Flag == nil:
-		l.inboundEndpoints(add)
+		fromNode(l.inboundEndpoints)
 	case v.Name == "event" || v.Name == "events" || v.Name == "event-type":
-		l.eventTypes(add)
+		fromNode(l.eventTypes)
 	case v.Tag.Type != "" || strings.Contains(v.Tag.PlaceHolder, "FILE"):
 		return []string{completeFiles}
 	}
@@ -196,11 +201,7 @@ func (l *typedLine) values(v *kong.Value, prefix, before string) (all []string) 
 var plainWord = regexp.MustCompile(`^[\pL\pN][\pL\pN._+-]*$`)
 
 // webhooks adds the names of the webhooks. A webhook whose name isn't a plain word is added by its id.
-func (l *typedLine) webhooks(add func(name, help string)) {
-	c, err := l.client()
-	if err != nil {
-		return
-	}
+func (l *typedLine) webhooks(c *client.Client, add func(name, help string)) {
 	names := map[string]int{}
 	var found []*client.Webhook
 	for w, err := range c.ListWebhooks(l.ctx) {
@@ -219,11 +220,7 @@ func (l *typedLine) webhooks(add func(name, help string)) {
 	}
 }
 
-func (l *typedLine) inboundEndpoints(add func(name, help string)) {
-	c, err := l.client()
-	if err != nil {
-		return
-	}
+func (l *typedLine) inboundEndpoints(c *client.Client, add func(name, help string)) {
 
 	for in, err := range c.ListInbound(l.ctx) {
 		if err == nil {
@@ -232,11 +229,7 @@ func (l *typedLine) inboundEndpoints(add func(name, help string)) {
 	}
 }
 
-func (l *typedLine) eventTypes(add func(name, help string)) {
-	c, err := l.client()
-	if err != nil {
-		return
-	}
+func (l *typedLine) eventTypes(c *client.Client, add func(name, help string)) {
 	for t, err := range c.ListEventTypes(l.ctx) {
 		if err != nil {
 			return

@@ -163,10 +163,8 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 // begin returns the position where a stream starts: after the message whose id the client sent, or the current end. It
 // returns nil if some partition cannot tell its end; the stream then starts at the ring's position.
 func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
-	select {
-	case <-h.ctx.Done():
+	if h.ctx.Err() != nil {
 		return nil, nil // the hub is closed, so serve ends the stream
-	default:
 	}
 	// The id may come from a node that has applied more than this one. And a node that was disconnected would send the
 	// events that it missed as if they were new.

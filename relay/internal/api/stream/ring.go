@@ -119,7 +119,6 @@ func (r *ring) wake(i int) {
 
 // ringRead has the next messages at a position, all from one chunk.
 type ringRead struct {
-	first   uint64
 	data    []byte
 	marks   []messageIndex
 	changed <-chan struct{} // set if there are no messages yet; closed when there are
@@ -137,7 +136,7 @@ func (r *ring) read(pos uint64, group int) ringRead {
 		return ringRead{late: true}
 	}
 	c := r.chunks[i]
-	return ringRead{first: pos, data: c.data, marks: c.marks[pos-c.first:]}
+	return ringRead{data: c.data, marks: c.marks[pos-c.first:]}
 }
 
 // position returns the position that the ring has reached, and the number of the next message there. It does not count

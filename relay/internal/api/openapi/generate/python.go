@@ -142,8 +142,6 @@ func pythonMethod(o *operation, async bool) string {
 		def, name, strings.Join(parameters, ", "), result, comment, call)
 }
 
-func quotedPython(name string) string { return `"` + name + `"` }
-
 func pythonComment(text, indent string) string {
 	text = strings.ReplaceAll(strings.TrimSpace(text), `\`, `\\`)
 	if text == "" {
@@ -208,7 +206,7 @@ func pythonValues(s *shape) string {
 		case bool:
 			all = append(all, strings.ToUpper(fmt.Sprint(v)[:1])+fmt.Sprint(v)[1:])
 		case string:
-			all = append(all, quotedPython(v))
+			all = append(all, `"`+v+`"`)
 		default:
 			all = append(all, fmt.Sprint(v))
 		}
