@@ -153,64 +153,16 @@ const (
 	DefaultMaxInFlight         = 64
 )
 
-// The upper limits, for packages that need them as constants. Element stands for * in a path.
+// The upper limits that packages need as constants. Element stands for * in a path.
 const (
-	LimitName                    = 200
-	LimitURL                     = 2048
-	LimitEvents                  = 100
-	LimitDescription             = 1000
-	LimitHeaders                 = 50
-	LimitHeadersElement          = 4096
-	LimitIPWhitelist             = 100
-	LimitTLSCA                   = 65536
-	LimitTLSCertificate          = 65536
-	LimitTLSKey                  = 65536
-	LimitAuthUsername            = 1024
-	LimitAuthPassword            = 4096
-	LimitAuthTokenURL            = 2048
-	LimitAuthClientID            = 1024
-	LimitAuthClientSecret        = 4096
-	LimitAuthScopes              = 50
-	LimitAuthScopesElement       = 1024
-	LimitAuthParameters          = 20
-	LimitAuthParametersElement   = 1024
-	LimitAuthRefreshToken        = 8192
-	LimitAuthJwtPrivateKey       = 16384
-	LimitAuthJwtKeyID            = 1024
-	LimitAuthTokenHeader         = 100
-	LimitAuthTokenPrefix         = 100
-	LimitAuthRegion              = 64
-	LimitAuthService             = 64
-	LimitAuthAccessKeyID         = 256
-	LimitAuthSecretAccessKey     = 1024
-	LimitAuthRoleArn             = 2048
-	LimitAuthExternalID          = 1224
-	LimitChannels                = 10
-	LimitFilter                  = 4096
-	LimitSignatureHeaders        = 10
-	LimitSignatureHeadersElement = 500
-	LimitSignatureContent        = 500
-	LimitSignatureSecret         = 500
-	LimitTimeoutSeconds          = 120
-	LimitMaxRetries              = 50
-	LimitRetryInitialDelayMS     = 86400000
-	LimitRetryMaxDelayMS         = 86400000
-	LimitRetryMultiplier         = 10
-	LimitRetryJitter             = 1
-	LimitSuccess                 = 4096
-	LimitGiveUp                  = 4096
-	LimitBackOff                 = 4096
-	LimitRateLimitPerSecond      = 10000
-	LimitRateLimitBurst          = 10000
-	LimitBatchMaxEvents          = 1000
-	LimitBatchMaxBytes           = 1048576
-	LimitBatchMaxWaitMS          = 30000
-	LimitBatchBody               = 4096
-	LimitBatchPath               = 1024
-	LimitBatchItemSuccess        = 4096
-	LimitBatchItemGiveUp         = 4096
-	LimitMaxInFlight             = 1000
-	LimitLatestOnlyEvents        = 100
-	LimitLatestOnlyWaitMS        = 30000
-	LimitPlugins                 = 10
+	LimitURL              = 2048
+	LimitHeadersElement   = 4096
+	LimitFilter           = 4096
+	LimitSignatureHeaders = 10
+	LimitSignatureContent = 500
+	LimitMaxRetries       = 50
+	LimitRetryMaxDelayMS  = 86400000
+	LimitRetryMultiplier  = 10
+	LimitRetryJitter      = 1
+	LimitPlugins          = 10
 )

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/format"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -111,3 +112,12 @@ func (f field) Max() any {
 	get := f.Schema.Get
 	return cmp.Or(get("maximum"), get("maxLength"), get("maxItems"), get("maxProperties"))
 }
+
+// constantLimits has the paths of the fields whose upper limit a package needs as a constant.
+var constantLimits = []string{
+	"url", "filter", "headers.*", "plugins", "max_retries", "retry.max_delay_ms", "retry.multiplier", "retry.jitter",
+	"signature.headers", "signature.content",
+}
+
+// HasConstantLimit reports whether package setting has a constant for the field's upper limit.
+func (f field) HasConstantLimit() bool { return slices.Contains(constantLimits, f.Path) }
