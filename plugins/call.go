@@ -246,12 +246,10 @@ func printable(text []byte) string {
 
 // guestErrorOf returns the reason why a call has failed, from wazero's error.
 func guestErrorOf(err error) *guestError {
-	var f *guestError
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*guestError](err); ok {
 		return f
 	}
-	var bug runtime.Error
-	if errors.As(err, &bug) {
+	if _, ok := errors.AsType[runtime.Error](err); ok {
 		return &guestError{message: "ran into a fault of the gateway", nodeFailed: true, bug: err}
 	}
 	// With compiled code, the guest's own stack limit is reached first.

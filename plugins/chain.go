@@ -166,8 +166,7 @@ func (r *run) call(l *relay.ResolvedPlugin, step *relay.PluginStep) *guestError 
 
 // nodeError converts an error from before a call. It counts as the node's failure, unless it is a guestError already.
 func nodeError(err error) *guestError {
-	var f *guestError
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*guestError](err); ok {
 		return f
 	}
 	return &guestError{message: "cannot be run on this node: " + err.Error(), nodeFailed: true}
@@ -274,8 +273,7 @@ func (r *run) rawOutput(contentType string) *guestError {
 
 // mistake describes why an output is not valid.
 func mistake(err error) string {
-	var e *canonical.Error
-	if errors.As(err, &e) && e.Reason == canonical.DuplicateKey {
+	if e, ok := errors.AsType[*canonical.Error](err); ok && e.Reason == canonical.DuplicateKey {
 		return fmt.Sprintf("has the key %q twice (at byte %d)", e.Path, e.Offset)
 	}
 	return err.Error()

@@ -184,8 +184,7 @@ func CompileChild() int {
 	}
 
 	fmt.Fprintln(os.Stderr, err)
-	var r *rejection
-	if errors.As(err, &r) {
+	if _, ok := errors.AsType[*rejection](err); ok {
 		return childRefused
 	}
 	return childFailed

@@ -2,6 +2,7 @@ package plugins
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 )
 
@@ -36,10 +37,7 @@ func (c *invocation) hasCrash() bool {
 // withOwnReason makes the guest's own reason the message of a crash: a panic that it logged, or what it gave to fail,
 // such as "out of memory".
 func (f *guestError) withOwnReason(c *invocation) *guestError {
-	own := c.crash
-	if own == "" {
-		own = c.reason
-	}
+	own := cmp.Or(c.crash, c.reason)
 	own = printable([]byte(strings.Join(strings.Fields(own), " ")))
 	switch {
 	case own == "":

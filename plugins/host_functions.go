@@ -2,6 +2,7 @@ package plugins
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"slices"
@@ -289,9 +290,7 @@ func fail(c *invocation, stack []uint64) {
 // abort is called by AssemblyScript's throw. Message and file are strings in UTF-16, preceded by their length in bytes.
 func abort(c *invocation, stack []uint64) {
 	message, file := c.utf16("abort", stack[0]), c.utf16("abort", stack[1])
-	if message == "" {
-		message = "without a message"
-	}
+	message = cmp.Or(message, "without a message")
 	where := file
 	if where != "" {
 		where = " in " + where + ":" + strconv.Itoa(int(uint32(stack[2]))) + ":" + strconv.Itoa(int(uint32(stack[3])))

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/tetratelabs/wazero/api"
@@ -144,8 +145,7 @@ func (in *instance) evaluate(script []byte) error {
 	in.allowDeepCalls()
 	err := in.runInit()
 	c.body = nil
-	var f *guestError
-	if errors.As(err, &f) && !f.crashed && !f.nodeFailed && c.reason != "" {
+	if f, ok := errors.AsType[*guestError](err); ok && !f.crashed && !f.nodeFailed && c.reason != "" {
 		return &rejection{withExportHint(in.scriptError(c.reason).message)}
 	}
 	return err
@@ -158,11 +158,7 @@ func (h *Host) releaseEngine(e *engine) {
 	if e.users--; e.users > 0 {
 		return
 	}
-	for m, loaded := range h.engines.loaded {
-		if loaded == e {
-			delete(h.engines.loaded, m)
-		}
-	}
+	maps.DeleteFunc(h.engines.loaded, func(_ *wasm.Module, loaded *engine) bool { return loaded == e })
 	if e.code != nil {
 		h.addResident(-e.code.size)
 		e.code.close()

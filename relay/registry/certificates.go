@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -53,9 +54,7 @@ func (r *Registry) Certificates(selected func(tenant uint32) bool) []*Certificat
 		if !selected(tenant) {
 			continue
 		}
-		for _, parse := range data.certificates {
-			lazy = append(lazy, parse)
-		}
+		lazy = slices.AppendSeq(lazy, maps.Values(data.certificates))
 	}
 	r.mu.RUnlock()
 

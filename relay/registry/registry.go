@@ -9,6 +9,7 @@
 package registry
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -181,10 +182,7 @@ func (r *Registry) Watch(fn func(ordinal uint32)) (stop func()) {
 
 func (r *Registry) notify(ordinal uint32) {
 	r.mu.RLock()
-	fns := make([]func(uint32), 0, len(r.watchers))
-	for _, fn := range r.watchers {
-		fns = append(fns, fn)
-	}
+	fns := slices.Collect(maps.Values(r.watchers))
 	r.mu.RUnlock()
 	for _, fn := range fns {
 		fn(ordinal)

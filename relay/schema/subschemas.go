@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"maps"
 	"math/big"
 	"slices"
 
@@ -102,9 +103,7 @@ func asSchema(v any) *jsonschema.Schema {
 func same(s *jsonschema.Schema) []*jsonschema.Schema {
 	list := present(s.Ref, s.Not)
 	list = append(append(append(list, s.AllOf...), s.AnyOf...), s.OneOf...)
-	for _, other := range s.DependentSchemas {
-		list = append(list, other)
-	}
+	list = slices.AppendSeq(list, maps.Values(s.DependentSchemas))
 	for _, other := range s.Dependencies {
 		list = append(list, present(asSchema(other))...)
 	}
@@ -116,12 +115,8 @@ func members(s *jsonschema.Schema) []*jsonschema.Schema {
 	list := present(asSchema(s.AdditionalProperties), s.UnevaluatedProperties, s.PropertyNames, asSchema(s.Items), asSchema(s.AdditionalItems), s.Items2020, s.Contains, s.UnevaluatedItems)
 	items, _ := s.Items.([]*jsonschema.Schema)
 	list = append(append(list, items...), s.PrefixItems...)
-	for _, other := range s.Properties {
-		list = append(list, other)
-	}
-	for _, other := range s.PatternProperties {
-		list = append(list, other)
-	}
+	list = slices.AppendSeq(list, maps.Values(s.Properties))
+	list = slices.AppendSeq(list, maps.Values(s.PatternProperties))
 	return list
 }
 

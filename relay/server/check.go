@@ -103,8 +103,7 @@ func checkAddress(ctx context.Context, flag, address string) error {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, os.ErrPermission) {
 		return nil
 	}
-	var failed *net.OpError
-	if errors.As(err, &failed) { // without its beginning, which mentions UDP
+	if failed, ok := errors.AsType[*net.OpError](err); ok { // without its beginning, which mentions UDP
 		err = failed.Err
 	}
 	return fmt.Errorf("%s: cannot listen on %s: %w", flag, address, err)

@@ -112,10 +112,7 @@ func (c *Config) outboundIP(ctx context.Context) (ip net.IP, failed error) {
 // listenCluster opens the cluster port. A single node without --cluster-addr runs without the port if it is in use,
 // because no other node will connect. Then the listener is nil.
 func (c *Config) listenCluster(machine *Machine, log *slog.Logger) (net.Listener, error) {
-	addr := c.ClusterAddr
-	if addr == "" {
-		addr = defaultClusterAddr
-	}
+	addr := cmp.Or(c.ClusterAddr, defaultClusterAddr)
 	l, err := machine.Listen("tcp", addr)
 	if errors.Is(err, syscall.EADDRINUSE) && c.ClusterAddr == "" && len(c.Join) == 0 && !c.dir().HasRecord() {
 		log.Info("cluster port already in use: running as a single node", "cluster_addr", addr)

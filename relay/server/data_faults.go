@@ -67,8 +67,7 @@ func (n *Node) recordFault(err error) *datadir.Fault {
 		fault.Kind = relay.ProblemDamage
 		fault.Confirmed = errors.Is(err, errConfirmed) || n.config.dir().RepeatsDismissed(fault, time.Now())
 
-		var table *cluster.TableError
-		if errors.As(err, &table) {
+		if table, ok := errors.AsType[*cluster.TableError](err); ok {
 			fault.Table = table.Name
 		}
 	case errors.Is(err, cluster.ErrConflict):

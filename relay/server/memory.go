@@ -35,9 +35,7 @@ const (
 // cacheWithin returns the limit of the cache on a node with this much memory. wanted is --cache-bytes, or 0. By
 // default the cache gets an eighth of the first GiB, and a quarter of the rest.
 func cacheWithin(memory, wanted int64) int64 {
-	if wanted == 0 {
-		wanted = memory/8 + max(memory-1<<30, 0)/8
-	}
+	wanted = cmp.Or(wanted, memory/8+max(memory-1<<30, 0)/8)
 	return max(min(wanted, memory/5*2), minCache)
 }
 

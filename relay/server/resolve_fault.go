@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -113,9 +114,7 @@ func (n *Node) askAnyPeer(ctx context.Context, options *cluster.Options, record 
 // knownPeers returns the addresses of the other nodes by --join and by the cluster record.
 func (n *Node) knownPeers(ctx context.Context, record *bootstrap.Record) []string {
 	addresses := n.config.peers(ctx)
-	for _, address := range record.Addresses() {
-		addresses = append(addresses, address)
-	}
+	addresses = slices.AppendSeq(addresses, maps.Values(record.Addresses()))
 
 	slices.Sort(addresses)
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == "" || a == n.self.Address })

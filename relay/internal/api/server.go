@@ -31,9 +31,7 @@ type Server struct {
 
 // New returns a Server.
 func New(opt Options) *Server {
-	if opt.MaxConns == 0 {
-		opt.MaxConns = maxConns
-	}
+	opt.MaxConns = cmp.Or(opt.MaxConns, maxConns)
 	opt.IdleTimeout = cmp.Or(opt.IdleTimeout, idleTime)
 
 	s := &Server{opt: opt, node: newNode(&opt), resources: newResources(&opt)}

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,9 +59,7 @@ func (c *importCmd) Run(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			if first == nil {
-				first = result
-			}
+			first = cmp.Or(first, result)
 
 			result.print(name, first)
 			if faults, found := result.faults(); found {

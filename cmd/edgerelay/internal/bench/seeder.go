@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
@@ -44,18 +44,11 @@ func (s *Seeder) Parallel(n int, do func(i int) error) error {
 
 // parallel calls do with 0 to n-1 at the same time. It returns the first error when all calls have ended.
 func parallel(n int, do func(i int) error) error {
-	var working sync.WaitGroup
-	failed := make(chan error, n)
+	var working errgroup.Group
 	for i := range n {
-		working.Go(func() {
-			if err := do(i); err != nil {
-				failed <- err
-			}
-		})
+		working.Go(func() error { return do(i) })
 	}
-	working.Wait()
-	close(failed)
-	return <-failed
+	return working.Wait()
 }
 
 // Publish publishes n events in requests of 500. event returns the JSON of each event.

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -133,9 +134,11 @@ func (s *Source) svixWebhooks(ctx context.Context, app checked[svixApplication])
 }
 
 func (e *svixEndpoint) webhook(app *svixApplication) *Webhook {
-	w := &Webhook{ID: e.ID, Customer: app.ID, Name: e.Description, Fields: client.WebhookFields{URL: e.URL, Channels: e.Channels}}
-	if app.UID != "" {
-		w.Customer = app.UID
+	w := &Webhook{
+		ID:       e.ID,
+		Customer: cmp.Or(app.UID, app.ID),
+		Name:     e.Description,
+		Fields:   client.WebhookFields{URL: e.URL, Channels: e.Channels},
 	}
 	e.subscribe(w)
 	if e.Disabled {

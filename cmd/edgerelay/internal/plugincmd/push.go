@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,9 +44,7 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 	if err != nil {
 		return err
 	}
-	if c.Name == "" {
-		c.Name = file.Name
-	}
+	c.Name = cmp.Or(c.Name, file.Name)
 	if !relay.ValidPluginName(c.Name) {
 		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
 	}
@@ -69,8 +68,7 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 		}
 	}
 	p, err := c.upload(ctx, s, file, ask != nil || c.Strict)
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		switch {
 		case e.Code == "invalid" && e.Field == "on_failed_trial": // the node is older
 			p, err = c.upload(ctx, s, file, false)
@@ -129,8 +127,5 @@ func suggestName(file string) string {
 	}, name)
 	name = strings.Trim(name, "-_")
 	name = name[:min(len(name), relay.MaxPluginName)]
-	if name == "" {
-		return "NAME"
-	}
-	return name
+	return cmp.Or(name, "NAME")
 }

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // Limits of the changes in one audit record. The log keeps 100,000 records.
@@ -67,13 +67,9 @@ func ValuesOf(object any) map[string]string {
 // EncodedFields returns the JSON of each field of a response's struct. If the struct can't be encoded, the only field
 // is "error", so that the list of changes shows the reason.
 func EncodedFields(object any) (fields map[string]json.RawMessage) {
-	var text bytes.Buffer
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-
-	err := e.Encode(object)
+	text, err := web.AppendJSON(nil, object)
 	if err == nil {
-		err = json.Unmarshal(text.Bytes(), &fields)
+		err = json.Unmarshal(text, &fields)
 	}
 	if err != nil {
 		return map[string]json.RawMessage{"error": canonical.AppendString(nil, err.Error())}

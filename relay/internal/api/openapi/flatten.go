@@ -88,12 +88,7 @@ func (f *flatSchema) requires(field string) bool {
 }
 
 func (f *flatSchema) keepRequired(keep func(field string) bool) {
-	var required []any
-	for _, field := range f.List("required") {
-		if keep(field.(string)) {
-			required = append(required, field)
-		}
-	}
+	required := slices.DeleteFunc(slices.Clone(f.List("required")), func(field any) bool { return !keep(field.(string)) })
 
 	f.Delete("required")
 	if len(required) > 0 {

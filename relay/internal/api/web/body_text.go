@@ -3,6 +3,7 @@ package web
 import (
 	"bytes"
 	"mime"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -52,18 +53,11 @@ func charsetOf(contentType string) string {
 
 // isUTF8 reports whether a charset is UTF-8 under any of its common names, or ASCII, which is a subset.
 func isUTF8(charset string) bool {
-	switch charset {
-	case "utf-8", "utf8", "utf_8", "us-ascii", "ascii":
-		return true
-	}
-	return false
+	return slices.Contains([]string{"utf-8", "utf8", "utf_8", "us-ascii", "ascii"}, charset)
 }
 
 // isLatin1 reports whether a charset must be decoded as Windows-1252, as browsers do (WHATWG Encoding, 4.2).
 func isLatin1(charset string) bool {
-	switch charset {
-	case "iso-8859-1", "iso8859-1", "iso_8859-1", "latin1", "latin-1", "windows-1252", "cp1252":
-		return true
-	}
-	return false
+	names := []string{"iso-8859-1", "iso8859-1", "iso_8859-1", "latin1", "latin-1", "windows-1252", "cp1252"}
+	return slices.Contains(names, charset)
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -122,10 +123,7 @@ func (r *Request) Fail(err error) {
 	if !ok {
 		e = &relay.Error{Code: relay.CodeInternal, Message: "internal error; the server's log has details under the request id " + r.RequestID}
 	}
-	status := statuses[e.Code]
-	if status == 0 {
-		status = 500
-	}
+	status := cmp.Or(statuses[e.Code], 500)
 	if status >= 500 {
 		r.Cause = err
 	}
@@ -159,8 +157,7 @@ func TimeOrNull(unix int64) *string {
 	if unix == 0 {
 		return nil
 	}
-	s := relay.FormatTime(unix)
-	return &s
+	return new(relay.FormatTime(unix))
 }
 
 // OrEmpty returns a list that is not null in JSON.

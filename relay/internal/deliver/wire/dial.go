@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -72,9 +73,7 @@ func (c *Client) dial(x *exchange) (*conn, *relay.AttemptError) {
 			}
 			fresh.close()
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 		addrs = rest
 	}
 	if host.partial {

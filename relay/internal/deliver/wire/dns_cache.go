@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"sync"
 	"time"
@@ -145,10 +146,6 @@ func (d *dnsCache) forget(host string) {
 
 // dropExpired removes expired hosts. The caller holds mu.
 func (d *dnsCache) dropExpired(now time.Time) {
-	for host, known := range d.cached {
-		if !now.Before(known.until) {
-			delete(d.cached, host)
-		}
-	}
+	maps.DeleteFunc(d.cached, func(_ string, known hostAddrs) bool { return !now.Before(known.until) })
 	d.sweepAt = max(minSweepSize, 2*len(d.cached))
 }

@@ -78,8 +78,7 @@ func ioError(err error, phase string) *relay.AttemptError {
 
 // ErrorOf converts an error of another client's connection. phase describes what the client was doing.
 func ErrorOf(err error, phase string) *relay.AttemptError {
-	var d *net.DNSError
-	if errors.As(err, &d) {
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return dnsError(err)
 	}
 	return ioError(err, phase)
@@ -100,8 +99,7 @@ func dnsError(err error) *relay.AttemptError {
 
 // reason returns the operating system's message for err, without addresses.
 func reason(err error) string {
-	var no syscall.Errno
-	if errors.As(err, &no) {
+	if no, ok := errors.AsType[syscall.Errno](err); ok {
 		return no.Error()
 	}
 	return "the connection failed"

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -115,9 +116,7 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 		select {
 		case <-late.ready():
 			more, err := late.take()
-			if first == nil {
-				first = err
-			}
+			first = cmp.Or(first, err)
 			addrs, rest = slices.Insert(addrs, started, more...), append(rest, more...)
 			if running == 0 {
 				start()

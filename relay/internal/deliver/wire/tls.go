@@ -95,8 +95,7 @@ func handshakeError(err error) *relay.AttemptError {
 // tlsReason returns the message of crypto/tls without addresses.
 func tlsReason(err error) string {
 	text := err.Error()
-	var op *net.OpError
-	if errors.As(err, &op) && op.Err != nil {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil {
 		text = op.Err.Error()
 	}
 	return strings.TrimPrefix(text, "tls: ")

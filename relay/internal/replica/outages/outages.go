@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -124,10 +125,7 @@ func (r *Reporter) Run(ctx context.Context) {
 // recordDown records the webhooks that are down. What fails is repeated with the next tick.
 func (r *Reporter) recordDown(ctx context.Context) {
 	r.mu.Lock()
-	all := make(map[uint32]int64, len(r.down))
-	for webhook, since := range r.down {
-		all[webhook] = since
-	}
+	all := maps.Clone(r.down)
 	r.mu.Unlock()
 	for webhook, since := range all {
 		if r.put(ctx, &metastate.PutOutageReport{Webhook: webhook, DownSince: since}) != nil {

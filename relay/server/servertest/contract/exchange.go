@@ -186,8 +186,7 @@ func (e *Exchange) CheckResponse(at string) {
 
 // Detail returns a validation error with all its causes.
 func Detail(err error) string {
-	var v *jsonschema.ValidationError
-	if errors.As(err, &v) {
+	if v, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
 		return fmt.Sprintf("%#v", v)
 	}
 	return err.Error()
