@@ -3,6 +3,7 @@ package clustertest
 import (
 	"bytes"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -386,4 +387,37 @@ func TestCloneIsRefused(t *testing.T) {
 			c.T.Error("n1 doesn't report the clone")
 		}
 	})
+}
+
+// CopyDisk returns a snapshot of a node's disk.
+func (c *Cluster) CopyDisk(name string) *vfs.MemFS {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return copyOf(c.nodes[name].fs)
+}
+
+// SetDisk gives a node that is down a copy of a disk.
+func (c *Cluster) SetDisk(name string, disk *vfs.MemFS) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.nodes[name].fs = copyOf(disk)
+}
+
+func copyOf(disk *vfs.MemFS) *vfs.MemFS {
+	return disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
+}
+
+// FlipBit changes a bit near the end of a file. In a write-ahead log, Pebble takes that for an interrupted write.
+func FlipBit(content []byte) []byte {
+	content[len(content)-min(len(content)/2, 500)] ^= 1
+	return content
+}
+
+// HarmLog harms the newest write-ahead log of a node that is down.
+func (c *Cluster) HarmLog(name string, harm Harm) {
+	disk := c.CopyDisk(name)
+	HarmNewest(c.T, disk, "data/log", ".log", harm)
+	c.SetDisk(name, disk)
 }
