@@ -4,6 +4,8 @@ package inbound
 
 import (
 	"iter"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -43,10 +45,10 @@ type Endpoint struct {
 
 // compiled has the settings of an endpoint in the form that requests need.
 type compiled struct {
-	forms                       []*signature.Form // none: the secret is a token
-	secret, previous            secret
-	hidden                      secretTexts      // from the plugin
-	topic, eventID, orderingKey *filter.Selector // nil: not set
+	forms            []*signature.Form // none: the secret is a token
+	secret, previous secret
+	hidden           secretTexts                 // from the plugin
+	selectors        map[string]*filter.Selector // the Expressions that are set
 }
 
 // secret is a decrypted secret. The zero value matches no request.
@@ -131,7 +133,7 @@ func Check(in *relay.Inbound, keyring *access.Keyring) (warnings []relay.Warning
 }
 
 func compile(in *relay.Inbound, keyring *access.Keyring) (_ *compiled, err error) {
-	c := &compiled{}
+	c := &compiled{selectors: map[string]*filter.Selector{}}
 	c.forms, err = parseForms(in)
 	if err != nil {
 		return nil, err
@@ -147,16 +149,28 @@ func compile(in *relay.Inbound, keyring *access.Keyring) (_ *compiled, err error
 		c.previous, _ = c.open(in, *in.PreviousSecret, keyring) // it may be that of another provider
 	}
 
-	c.topic, err = compileSelector("topic", in.Topic)
-	if err != nil {
-		return nil, err
+	expressions := Expressions(in)
+	for _, name := range slices.Sorted(maps.Keys(expressions)) {
+		source := *expressions[name]
+		if source == "" {
+			continue
+		}
+
+		c.selectors[name], err = filter.CompileSelector(source)
+		if err != nil {
+			return nil, relay.Invalid(name, err.Error())
+		}
 	}
-	c.eventID, err = compileSelector("event_id", in.EventID)
-	if err != nil {
-		return nil, err
+	return c, nil
+}
+
+// Expressions returns the fields of an endpoint that have CEL expressions, by their names in the API.
+func Expressions(in *relay.Inbound) map[string]*string {
+	return map[string]*string{
+		"topic":        &in.Topic,
+		"event_id":     &in.EventID,
+		"ordering_key": &in.OrderingKey,
 	}
-	c.orderingKey, err = compileSelector("ordering_key", in.OrderingKey)
-	return c, err
 }
 
 func parseForms(in *relay.Inbound) (forms []*signature.Form, err error) {
@@ -220,18 +234,6 @@ func (c *compiled) open(in *relay.Inbound, sealed relay.Sealed, keyring *access.
 				"its text, use the provider custom with secret_encoding text")
 		}
 		s.keys = append(s.keys, key)
-	}
-	return s, nil
-}
-
-func compileSelector(field, source string) (*filter.Selector, error) {
-	if source == "" {
-		return nil, nil
-	}
-
-	s, err := filter.CompileSelector(source)
-	if err != nil {
-		return nil, relay.Invalid(field, err.Error())
 	}
 	return s, nil
 }

@@ -35,16 +35,15 @@ func (v *Verified) Event() *relay.Event {
 		return nil
 	}
 
-	c := v.compiled
 	request := &filter.Request{Data: data}
-	chosenTopic := cmp.Or(v.selected("topic", c.topic, request), topic)
-	chosenID := v.selected("event_id", c.eventID, request)
+	chosenTopic := cmp.Or(v.selected("topic", request), topic)
+	chosenID := v.selected("event_id", request)
 	v.topic = chosenTopic
 	v.senderID = cmp.Or(chosenID, id)
 	v.choseID = chosenID != ""
 
-	key := v.selected("ordering_key", c.orderingKey, request)
-	if c.orderingKey == nil && v.endpoint.ProviderKeys {
+	key := v.selected("ordering_key", request)
+	if v.endpoint.OrderingKey == "" && v.endpoint.ProviderKeys {
 		key = v.providerKey(topic, data)
 	}
 
@@ -59,7 +58,7 @@ func (v *Verified) Event() *relay.Event {
 		e.ID = v.eventID(chosenTopic, chosenID)
 	case id != "":
 		e.ID = v.eventID(topic, id)
-	case !v.endpoint.provider.withoutIDs || c.eventID != nil:
+	case !v.endpoint.provider.withoutIDs || v.endpoint.EventID != "":
 		v.Warn("the request has no id, so it would become a second event if it were repeated")
 	}
 
@@ -104,7 +103,8 @@ func firstText(data []byte, names []string) string {
 }
 
 // selected returns the result of an expression, or "" if it is not set or fails.
-func (v *Verified) selected(field string, s *filter.Selector, request *filter.Request) string {
+func (v *Verified) selected(field string, request *filter.Request) string {
+	s := v.compiled.selectors[field]
 	if s == nil {
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"io"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -118,12 +119,6 @@ func (in *input) read(key string, raw []byte) error {
 		return in.readSignature(raw)
 	case "token_header":
 		return readOptional(raw, key, &in.TokenHeader, 100)
-	case "topic":
-		return readOptional(raw, key, &in.Topic, filter.MaxBytes)
-	case "event_id":
-		return readOptional(raw, key, &in.EventID, filter.MaxBytes)
-	case "ordering_key":
-		return readOptional(raw, key, &in.OrderingKey, filter.MaxBytes)
 	case "plugin":
 		return in.readPlugin(raw)
 	case "compatibility":
@@ -133,8 +128,17 @@ func (in *input) read(key string, raw []byte) error {
 	case "event", "type":
 		return relay.InvalidBecause(key, `unknown field "`+key+`"; choose the type with the expression topic`)
 	}
-	return decode.UnknownField(key, "name", "provider", "secret", fieldExpiry, "signature", "token_header", "topic",
-		"event_id", "ordering_key", "plugin", "compatibility", "on_failed_trial")
+
+	expressions := inbound.Expressions(&in.Inbound)
+	if source := expressions[key]; source != nil {
+		return readOptional(raw, key, source, filter.MaxBytes)
+	}
+
+	others := []string{
+		"name", "provider", "secret", fieldExpiry, "signature", "token_header", "plugin", "compatibility",
+		"on_failed_trial",
+	}
+	return decode.UnknownField(key, append(others, slices.Sorted(maps.Keys(expressions))...)...)
 }
 
 func readOptional(raw []byte, name string, to *string, maxLen int) error {
