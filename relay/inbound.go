@@ -23,12 +23,14 @@ type Inbound struct {
 	Topic       string `json:"topic,omitempty"`
 	EventID     string `json:"event_id,omitempty"`
 	OrderingKey string `json:"ordering_key,omitempty"`
+	EventTime   string `json:"event_time,omitempty" since:"11"` // gives Event.CreatedAt
 
 	// ProviderKeys gives events the provider's ordering keys if OrderingKey is not set. Endpoints from version 0.4.0
 	// lack it, because a key decides the partition, and so where a repeated request is recognized.
 	ProviderKeys bool `json:"provider_keys,omitempty" since:"10"`
 
-	// Rules06 gives the events of a purchase one ordering key, and multipart forms their fields. See Compatibility.
+	// Rules06 gives the events of a purchase one ordering key, the events of shops the provider's time, and multipart
+	// forms their fields. See Compatibility.
 	Rules06 bool `json:"rules_06,omitempty" since:"11"`
 
 	Plugin *InboundPlugin `json:"plugin,omitempty" since:"10"`
@@ -71,7 +73,7 @@ const (
 	Compatible05 = "0.5"
 )
 
-// Compatibility returns the release whose ordering keys and data the endpoint gives, or "" for the current one.
+// Compatibility returns the release whose ordering keys, times and data the endpoint gives, or "" for the current one.
 func (in *Inbound) Compatibility() string {
 	switch {
 	case in.Rules06:

@@ -58,16 +58,22 @@ func (r *Request) Parent() cel.Activation { return nil }
 
 // Text returns the result for a request. A number has all its digits, and null is "". The error never quotes the
 // request.
-func (s *Selector) Text(r *Request) (string, error) {
+func (s *Selector) Text(r *Request) (string, error) { return s.text(r, false) }
+
+// TimeText is like Text, but also accepts a timestamp, which it returns in RFC 3339.
+func (s *Selector) TimeText(r *Request) (string, error) { return s.text(r, true) }
+
+func (s *Selector) text(r *Request, acceptsTimestamp bool) (string, error) {
 	v, _, err := s.compiled.evaluate(r)
 	if err != nil {
 		return "", s.explain(err)
 	}
 
-	switch v.Type() {
-	case types.NullType:
+	switch t := v.Type(); {
+	case t == types.NullType:
 		return "", nil
-	case types.StringType, types.IntType, types.UintType, types.DoubleType:
+	case t == types.StringType, t == types.IntType, t == types.UintType, t == types.DoubleType,
+		t == types.TimestampType && acceptsTimestamp:
 		return string(text(v).(types.String)), nil
 	}
 	return "", fmt.Errorf("it returned a value of type %s, not a text or a number", v.Type().TypeName())

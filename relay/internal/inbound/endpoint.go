@@ -170,6 +170,7 @@ func Expressions(in *relay.Inbound) map[string]*string {
 		"topic":        &in.Topic,
 		"event_id":     &in.EventID,
 		"ordering_key": &in.OrderingKey,
+		"event_time":   &in.EventTime,
 	}
 }
 

@@ -36,6 +36,10 @@ func (v *Verified) Event() *relay.Event {
 	}
 
 	request := &filter.Request{Data: data}
+	if len(v.compiled.selectors) > 0 {
+		request.Headers = v.headersWithoutToken()
+	}
+
 	chosenTopic := cmp.Or(v.selected("topic", request), topic)
 	chosenID := v.selected("event_id", request)
 	v.topic = chosenTopic
@@ -53,6 +57,8 @@ func (v *Verified) Event() *relay.Event {
 		Data:        data,
 		OrderingKey: validOrderingKey(key),
 	}
+	e.CreatedAt, v.timeErr = v.eventTime(request)
+
 	switch {
 	case chosenID != "":
 		e.ID = v.eventID(chosenTopic, chosenID)
@@ -107,9 +113,6 @@ func (v *Verified) selected(field string, request *filter.Request) string {
 	s := v.compiled.selectors[field]
 	if s == nil {
 		return ""
-	}
-	if request.Headers == nil {
-		request.Headers = v.headersWithoutToken()
 	}
 
 	text, err := s.Text(request)

@@ -2,6 +2,7 @@ package inbound
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -135,7 +136,7 @@ func (c *Call) keptHead(now time.Time) keptHead {
 		ChoseID:     c.choseID,
 		Type:        c.Usual.Type,
 		OrderingKey: c.Usual.OrderingKey,
-		CreatedAt:   now.Unix(),
+		CreatedAt:   cmp.Or(c.Usual.CreatedAt, now.Unix()),
 	}
 	for _, f := range c.headers() {
 		if !c.compiled.hidden.shownBy(f.value) {

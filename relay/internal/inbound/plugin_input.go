@@ -35,6 +35,10 @@ func (v *Verified) NewCall() *Call {
 	c.usualWarnings = slices.Clone(v.Warnings[before:])
 	v.Warnings = v.Warnings[:before]
 
+	// A plugin can replace the other values, so only this warning holds for all of its events.
+	if c.IsEvent && v.timeErr != nil {
+		v.Warn("the event has the node's time, because event_time can't be used: " + v.timeErr.Error())
+	}
 	return c
 }
 

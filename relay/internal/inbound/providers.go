@@ -30,6 +30,9 @@ type provider struct {
 	topicFields, idFields []string
 	actionHeader          string // has the second part of the topic
 
+	// With relay.Inbound.Rules06, the first of these headers and fields of the body that is set has the event's time.
+	timeHeaders, timeFields []string
+
 	// An id is unique only together with the values of scopeHeaders.
 	scopeHeaders []string
 	withoutIDs   bool // it is usual that a request has no id
@@ -71,6 +74,9 @@ var providers = map[string]*provider{
 		keys:         shopifyKeys,
 		topicHeader:  "x-shopify-topic",
 		slashes:      true,
+
+		// Shopify recommends the header for recognizing a stale retry. Unlike updated_at, all topics have it.
+		timeHeaders: []string{"X-Shopify-Triggered-At", "Shopify-Triggered-At"},
 	},
 	"woocommerce": {
 		signatures: []relay.Signature{{
@@ -90,12 +96,16 @@ var providers = map[string]*provider{
 		unsignedPing: wooCommercePing,
 		maxWait:      20 * time.Second,
 		references:   wooCommerceReferences,
+
+		// Deletions and actions have no time. Some changes, such as of the stock, may repeat the previous one.
+		timeFields: []string{"date_modified_gmt"},
 	},
 	"stripe": {
 		signatures:   []relay.Signature{{Preset: "stripe"}},
 		secretHint:   "the signing secret of this destination in Stripe, which starts with whsec_",
 		topicFields:  []string{"type"},
 		idFields:     []string{"id"},
+		timeFields:   []string{"created"},
 		pingTopic:    "v2.core.event_destination.ping",
 		maxWait:      8 * time.Second,
 		repeats:      true,

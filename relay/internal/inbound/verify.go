@@ -31,17 +31,19 @@ type Verified struct {
 	*Request
 	Warnings []string
 
-	endpoint *Endpoint
-	compiled *compiled
-	claim    signature.Claim
-	secret   []byte // the one that the sender knows
+	endpoint   *Endpoint
+	compiled   *compiled
+	claim      signature.Claim
+	secret     []byte // the one that the sender knows
+	receivedAt time.Time
 
 	// Event sets these.
 	topic, senderID string
 	content         *content.Content
-	isEvent         bool // the method and the content are those of an event
-	lacksQuery      bool // the data leaves out parameters of the query
-	choseID         bool // an expression or the plugin has chosen an id, and not the provider
+	isEvent         bool  // the method and the content are those of an event
+	lacksQuery      bool  // the data leaves out parameters of the query
+	choseID         bool  // an expression or the plugin has chosen an id, and not the provider
+	timeErr         error // why the event lacks the request's time
 
 	hasLeftOut bool
 }
@@ -88,7 +90,7 @@ func (e *Endpoint) Verify(r *Request, now time.Time) (*Verified, *Refusal) {
 		return nil, refusal
 	}
 
-	v := &Verified{Request: r, endpoint: e, compiled: c, secret: c.secret.text}
+	v := &Verified{Request: r, endpoint: e, compiled: c, secret: c.secret.text, receivedAt: now}
 	form := c.formOf(r)
 	if form == nil {
 		if !e.hasToken(r, c.secret) {
@@ -114,13 +116,13 @@ func (e *Endpoint) Verify(r *Request, now time.Time) (*Verified, *Refusal) {
 }
 
 // Unchecked returns a sample request as if it were verified, for a test. Its events must not be stored.
-func (e *Endpoint) Unchecked(r *Request) (*Verified, error) {
+func (e *Endpoint) Unchecked(r *Request, now time.Time) (*Verified, error) {
 	c, err := compile(e.Inbound, e.keyring)
 	if err != nil {
 		return nil, err
 	}
 
-	v := &Verified{Request: r, endpoint: e, compiled: c}
+	v := &Verified{Request: r, endpoint: e, compiled: c, receivedAt: now}
 	for _, form := range c.forms {
 		if claim := form.Read(r.Header.Peek); len(claim.Event)+len(claim.ID) > 0 {
 			v.claim = claim

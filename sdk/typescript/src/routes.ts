@@ -824,11 +824,18 @@ export interface Inbound {
    * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
    */
   ordering_key: string | null;
+  /**
+   * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+   * missing, null, invalid, before 1990 or over five minutes ahead.
+   */
+  event_time: string | null;
   /** Turns each verified request into events and a response. */
   plugin: InboundPlugin | null;
   /**
-   * The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null removes
-   * it. A configuration that leaves it out doesn't change it.
+   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
+   * null removes it. A configuration that leaves it out doesn't change it.
    */
   compatibility: '0.4' | '0.5' | null;
   /** Null if only one secret is valid. */
@@ -872,11 +879,18 @@ export interface InboundInput {
    * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
    */
   ordering_key?: string | null;
+  /**
+   * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+   * missing, null, invalid, before 1990 or over five minutes ahead.
+   */
+  event_time?: string | null;
   /** Turns each verified request into events and a response. */
   plugin?: InboundPlugin | null;
   /**
-   * The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null removes
-   * it. A configuration that leaves it out doesn't change it.
+   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
+   * null removes it. A configuration that leaves it out doesn't change it.
    */
   compatibility?: '0.4' | '0.5' | null;
   /**
@@ -1005,6 +1019,8 @@ export interface InboundTestResultEvent {
   /** Null if a repeated request would make a second event. */
   id: string | null;
   ordering_key: string | null;
+  /** Null if the event would get the node's time. If the request has a time that can't be used, `warnings` says why. */
+  created_at: string | null;
   data: Record<string, any>;
 }
 
@@ -1920,11 +1936,18 @@ export interface PlannedInbound {
    * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
    */
   ordering_key?: string | null;
+  /**
+   * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+   * missing, null, invalid, before 1990 or over five minutes ahead.
+   */
+  event_time?: string | null;
   /** Turns each verified request into events and a response. */
   plugin?: InboundPlugin | null;
   /**
-   * The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null removes
-   * it. A configuration that leaves it out doesn't change it.
+   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
+   * null removes it. A configuration that leaves it out doesn't change it.
    */
   compatibility?: '0.4' | '0.5' | null;
 }

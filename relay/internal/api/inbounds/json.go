@@ -26,6 +26,7 @@ type SettingsJSON struct {
 	Topic         *string                 `json:"topic"`
 	EventID       *string                 `json:"event_id"`
 	OrderingKey   *string                 `json:"ordering_key"`
+	EventTime     *string                 `json:"event_time"`
 	Plugin        *PluginJSON             `json:"plugin"`
 	Compatibility *string                 `json:"compatibility"`
 }
@@ -47,6 +48,7 @@ func NewSettingsJSON(in *relay.Inbound) SettingsJSON {
 		Topic:         web.OrNull(in.Topic),
 		EventID:       web.OrNull(in.EventID),
 		OrderingKey:   web.OrNull(in.OrderingKey),
+		EventTime:     web.OrNull(in.EventTime),
 		Compatibility: web.OrNull(in.Compatibility()),
 	}
 	if in.HasSecret() {

@@ -152,6 +152,7 @@ func chainInput(node *web.Node, e *inbound.Endpoint, call *inbound.Call, input [
 		EventID:     call.Usual.ID,
 		EventType:   call.Usual.Type,
 		CreatedAt:   cmp.Or(call.Usual.CreatedAt, node.Now().Unix()),
+		AttemptAt:   node.Now().UnixMilli(), // the request's time may be long ago
 		OrderingKey: call.Usual.OrderingKey,
 		Body:        input,
 		Inbound:     true,

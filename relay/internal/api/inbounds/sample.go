@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/valyala/fasthttp"
 
@@ -77,7 +78,7 @@ func readTexts(raw []byte, name string, to *map[string]string) error {
 }
 
 // call returns the sample as a parsed request to an endpoint.
-func (s *sample) call(e *inbound.Endpoint) (*inbound.Call, error) {
+func (s *sample) call(e *inbound.Endpoint, now time.Time) (*inbound.Call, error) {
 	header := &fasthttp.RequestHeader{}
 	for _, name := range slices.Sorted(maps.Keys(s.headers)) {
 		header.Add(name, s.headers[name])
@@ -89,7 +90,8 @@ func (s *sample) call(e *inbound.Endpoint) (*inbound.Call, error) {
 	}
 
 	method := cmp.Or(strings.ToUpper(s.method), "POST")
-	v, err := e.Unchecked(&inbound.Request{Method: method, Header: header, Query: []byte(query.Encode()), Body: s.body})
+	request := &inbound.Request{Method: method, Header: header, Query: []byte(query.Encode()), Body: s.body}
+	v, err := e.Unchecked(request, now)
 	if err != nil {
 		return nil, err
 	}

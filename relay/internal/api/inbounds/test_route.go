@@ -83,7 +83,7 @@ func (h Handler) Test() error {
 
 func (h Handler) callOfTest(ctx context.Context, e *inbound.Endpoint, in *testInput) (*inbound.Call, error) {
 	if !in.kept {
-		return in.sample.call(e)
+		return in.sample.call(e, h.Node.Now())
 	}
 
 	call, err := oldestKept(ctx, h.Node, e)
@@ -154,6 +154,7 @@ type testEventJSON struct {
 	Event       string          `json:"event"`
 	ID          *string         `json:"id"`
 	OrderingKey *string         `json:"ordering_key"`
+	CreatedAt   *string         `json:"created_at"` // null: the node's time
 	Data        json.RawMessage `json:"data"`
 }
 
@@ -165,7 +166,13 @@ func (h Handler) newTestJSON(run *testRun) testJSON {
 
 	events := []testEventJSON{}
 	for _, e := range outcome.Events {
-		events = append(events, testEventJSON{e.Type, web.OrNull(e.ID), web.OrNull(e.OrderingKey), e.Data})
+		events = append(events, testEventJSON{
+			Event:       e.Type,
+			ID:          web.OrNull(e.ID),
+			OrderingKey: web.OrNull(e.OrderingKey),
+			CreatedAt:   web.TimeOrNull(e.CreatedAt),
+			Data:        e.Data,
+		})
 	}
 
 	headers := map[string]string{}

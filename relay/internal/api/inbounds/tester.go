@@ -86,7 +86,7 @@ func (t Tester) TryUnused(ctx context.Context, upload *relay.Plugin) (_ relay.Tr
 		}
 
 		for _, s := range samples {
-			call, _ := s.call(e) // the examples have no settings that could be wrong
+			call, _ := s.call(e, t.Node.Now()) // the examples have no settings that could be wrong
 			run, err := t.run(ctx, e, call, upload, []byte("{}"))
 			if err != nil || run.step.Crashed { // each further crash would take the whole budget
 				return relay.Trial{}, false

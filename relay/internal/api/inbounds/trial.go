@@ -92,7 +92,7 @@ func (t *trial) runAll(ctx context.Context, requests []trialRequest) (worst rela
 // runGuessed tries the samples that an endpoint may get. They are alternatives, so passing one is enough.
 func (t *trial) runGuessed(ctx context.Context) (worst relay.Trial, _ error) {
 	for _, s := range samplesOf(t.endpoint) {
-		call, err := s.call(t.endpoint)
+		call, err := s.call(t.endpoint, t.Node.Now())
 		if err != nil {
 			return relay.Trial{}, err
 		}

@@ -50,7 +50,7 @@ func (t *trial) requestsOfTopics(ctx context.Context, only string) (all []trialR
 
 	add := func(eventType string, body []byte, from origin, name string) error {
 		s := sample{headers: e.SampleHeaders(eventType), body: body}
-		call, err := s.call(e)
+		call, err := s.call(e, t.Node.Now())
 		all = append(all, trialRequest{call, from, name + eventType})
 		return err
 	}

@@ -159,8 +159,9 @@ components:
         topic: &topic {type: [string, 'null'], description: "A CEL expression with `headers` and `body` for the part of the event type after the name. By default it is the provider's topic."}
         event_id: &event_id {type: [string, 'null'], description: "A CEL expression for the id by which a repeated request of the same topic is recognized. By default it is the provider's id."}
         ordering_key: &ordering_key {type: [string, 'null'], description: "A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`."}
+        event_time: &event_time {type: [string, 'null'], description: "A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over five minutes ahead."}
         plugin: &plugin {anyOf: [{$ref: '#/components/schemas/InboundPlugin'}, {type: 'null'}], description: "Turns each verified request into events and a response."}
-        compatibility: &compatibility {enum: ['0.4', '0.5', null], description: "The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null removes it. A configuration that leaves it out doesn't change it."}
+        compatibility: &compatibility {enum: ['0.4', '0.5', null], description: "The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and null removes it. A configuration that leaves it out doesn't change it."}
         on_failed_trial: {enum: [save, reject, null], description: "A new plugin or config is tried on each topic that the endpoint has received. If it fails on a request that the endpoint accepts now, `save`, the default, gives a warning. `reject` saves nothing, and the response is 409 with the code `trial_failed`."}
         kept_requests: {description: Ignored.}
         id: {description: Ignored.}
@@ -181,6 +182,7 @@ components:
         topic: *topic
         event_id: *event_id
         ordering_key: *ordering_key
+        event_time: *event_time
         plugin: *plugin
         compatibility: *compatibility
     InboundPlugin:
@@ -207,7 +209,7 @@ components:
         next_cursor: {type: [string, 'null'], description: Null if every request has had its turn.}
     Inbound:
       type: object
-      required: [id, url, name, provider, secret, signature, token_header, topic, event_id, ordering_key, plugin, compatibility, previous_secret_expires_at, last_request, kept_requests, created_at, updated_at]
+      required: [id, url, name, provider, secret, signature, token_header, topic, event_id, ordering_key, event_time, plugin, compatibility, previous_secret_expires_at, last_request, kept_requests, created_at, updated_at]
       additionalProperties: false
       properties:
         id: {type: string, examples: [in_5c0f6a1d9e2b47c8a3f1d07b6e94c215]}
@@ -220,6 +222,7 @@ components:
         topic: *topic
         event_id: *event_id
         ordering_key: *ordering_key
+        event_time: *event_time
         plugin: *plugin
         compatibility: *compatibility
         previous_secret_expires_at: {type: [string, 'null'], format: date-time, description: Null if only one secret is valid.}
@@ -274,12 +277,13 @@ components:
           type: array
           items:
             type: object
-            required: [event, id, ordering_key, data]
+            required: [event, id, ordering_key, created_at, data]
             additionalProperties: false
             properties:
               event: {type: string}
               id: {type: [string, 'null'], description: Null if a repeated request would make a second event.}
               ordering_key: {type: [string, 'null']}
+              created_at: {type: [string, 'null'], format: date-time, description: "Null if the event would get the node's time. If the request has a time that can't be used, `warnings` says why."}
               data: {type: object}
         response:
           type: [object, 'null']

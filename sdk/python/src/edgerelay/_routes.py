@@ -856,11 +856,17 @@ class Inbound(TypedDict):
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
     Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
     """
+    event_time: str | None
+    """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+    missing, null, invalid, before 1990 or over five minutes ahead.
+    """
     plugin: InboundPlugin | None
     """Turns each verified request into events and a response."""
     compatibility: Literal["0.4", "0.5", None]
-    """The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null
-    removes it. A configuration that leaves it out doesn't change it.
+    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
+    and null removes it. A configuration that leaves it out doesn't change it.
     """
     previous_secret_expires_at: str | None
     """Null if only one secret is valid."""
@@ -900,11 +906,17 @@ class InboundInput(TypedDict):
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
     Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
     """
+    event_time: NotRequired[str | None]
+    """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+    missing, null, invalid, before 1990 or over five minutes ahead.
+    """
     plugin: NotRequired[InboundPlugin | None]
     """Turns each verified request into events and a response."""
     compatibility: NotRequired[Literal["0.4", "0.5", None]]
-    """The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null
-    removes it. A configuration that leaves it out doesn't change it.
+    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
+    and null removes it. A configuration that leaves it out doesn't change it.
     """
     on_failed_trial: NotRequired[Literal["save", "reject", None]]
     """A new plugin or config is tried on each topic that the endpoint has received. If it fails on a request that the
@@ -1031,6 +1043,9 @@ class InboundTestResultEvent(TypedDict):
     id: str | None
     """Null if a repeated request would make a second event."""
     ordering_key: str | None
+    created_at: str | None
+    """Null if the event would get the node's time. If the request has a time that can't be used, `warnings` says why.
+    """
     data: dict[str, Any]
 
 
@@ -1894,11 +1909,17 @@ class PlannedInbound(TypedDict):
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
     Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
     """
+    event_time: NotRequired[str | None]
+    """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
+    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
+    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
+    missing, null, invalid, before 1990 or over five minutes ahead.
+    """
     plugin: NotRequired[InboundPlugin | None]
     """Turns each verified request into events and a response."""
     compatibility: NotRequired[Literal["0.4", "0.5", None]]
-    """The older release whose ordering keys and multipart bodies the endpoint keeps. An upgrade sets it, and null
-    removes it. A configuration that leaves it out doesn't change it.
+    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
+    and null removes it. A configuration that leaves it out doesn't change it.
     """
 
 
