@@ -21,9 +21,10 @@ type Inbound struct {
 	Topic       string     `json:"topic"`
 	EventID     string     `json:"event_id"`
 	OrderingKey string     `json:"ordering_key"`
+	EventTime   string     `json:"event_time"`
 
 	Plugin *InboundPlugin `json:"plugin"`
-	// Compatibility is the older release whose ordering keys and multipart bodies the endpoint keeps, or "".
+	// Compatibility is the older release whose ordering keys, times and multipart bodies the endpoint keeps, or "".
 	Compatibility string `json:"compatibility"`
 	KeptRequests  int    `json:"kept_requests"` // see RetryInbound
 
@@ -56,6 +57,7 @@ type InboundFields struct {
 	Topic       *string `json:"topic,omitzero"`
 	EventID     *string `json:"event_id,omitzero"`
 	OrderingKey *string `json:"ordering_key,omitzero"`
+	EventTime   *string `json:"event_time,omitzero"` // gives the event's created_at
 
 	// Plugin is replaced as a whole, with its config.
 	Plugin *InboundPlugin `json:"plugin,omitzero"`

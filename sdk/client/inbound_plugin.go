@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"time"
 )
 
 // InboundPlugin is the plugin that turns the verified requests of an inbound endpoint into events and responses. The
@@ -69,6 +70,7 @@ type InboundEvent struct {
 	Event       string          `json:"event"`
 	ID          string          `json:"id"` // "": each request makes a new event
 	OrderingKey string          `json:"ordering_key"`
+	CreatedAt   time.Time       `json:"created_at"` // zero: the event would get the node's time
 	Data        json.RawMessage `json:"data"`
 }
 

@@ -63,9 +63,10 @@ test('an endpoint is changed and deleted, but not with the role read', async ({p
   await expect(page.getByLabel('Topic')).toHaveAttribute('aria-invalid', 'true');
 
   await page.getByLabel('Topic').fill('body.kind');
+  await page.getByLabel('Event time').fill('body.sold_at');
   await saveSettings(page);
   const saved = {signature: null, token_header: 'X-Token', topic: 'body.kind', event_id: 'body.receipt'};
-  expect(await node.get('/api/inbound/till')).toMatchObject(saved);
+  expect(await node.get('/api/inbound/till')).toMatchObject({...saved, event_time: 'body.sold_at'});
 
   await page.getByRole('button', {name: 'Delete endpoint …'}).click();
   await page.getByLabel('Name').fill('till');

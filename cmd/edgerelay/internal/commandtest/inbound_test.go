@@ -95,6 +95,17 @@ func TestSettingsStayUntilTheyAreCleared(t *testing.T) {
 	})
 }
 
+func TestEventTimeIsSetShownAndCleared(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run(t, n, "create pos --provider custom --secret s --event-time 1435752000").
+			Want(t, 0, "event time", "1435752000")
+		run(t, n, "test pos").Want(t, 0, "created", "2015-07-0")
+		run(t, n, "update pos --clear event-time -o json").Want(t, 0, `"event_time":null`)
+		run(t, n, "test pos").Want(t, 0, "the node's time")
+	})
+}
+
 func TestWrongNamePreventsEveryDeletion(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

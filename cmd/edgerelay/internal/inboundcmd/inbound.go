@@ -145,6 +145,7 @@ func printEndpoint(w io.Writer, in *client.Inbound) {
 		"topic", in.Topic,
 		"event id", in.EventID,
 		"ordering key", in.OrderingKey,
+		"event time", in.EventTime,
 		"plugin", pluginOf(in),
 	}
 	if in.Plugin != nil {
@@ -155,8 +156,8 @@ func printEndpoint(w io.Writer, in *client.Inbound) {
 			in.KeptRequests, in.Name))
 	}
 	if in.Compatibility != "" {
-		pairs = append(pairs, "compatibility", in.Compatibility+"; for one ordering key per purchase, and multipart "+
-			"forms as fields: edgerelay inbound update "+in.Name+" --clear compatibility")
+		pairs = append(pairs, "compatibility", in.Compatibility+"; for one ordering key per purchase, the shop's "+
+			"times, and multipart forms as fields: edgerelay inbound update "+in.Name+" --clear compatibility")
 	}
 	if r := in.LastRequest; r != nil {
 		pairs = append(pairs, "last request", cli.LocalTime(r.At)+", "+inWords(r.Result))

@@ -91,7 +91,7 @@ type updateCmd struct {
 	settingFlags
 	EndPreviousSecret bool `help:"End the replaced secret now. By default it is valid for 24 hours after the change."`
 
-	Clear []string `enum:"signature,token-header,topic,event-id,ordering-key,plugin,compatibility" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	Clear []string `enum:"signature,token-header,topic,event-id,ordering-key,event-time,plugin,compatibility" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 }
 
 // longAgo is in the past for every node, even if the clock of this machine is ahead.
@@ -168,6 +168,8 @@ func clearField(f *client.InboundFields, name string) {
 		f.EventID = new("")
 	case "ordering-key":
 		f.OrderingKey = new("")
+	case "event-time":
+		f.EventTime = new("")
 	case "plugin":
 		f.Plugin = &client.InboundPlugin{}
 	case "compatibility":
@@ -186,6 +188,7 @@ type settingFlags struct {
 	Topic       *string `placeholder:"CEL" help:"Event type after the name, such as body.kind. Default: the provider's topic."`
 	EventID     *string `placeholder:"CEL" help:"Id by which a repeated request is recognized. Default: the provider's id."`
 	OrderingKey *string `placeholder:"CEL" help:"Ordering key of the event, such as body.id. Default: the provider's key."`
+	EventTime   *string `placeholder:"CEL" help:"Time of the event, such as body.updated_at. Default: the shop's time, or else the node's."`
 
 	Plugin  cli.NonEmpty `placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that turns requests into events and responses: split, split@3, 'split={\"key\":1}' or split=@config.json. In an update, the same plugin without =CONFIG keeps its configuration; ={} removes it."`
 	OnError cli.NonEmpty `placeholder:"refuse|keep" help:"If the plugin fails: refuse answers 503, and keep stores the request, encrypted, for inbound retry. Default: refuse. Shops should keep."`
@@ -235,7 +238,13 @@ const keepHint = `If the plugin fails, the shop gets 503 and may give up. To kee
 `
 
 func (s *settingFlags) fields() (f client.InboundFields, err error) {
-	f = client.InboundFields{TokenHeader: s.TokenHeader, Topic: s.Topic, EventID: s.EventID, OrderingKey: s.OrderingKey}
+	f = client.InboundFields{
+		TokenHeader: s.TokenHeader,
+		Topic:       s.Topic,
+		EventID:     s.EventID,
+		OrderingKey: s.OrderingKey,
+		EventTime:   s.EventTime,
+	}
 	f.Signature, err = cli.ReadSignature(string(s.Signature))
 	if err != nil {
 		return f, err

@@ -141,8 +141,13 @@ func printTest(w io.Writer, r *client.InboundTestResult) {
 
 	for _, e := range r.Events {
 		id := cmp.Or(e.ID, "none, so a repeated request makes a second event")
+		created := "the node's time, because none is taken from the request"
+		if !e.CreatedAt.IsZero() {
+			created = cli.LocalTime(e.CreatedAt)
+		}
+
 		fmt.Fprintln(w)
-		cli.PrintPairs(w, "event", e.Event, "id", id, "ordering key", e.OrderingKey)
+		cli.PrintPairs(w, "event", e.Event, "id", id, "ordering key", e.OrderingKey, "created", created)
 		fmt.Fprintln(w, indented(e.Data))
 	}
 

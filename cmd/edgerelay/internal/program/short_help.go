@@ -29,8 +29,8 @@ var mainNames = map[string]string{
 	"webhooks resend": "missing since until event per-second dry-run wait yes",
 	"webhooks replay": "all-webhooks all since until event per-second dry-run wait yes",
 
-	"inbound create":   "provider secret-file secret-later signature topic event-id ordering-key plugin on-error",
-	"inbound update":   "secret-file end-previous-secret topic event-id ordering-key plugin on-error clear",
+	"inbound create":   "provider secret-file secret-later signature topic event-id ordering-key event-time plugin on-error",
+	"inbound update":   "secret-file end-previous-secret topic event-id ordering-key event-time plugin on-error clear",
 	"source kafka":     "topic group refused-topic event event-from unwrap id-from dsn-file metrics-addr",
 	"tenants settings": "customer-webhooks customer-rate retry portal-name portal-logo portal-color portal-origins",
 	"import svix":      "from token-file dry-run retry signature file",

@@ -20,14 +20,14 @@ const sampleSignature = {
   encoding: 'hex',
 };
 
+const expressions = ['topic', 'event_id', 'ordering_key', 'event_time'];
+
 const formOf = endpoint => ({
   provider: endpoint.provider,
   method: endpoint.signature ? 'signature' : 'token',
   signature: JSON.stringify(endpoint.signature || sampleSignature, null, 2),
   token_header: endpoint.token_header ?? '',
-  topic: endpoint.topic ?? '',
-  event_id: endpoint.event_id ?? '',
-  ordering_key: endpoint.ordering_key ?? '',
+  ...Object.fromEntries(expressions.map(name => [name, endpoint[name] ?? ''])),
   compatibility: endpoint.compatibility ?? '',
   ...pluginValues(endpoint.plugin),
 });
@@ -48,9 +48,7 @@ const parseForm = values => ({
   provider: values.provider,
   signature: methodOf(values) === 'signature' ? parseSignature(values.signature) : null,
   token_header: methodOf(values) === 'token' ? orNull(values.token_header) : null,
-  topic: orNull(values.topic),
-  event_id: orNull(values.event_id),
-  ordering_key: orNull(values.ordering_key),
+  ...Object.fromEntries(expressions.map(name => [name, orNull(values[name])])),
   plugin: parsePlugin(values),
   compatibility: orNull(values.compatibility),
 });
@@ -89,7 +87,8 @@ function Compatibility({form}) {
   ];
 
   return html`<${Field} label="Default keys and forms" error=${form.errorOf('compatibility')}
-      hint=${html`The current ones give a purchase one ordering key, and a multipart form its fields.
+      hint=${html`The current ones give a purchase one ordering key, events the shop’s time, and a multipart
+        form its fields.
         ${' '}<a href=${basePath + '/docs/inbound#older-endpoints'}>What changes</a>`}>
     <${Select} value=${form.values.compatibility} options=${options}
       onChange=${compatibility => form.change({compatibility})}/></>`;
@@ -105,6 +104,8 @@ const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="s
       hint="A second request with the same topic and ID is a duplicate. For example: body.event_id"/>
     <${TextField} form=${form} name="ordering_key" label="Ordering key" placeholder="The provider’s key, if any"
       hint="Ordered webhooks get the events of a key in the order of arrival. For example: body.id"/>
+    <${TextField} form=${form} name="event_time" label="Event time" placeholder="The shop’s time, if any"
+      hint="The event’s created_at. Without a zone, it counts as UTC. For example: body.updated_at"/>
   </div>${form.initial.compatibility && html`<${Compatibility} form=${form}/>`}</div></>`;
 
 // PluginTest tries the plugin and config in the form, also before they are saved.

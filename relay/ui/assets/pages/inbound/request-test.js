@@ -1,5 +1,5 @@
 // Runs a plugin on a sample request to an inbound endpoint, without storing anything.
-import {html, useState, useEffect, apiRequest, count, plural, duration, Text} from '../../kit.js';
+import {html, useState, useEffect, apiRequest, count, plural, duration, Text, Time} from '../../kit.js';
 import {Panel, Field, Select, ActionButton, ErrorNote, Warnings} from '../../components/parts.js';
 import {Code, Json, Logs, indented} from '../../components/code.js';
 import {Result} from './requests.js';
@@ -112,11 +112,15 @@ const Summary = ({result: r}) => html`<div class="row"><${Result} request=${r}/>
   <span class="soft">${plural(r.events.length, 'event')}, ${duration(r.duration_us / 1000)}</span>
   ${r.error && html`<span class="wrap"><${Text}>${r.error}</></span>`}</div>`;
 
-const eventDetails = ({event, id, ordering_key, data}, i) => html`<details open=${i === 0} data-event>
+const eventDetails = (
+  {event, id, ordering_key, created_at, data},
+  i,
+) => html`<details open=${i === 0} data-event>
   <summary><code class="wrap"><${Text}>${event}</></code></summary>
   <div class="stack tight"><dl class="small">
       <dt>ID</dt><dd>${id ?? 'None, so a repeated request makes a second event'}</dd>
-      <dt>Ordering key</dt><dd><${Text}>${ordering_key ?? 'None'}</></dd></dl>
+      <dt>Ordering key</dt><dd><${Text}>${ordering_key ?? 'None'}</></dd>
+      <dt>Created</dt><dd>${created_at ? html`<${Time} exact at=${created_at}/>` : 'The node’s time'}</dd></dl>
     <${Json} value=${data}/></div></details>`;
 
 const Response = ({
