@@ -61,7 +61,8 @@ webhooks:
     batch: {max_events: «2≠3», max_wait_ms: «0≠1000», format: «array≠lines», path: '/«a≠b»{id}'}
     max_in_flight: «2≠3»
     ordered: true
-    latest_only: {events: [«bill, order.*≈order.*, bill, bill»«≠, product.*»], wait_ms: «0≠5», by: «arrival≠created_at»}
+    latest_only:
+      {events: [«bill, order.*≈order.*, bill, bill»«≠, product.*»], wait_ms: «0≠5», by: «arrival≠created_at»}
     auto_replay: «true≠false»
     plugins: [{name: a, on_error: «drop≠retry», config: {«a: 1, b: 2≠b: 2, a: 1», c: «1.5≈1.50», d: «a≠b»}}]
   - name: OAuth

@@ -54,7 +54,7 @@ func TestCommandsShowReplacedEventsAsSkipped(t *testing.T) {
 		clitest.Run(t, n.URL, "events", "list", "--status", "superseded").Want(t, 0, "old", "1 skipped")
 
 		stats := clitest.Run(t, n.URL, "webhooks", "stats", id).Want(t, 0, "delivered 1, failed 0, replaced 1")
-		if got := strings.Join(strings.Fields(stats.Stdout), " "); !strings.Contains(got, "skipped 1 of those, replaced 1") {
+		if got := strings.Join(strings.Fields(stats.Out), " "); !strings.Contains(got, "skipped 1 of those, replaced 1") {
 			t.Error("got", got)
 		}
 	})

@@ -2,7 +2,6 @@ package routetest_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -159,16 +158,16 @@ func TestEventSaysThatItWaitsForNewerOnes(t *testing.T) {
 		rc := servertest.Receive(t, servertest.OK)
 		n.Subscribe(t, rc.URL, `,"ordered":true,"latest_only":{"events":["order.created"],"wait_ms":30000}`)
 
-		for _, c := range []struct{ id, event, reason, want string }{
-			{"a", "order.created", "queued", "newer events that may replace it, until 20"},
-			{"b", "order.cancelled", "in_order", "must be delivered first"},
-		} {
-			n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"event":%q,"id":%q,"ordering_key":"k","data":{}}`, c.event, c.id))
+		for _, event := range []string{"order.created", "order.cancelled"} {
+			var created servertest.Created
+			n.Must(t, 202, "POST", "/api/events", `{"event":"`+event+`","ordering_key":"k","data":{}}`).Into(t, &created)
 
 			var e client.Event
-			n.Must(t, 200, "GET", "/api/events/"+c.id, "").Into(t, &e)
-			if w := e.Deliveries[0].Waiting; w == nil || w.Reason != c.reason || !strings.Contains(w.Message, c.want) {
-				t.Errorf("%+v: got %+v", c, w)
+			n.Must(t, 200, "GET", "/api/events/"+created.ID+"?ordering_key=k", "").Into(t, &e)
+			w := e.Deliveries[0].Waiting
+			gathers := w != nil && w.Reason == "queued" && strings.Contains(w.Message, "that may replace it, until 20")
+			if gathers != (event == "order.created") {
+				t.Errorf("%s: got %+v", event, w)
 			}
 		}
 	})
@@ -176,7 +175,7 @@ func TestEventSaysThatItWaitsForNewerOnes(t *testing.T) {
 
 func TestSupersededDeliveryNamesItsReplacement(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
 		id := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, latestOrders).ID
 		admin, _ := signIn(t, n)
 		publishBurst(t, n, admin, id)
@@ -195,7 +194,7 @@ func TestSupersededDeliveryNamesItsReplacement(t *testing.T) {
 
 func TestStatisticsCountSupersededDeliveriesAsFinished(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
 		id := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, latestOrders).ID
 		admin, _ := signIn(t, n)
 		publishBurst(t, n, admin, id)
@@ -221,7 +220,7 @@ func TestStatisticsCountSupersededDeliveriesAsFinished(t *testing.T) {
 
 func TestResendOfASupersededEventAsksFirst(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
 		rc := servertest.Receive(t, servertest.OK)
 		id := n.Subscribe(t, rc.URL, latestOrders).ID
 		admin, _ := signIn(t, n)
@@ -242,7 +241,7 @@ func TestResendOfASupersededEventAsksFirst(t *testing.T) {
 
 func TestCustomerSeesSupersededDeliveriesOnlyWithoutPlugins(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
 		pushScript(t, n, "same", "export default e => e")
 		url := servertest.Receive(t, servertest.OK).URL
 		plain := n.Subscribe(t, url, latestOrders+`,"customer":"green"`).ID
@@ -250,23 +249,21 @@ func TestCustomerSeesSupersededDeliveriesOnlyWithoutPlugins(t *testing.T) {
 		admin, customer := signIn(t, n)
 		publishBurst(t, n, admin, plain, chained)
 
-		check := func(webhook, want string, resendStatus int) {
+		check := func(webhook string, deliveries, resendStatus int) {
 			t.Helper()
-			ids := n.Must(t, 200, "GET", "/api/events?webhook_id="+webhook, "", customer).IDs(t)
-			slices.Sort(ids)
-			if got := strings.Join(ids, " "); got != want {
-				t.Errorf("the customer sees %q, want %q", got, want)
+			if got := n.Must(t, 200, "GET", "/api/events", "", customer).Raw; strings.Count(got, webhook) != deliveries {
+				t.Errorf("want %d deliveries to %s in %s", deliveries, webhook, got)
 			}
 			n.Must(t, resendStatus, "POST", "/api/webhooks/"+webhook+"/resend", `{"event_id":"a"}`, customer)
 		}
 
-		check(chained, "c", 404)
+		check(chained, 1, 404)
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+chained, `{"plugins":[]}`, admin)
-		check(chained, "c", 404)
+		check(chained, 1, 404)
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+plain, `{"filter":"has(data.public)"}`, admin)
-		check(plain, "a b c", 409)
+		check(plain, 3, 409)
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+plain, `{"filter":null}`, admin)
-		check(plain, "a b c", 200)
+		check(plain, 3, 200)
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // remotePartitions answers a query with fixed results, which it encodes as another node would.
@@ -43,5 +44,16 @@ func TestStatisticsAreThoseOfAllPartitionsOrNone(t *testing.T) {
 	partitions.warnings = []relay.Warning{{Code: "partition_unavailable"}}
 	if _, err := readStatistics(t.Context(), partitions, args); !errors.Is(err, query.ErrIncomplete) {
 		t.Errorf("got %v while a partition is missing", err)
+	}
+}
+
+func TestSupersededDeliveryCountsAsTraffic(t *testing.T) {
+	created := partitionstate.Counter{Kind: partitionstate.CountType}
+	ended := partitionstate.Counter{Kind: partitionstate.CountTypeState, Arg: uint32(relay.Superseded)}
+
+	for i, weight := range []func(partitionstate.Counter) int{weightOfWanted, weightOfSent} {
+		if got := weight(created) + weight(ended); got != 1 {
+			t.Errorf("weight %d: it counts %d times", i, got)
+		}
 	}
 }

@@ -208,3 +208,15 @@ func TestCommandIsWholeIfItsFormatBecomesActiveDuringTheCheck(t *testing.T) {
 		}
 	})
 }
+
+// An older node would drop the setting, and send every event.
+func TestLatestOnlyWaitsForAllNodes(t *testing.T) {
+	t.Parallel()
+	replicatest.WithThreeNodesOf(t, state.Format10, func(r *replicatest.Cluster) {
+		w := &relay.Webhook{Store: 1, ID: "w", Ordered: true, LatestOnly: &relay.LatestOnly{Events: []string{"*"}}}
+		_, err := r.Nodes["n1"].Service.Metadata.Propose(r.Context(), &metastate.PutWebhook{Webhook: w})
+		if e, _ := relay.AsError(err); e == nil || e.Code != relay.CodeUnavailable || e.Field != "latest_only" {
+			t.Errorf("got %v", err)
+		}
+	})
+}
