@@ -2,6 +2,7 @@
 import {expectAccessible} from './fixtures/axe.js';
 import {
   desktop,
+  expectLive,
   expectNoSidewaysScrolling,
   openSection,
   phone,
@@ -9,6 +10,8 @@ import {
   screenshots,
 } from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
+
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
 
 async function checkLayout(page, name) {
   for (const size of [phone, desktop]) {
@@ -24,7 +27,7 @@ async function addWebhookWithBurst(node, receiver, customer) {
   const settings = {ordered: true, latest_only: {events: ['order.*']}, paused: true};
   const hook = await node.addWebhook({url: receiver.url, customer, ...settings});
   for (const id of ['state_1', 'state_2', 'state_3']) {
-    const event = {id, event: 'order.created', ordering_key: 'ord_1', customer, data: {id}};
+    const event = {id, event: 'order.created', ordering_key: 'ord_1', customer, data: {}};
     await node.must(202, 'POST', '/api/events', event);
   }
   await node.must(200, 'PATCH', '/api/webhooks/' + hook, {paused: false});
@@ -73,6 +76,14 @@ test('saved requests are counted, and a replaced event leads to the newer one', 
   await checkLayout(page, 'event');
   await page.getByRole('link', {name: 'state_3'}).click();
   await expect(page.locator('.delivery')).toContainText('Delivered');
+});
+
+test('the live list shows that events were replaced', async ({page, node, receiver}) => {
+  await node.publish(); // an empty list doesn't show that it is live
+  await page.goto('/webhooks/events');
+  await expectLive(page);
+  await addWebhookWithBurst(node, receiver);
+  await expect(page.locator('.outcome .words')).toHaveText(['Delivered', 'Skipped', 'Skipped', 'Skipped']);
 });
 
 test('a customer gets from a replaced event to the newer one', async ({page, node, receiver}) => {

@@ -64,8 +64,8 @@ export function Delivery({d, e, webhook, onChange}) {
     ${webhook && hasRole('resend') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
     ${
       d.superseded_by &&
-      html`<p class="replaced">Replaced by${' '}
-        <${Link} class="mono" href=${eventAddress(d.superseded_by, e.ordering_key)}><${Text}>${d.superseded_by}</></></p>`
+      html`<p class="replaced">Replaced by <${Link} class="mono" href=${eventAddress(d.superseded_by, e.ordering_key)}>
+        <${Text}>${d.superseded_by}</></></p>`
     }
     ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
   </li>`;

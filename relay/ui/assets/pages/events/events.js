@@ -42,6 +42,10 @@ const heads = [
   ['Received', 140],
 ];
 
+// A new event has no deliveries yet.
+const isWaiting = ({matched, deliveries = []}) =>
+  deliveries.length < Math.min(matched, 100) || deliveries.some(d => outcomes[d.status] === outcomes.waiting);
+
 export function Events() {
   const [params, setParams] = useParams();
   const text = (useDebounced(params.text) || '').trim();
@@ -60,8 +64,13 @@ export function Events() {
     matches: (/** @type {any} */ e) => (!customer || e.customer === customer) && containsText(e, text),
     update: withAttempt,
   });
-  useInterval(5000, list.reload, !isLive && !filter.until);
   const webhooks = useWebhooks(webhookIds(list.rows));
+
+  // A replaced event has no attempt, so the stream doesn't tell that it has stopped waiting.
+  const mayBeReplaced =
+    Object.values(webhooks).some(w => w?.latest_only) && list.rows?.some(e => e.ordering_key && isWaiting(e));
+  useInterval(5000, list.reload, isLive ? Boolean(mayBeReplaced) : !filter.until);
+
   const actions = isLive && html`<${LiveControl} list=${list}/>`;
   const row = (e, props) =>
     html`<${Row} key=${idOf(e)} e=${e} text=${text || ref || ''} webhooks=${webhooks} props=${props}/>`;

@@ -365,7 +365,8 @@ function LatestOnly({w, form}) {
   const fields = () => html`
     <${Field} label="Types that a newer event replaces" error=${errorOf('latest_only.events')}
       hint="One per line, such as product.updated. List only types whose events carry the whole state.">
-      <textarea class="low" spellcheck=${false} value=${latest.events} onInput=${e => edit({events: e.target.value})}/></>
+      <textarea class="low" spellcheck=${false} value=${latest.events}
+        onInput=${e => edit({events: e.target.value})}/></>
     <div class="two">
       <${DurationField} form=${form} path="latest_only.wait_ms" label="Wait for newer events"/>
       <${Field} label="Which event is the newest" error=${errorOf('latest_only.by')}>

@@ -58,15 +58,16 @@ function Numbers({s, w}) {
   // The events of a batch share a request, so the number of saved requests is unknown.
   const [one, many] = w.batch ? ['event replaced', 'events replaced'] : ['request saved', 'requests saved'];
   const saved = [count(s.superseded), s.superseded === 1 ? one : many];
+  const showsSaved = w.latest_only || s.superseded > 0;
   return html`<${Cards} all=${[
     [percent(s.success_rate), 'success rate', rateColour(s.success_rate, w)],
     [count(s.deliveries), s.deliveries === 1 ? 'delivery' : 'deliveries'],
     [count(s.backlog.pending), pending],
     [count(s.failed), failed, s.failed ? 'bad' : ''],
-    ...(w.latest_only || s.superseded > 0 ? [saved] : []),
+    ...(showsSaved ? [saved] : []),
     [duration(s.p50 || null), 'median (p50)'],
     [duration(s.p95 || null), 'p95'],
-    [duration(s.p99 || null), 'p99'],
+    ...(showsSaved ? [] : [[duration(s.p99 || null), 'p99']]), // a row has seven cards, and the chart has p99
   ]}/>`;
 }
 
