@@ -26,10 +26,13 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	flags := webhookFlags{
 		Active: &yes, Headers: []string{"A: b"}, CA: ca, authFlags: authFlags{BasicAuth: "user:password"},
 		Retry: "1d", MaxRetries: 1, RateLimit: 1, Signature: "svix", Plugins: []string{"redact"},
-		Method: new("PUT"), batchFlags: batchFlags{Batch: &yes},
+		Method: new("PUT"), batchFlags: batchFlags{Batch: &yes}, latestFlags: latestFlags{LatestOnly: []string{"*"}},
 	}
 	fields, err := flags.fields()
 	if err != nil {
+		t.Fatal(err)
+	}
+	if fields.LatestOnly, err = flags.latestOnly(nil); err != nil {
 		t.Fatal(err)
 	}
 
