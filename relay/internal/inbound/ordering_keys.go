@@ -98,9 +98,19 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 			return "the inbound endpoint " + e.Name + " has the ordering keys of version " + e.Compatibility() +
 				", with which " + affected + "* can overtake the other events of a purchase; remove the endpoint's " +
 				"compatibility to get the current keys"
+		case hasOlderKeys && e.combinesLocations(w.LatestOnly):
+			return "the inbound endpoint " + e.Name + " has the ordering keys of version " + e.Compatibility() +
+				", with which latest_only replaces the stock of one location by that of another; remove the " +
+				"endpoint's compatibility to get the current keys"
 		}
 	}
 	return ""
+}
+
+// combinesLocations reports whether a setting, which may be nil, lists the endpoint's stock levels of Shopify.
+func (e *Endpoint) combinesLocations(latest *relay.LatestOnly) bool {
+	isStock := func(pattern string) bool { return catalogue.PatternMatches(pattern, e.Name+".inventory_levels.update") }
+	return latest != nil && e.Provider == "shopify" && slices.ContainsFunc(latest.Events, isStock)
 }
 
 // providerKey returns the ordering key of an event with the provider's topic, or "" if it has none.
@@ -116,6 +126,10 @@ func (v *Verified) providerKey(topic string, data []byte) string {
 	id := reference.Preferred(fields, data)
 	if bytes.HasPrefix(id, []byte("gid://shopify/")) { // other topics have only the number at its end
 		id = id[bytes.LastIndexByte(id, '/')+1:]
+	}
+	if id != nil && v.endpoint.Rules06 && strings.HasPrefix(topic, "inventory_levels.") {
+		// Each location has a stock of its own, which that of another must not replace: see relay.LatestOnly.
+		return string(id) + "/" + string(reference.Preferred([]string{"location_id"}, data))
 	}
 	if id == nil || table.shopHeader == "" {
 		return string(id)

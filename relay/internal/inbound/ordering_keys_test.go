@@ -23,6 +23,7 @@ func TestOnePurchaseHasOneKeyUnlessTheEndpointIsOlder(t *testing.T) {
 		{"woocommerce", "action.woocommerce_update_product", `{"arg":7}`, "shop.example/product/7", ""},
 		{"woocommerce", "action.woocommerce_new_order_item", `{"arg":7}`, "", ""},
 		{"shopify", "returns/approve", `{"id":2,"order":{"id":7}}`, "2", "7"},
+		{"shopify", "inventory_levels/update", `{"location_id":2,"inventory_item_id":7}`, "7/2", "7"},
 		{"shopify", "returns/update", `{"admin_graphql_api_id":"gid://shopify/Return/2"}`, "2", "2"},
 	} {
 		for release, want := range map[string]string{"": c.want, relay.Compatible05: c.before} {

@@ -273,6 +273,15 @@ func TestErasedEventReplacesNoOther(t *testing.T) {
 	})
 }
 
+func TestEventOnWhichTheFilterFailsReplacesNoOther(t *testing.T) {
+	whileWaiting(t, "", func(t *testing.T, api servertest.API, m *marketplace) {
+		api.Must(t, 200, "PATCH", m.path, `{"filter":"data.n < 3 || data.missing"}`)
+		publishUpdates(t, api, history(stockChanged, stockChanged, stockChanged)...)
+		m.drain(t, api)
+		m.want(t, 2)
+	})
+}
+
 func TestWaitingEventsAreAllSentAfterTheSettingIsRemoved(t *testing.T) {
 	whileWaiting(t, `,"wait_ms":5000`, func(t *testing.T, api servertest.API, m *marketplace) {
 		publishUpdates(t, api, history(stockChanged, stockChanged, stockChanged)...)

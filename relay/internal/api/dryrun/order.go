@@ -12,7 +12,8 @@ import (
 // warnUnordered warns if a webhook is saved as ordered although its events have no ordering keys. before is nil for a
 // new webhook.
 func (h Runner) warnUnordered(ctx context.Context, before, after *relay.Webhook) []relay.Warning {
-	unchanged := before != nil && before.Ordered && slices.Equal(before.Events, after.Events)
+	unchanged := before != nil && before.Ordered && slices.Equal(before.Events, after.Events) &&
+		(before.LatestOnly != nil || after.LatestOnly == nil)
 	if !after.Ordered || unchanged || !h.mayReadEvents() {
 		return nil
 	}

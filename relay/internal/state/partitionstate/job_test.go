@@ -227,6 +227,21 @@ func TestScanFailuresOfSeveralWebhooks(t *testing.T) {
 	}
 }
 
+func TestJobLeavesOutADeliveryThatWasSupersededAfterItsSelection(t *testing.T) {
+	r := newRig(t)
+	r.accept(r.event("old", 7), r.event("new", 7))
+	r.step(AdvanceJob{Job: 5, Begin: true})
+
+	skip := r.outcome(1, 7, relay.Superseded, 0)
+	skip.SupersededBy = "new"
+	r.record(2, skip, r.outcome(2, 7, relay.Dead, 1))
+
+	step := AdvanceJob{Job: 5, To: 2, Webhook: 7, Resend: true, Settled: true, CountResults: true, Sequences: []uint64{1, 2}}
+	if timers := r.step(step).Timers; len(timers) != 1 || timers[0].Sequence != 2 {
+		t.Errorf("the job has queued %+v", timers)
+	}
+}
+
 func TestJobResultsAreCountedUntilTheyExpire(t *testing.T) {
 	r := newRig(t)
 	r.addFailures(7, 4)
