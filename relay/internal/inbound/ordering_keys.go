@@ -83,7 +83,7 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 
 	for _, e := range s.Of(w.Store) {
 		covers := func(pattern string) bool { return pattern == "*" || strings.HasPrefix(pattern, e.Name+".") }
-		hasOlderKeys := !e.Rules06 && e.OrderingKey == "" && e.provider.dividedTopic != ""
+		hasOlderKeys := !e.Rules06 && e.OrderingKey == ""
 		affected := e.Name + "." + e.provider.dividedTopic
 		coversAffected := func(pattern string) bool {
 			return strings.HasPrefix(pattern, affected) || catalogue.PatternMatches(pattern, affected+"a")
@@ -94,7 +94,7 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 		case !e.GivesOrderingKeys():
 			return "the events of the inbound endpoint " + e.Name + " have no ordering key, so they arrive in any " +
 				"order; set the endpoint's ordering_key, for example to body.id"
-		case hasOlderKeys && slices.ContainsFunc(w.Events, coversAffected):
+		case hasOlderKeys && e.provider.dividedTopic != "" && slices.ContainsFunc(w.Events, coversAffected):
 			return "the inbound endpoint " + e.Name + " has the ordering keys of version " + e.Compatibility() +
 				", with which " + affected + "* can overtake the other events of a purchase; remove the endpoint's " +
 				"compatibility to get the current keys"

@@ -208,3 +208,20 @@ func TestInboundKeepsItsCompatibilityUntilItIsRemoved(t *testing.T) {
 		wantParts(t, n.Must(t, 200, "GET", "/api/webhooks", "").Raw, "!ordering keys")
 	})
 }
+
+func TestLatestStockOfAnOlderShopifyEndpointGetsAWarning(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.AddInbound(t, `{"name":"shop","provider":"shopify","secret":"s","compatibility":"0.5"}`)
+		const webhook = `{"name":"Stock","url":"http://127.0.0.1:1","events":["shop.*"],"ordered":true}`
+		created := n.Must(t, 201, "POST", "/api/webhooks", webhook)
+		wantParts(t, created.Raw, "!ordering keys of version")
+
+		path := fmt.Sprint("/api/webhooks/", created.Object(t)["id"])
+		const latest = `{"latest_only":{"events":["shop.inventory_levels.update"]}}`
+		wantParts(t, n.Must(t, 200, "PATCH", path, latest).Raw, `"warnings"`, "the stock of one location")
+
+		n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"compatibility":null}`)
+		wantParts(t, n.Must(t, 200, "GET", path, "").Raw, "!the stock of one location")
+	})
+}
