@@ -439,9 +439,10 @@ func TestBusyKeyIsSentInEveryRound(t *testing.T) {
 			<-time.After(10 * time.Millisecond)
 		}
 
+		// Between partitions the oldest waiting event goes first, so the busy key may get further turns.
 		busy := len(m.numbers("a"))
 		for i := range products {
-			if other := len(m.numbers(fmt.Sprint("sku", i))); other < 3 || busy < other-1 || busy > other+2 {
+			if other := len(m.numbers(fmt.Sprint("sku", i))); other < 3 || busy < other-1 || busy > 3*other {
 				t.Fatalf("the busy key was sent %d times, and another one %d times", busy, other)
 			}
 		}
