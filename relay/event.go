@@ -37,6 +37,14 @@ type Event struct {
 	// References has the hashes of their values, until the event is erased. See package reference.
 	IndexedFields uint32   `json:",omitempty" since:"9,gateway"`
 	References    []uint32 `json:",omitempty" since:"9,gateway"`
+	// CreatedMicros is the fraction of CreatedAt that the publisher has given, in µs. Only LatestByCreatedAt uses it.
+	CreatedMicros uint32 `json:",omitempty" since:"11,gateway"`
+}
+
+// SetCreated sets CreatedAt and CreatedMicros.
+func (e *Event) SetCreated(t time.Time) {
+	e.CreatedAt = t.Unix()
+	e.CreatedMicros = uint32(t.Nanosecond() / 1000)
 }
 
 // Target is a webhook that an event goes to. Targets are chosen when the event is accepted.

@@ -144,8 +144,8 @@ type LatestOnly struct {
 	By string `json:"by,omitempty" values:"created_at:11"`
 }
 
-// LatestByCreatedAt is the LatestOnly.By with which the latest Event.CreatedAt wins. Among equal times, the event that
-// was accepted last wins.
+// LatestByCreatedAt is the LatestOnly.By with which the event that was created last wins. Among equal times, the one
+// that was accepted last wins.
 const LatestByCreatedAt = "created_at"
 
 // Batch describes the requests of a webhook that gets several events at once. The three limits are always set.

@@ -197,6 +197,8 @@ type subject struct{ orderingKey, eventType, customer string }
 
 func subjectOf(dl *delivery) subject { return subject{dl.orderingKey, dl.eventType, dl.customer} }
 
+func (e *windowEvent) created() time.Time { return time.Unix(e.createdAt, int64(e.createdMicros)*1000) }
+
 // supersede keeps the newest delivery of each subject in a run, and returns the outcomes of the others.
 func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []*relay.Outcome) {
 	if len(run) == 0 {
@@ -206,7 +208,7 @@ func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []
 	winners := map[subject]*delivery{}
 	for _, dl := range run {
 		best := winners[subjectOf(dl)]
-		if best == nil || latest.By != relay.LatestByCreatedAt || dl.createdAt >= best.createdAt {
+		if best == nil || latest.By != relay.LatestByCreatedAt || !dl.created().Before(best.created()) {
 			winners[subjectOf(dl)] = dl
 		}
 	}

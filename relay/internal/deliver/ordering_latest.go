@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"time"
 
@@ -21,14 +22,22 @@ const (
 
 // configureLatest applies the webhook's setting.
 func (o *orderQueues) configureLatest(w *relay.Webhook) {
+	was := o.latest
 	o.latest = w.LatestOnly
-	if o.latest == nil || !w.DeliveriesPaused() {
+	if was == nil {
 		return
 	}
 
+	changed := !reflect.DeepEqual(was, o.latest)
+	if !changed && !w.DeliveriesPaused() {
+		return
+	}
 	for _, q := range o.byGroup {
 		if q.head != headCombining {
-			q.turn = nil // its winners may be outdated after the pause
+			q.turn = nil // its winners may be outdated
+		}
+		if changed {
+			o.stopGathering(q)
 		}
 	}
 }
@@ -81,10 +90,17 @@ func (o *orderQueues) gather(q *orderQueue, first *delivery) {
 		d.engine.mu.Lock()
 		defer d.engine.mu.Unlock()
 		if o.lane.ordering == o && !d.stopped {
-			q.head = 0
-			o.startNext(q)
+			o.stopGathering(q)
 		}
 	})
+}
+
+// stopGathering starts a queue that gathers, unless the current setting lets it wait longer.
+func (o *orderQueues) stopGathering(q *orderQueue) {
+	if q.head == headGathering {
+		q.head = 0
+		o.startNext(q)
+	}
 }
 
 // hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. That about

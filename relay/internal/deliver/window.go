@@ -26,6 +26,7 @@ type windowEvent struct {
 	acceptedAt      int64
 	trace           *relay.TraceContext // nil: the event belongs to no trace
 	failedFilters   *failedFilters      // nil: there are none
+	createdMicros   uint32
 	tenant          uint32
 	shared          bool   // it was read for several lanes
 	erased          bool   // its data is gone and its deliveries are cancelled
@@ -46,6 +47,7 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 		customer:      e.Customer,
 		channels:      e.Channels,
 		createdAt:     e.CreatedAt,
+		createdMicros: e.CreatedMicros,
 		acceptedAt:    e.AcceptedAt,
 		trace:         e.Trace,
 		shared:        len(e.Targets) > 1,

@@ -57,7 +57,7 @@ func (v *Verified) Event() *relay.Event {
 		Data:        data,
 		OrderingKey: validOrderingKey(key),
 	}
-	e.CreatedAt, v.timeErr = v.eventTime(request)
+	v.timeErr = v.setTime(e, request)
 
 	switch {
 	case chosenID != "":

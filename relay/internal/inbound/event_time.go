@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/reference"
 	"github.com/omnisales/edgerelay/relay/userinput"
@@ -24,24 +25,26 @@ var (
 	errEarlyTime  = errors.New("it is before " + strconv.Itoa(earliestYear))
 )
 
-// eventTime returns the time that the request gives its event, in unix seconds. It returns 0 if the request has none,
-// or with an error that says why the time can't be used. The error never quotes the request.
-func (v *Verified) eventTime(request *filter.Request) (int64, error) {
+// setTime gives an event the time that the request has for it, if any. An error says why the time can't be used, and
+// never quotes the request.
+func (v *Verified) setTime(e *relay.Event, request *filter.Request) error {
 	text, err := v.timeText(request)
 	if text == "" {
-		return 0, err
+		return err
 	}
 
 	at, err := parseTime(text)
 	switch {
 	case err != nil:
-		return 0, errNotTime
+		return errNotTime
 	case at.After(v.receivedAt.Add(tolerance)): // the event would count as newer than all later updates
-		return 0, errFutureTime
+		return errFutureTime
 	case at.Year() < earliestYear:
-		return 0, errEarlyTime
+		return errEarlyTime
 	}
-	return at.Unix(), nil
+
+	e.SetCreated(at)
+	return nil
 }
 
 // timeText returns the time as the request has it, or "". The provider's time doesn't take the place of an expression
@@ -69,10 +72,15 @@ func parseTime(text string) (time.Time, error) {
 
 	whole, fraction, _ := strings.Cut(text, ".")
 	if n, err := strconv.ParseInt(whole, 10, 64); err == nil && strings.Trim(fraction, "0123456789") == "" {
-		for n > maxUnixSeconds {
-			n /= 1000
+		unit := time.Second
+		for rest := n; rest > maxUnixSeconds; rest /= 1000 {
+			unit /= 1000
 		}
-		return time.Unix(max(n, 0), 0), nil // the year of a huge negative number would overflow
+
+		n = max(n, 0) // the year of a huge negative number would overflow
+		perSecond := int64(time.Second / unit)
+		part, _ := strconv.ParseFloat("0."+fraction, 64)
+		return time.Unix(n/perSecond, n%perSecond*int64(unit)+int64(part*float64(unit))), nil
 	}
 
 	at, err := userinput.ParseTime(text)

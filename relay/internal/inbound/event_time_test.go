@@ -156,3 +156,12 @@ func FuzzEventTime(f *testing.F) {
 		}
 	})
 }
+
+func TestFractionOfATimeIsKept(t *testing.T) {
+	e := timedEndpoint(t, "body.at")
+	for _, value := range []string{`"1999-05-01T10:00:00.25Z"`, `925552800.25`, `925552800250`, `"925552800250000000"`} {
+		if got := callTo(t, e, "POST", "", `{"at":`+value+`}`, header{}).Usual; got.CreatedMicros != 250_000 {
+			t.Errorf("%s has %d µs", value, got.CreatedMicros)
+		}
+	}
+}

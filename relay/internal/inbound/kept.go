@@ -38,6 +38,7 @@ type keptHead struct {
 	Type        string `json:"type"`
 	OrderingKey string `json:"ordering_key"`
 	CreatedAt   int64  `json:"created_at"`
+	Micros      uint32 `json:"created_micros,omitempty"`
 }
 
 // maxSealed lets a kept request fit into a call between nodes. It is twice the largest event, after compression.
@@ -137,6 +138,7 @@ func (c *Call) keptHead(now time.Time) keptHead {
 		Type:        c.Usual.Type,
 		OrderingKey: c.Usual.OrderingKey,
 		CreatedAt:   cmp.Or(c.Usual.CreatedAt, now.Unix()),
+		Micros:      c.Usual.CreatedMicros,
 	}
 	for _, f := range c.headers() {
 		if !c.compiled.hidden.shownBy(f.value) {
@@ -185,12 +187,13 @@ func (e *Endpoint) OpenKept(sealed []byte) *Call {
 			choseID:  head.ChoseID,
 		},
 		Usual: &relay.Event{
-			Store:       e.Store,
-			ID:          head.ID,
-			Type:        head.Type,
-			OrderingKey: head.OrderingKey,
-			CreatedAt:   head.CreatedAt,
-			Data:        data,
+			Store:         e.Store,
+			ID:            head.ID,
+			Type:          head.Type,
+			OrderingKey:   head.OrderingKey,
+			CreatedAt:     head.CreatedAt,
+			CreatedMicros: head.Micros,
+			Data:          data,
 		},
 		IsEvent: true,
 	}

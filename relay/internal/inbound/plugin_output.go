@@ -201,11 +201,12 @@ func (c *Call) readEvent(given object, index int, usual leftOut) (*relay.Event, 
 	}
 
 	e := &relay.Event{
-		Store:       c.Usual.Store,
-		Type:        c.Usual.Type,
-		OrderingKey: validOrderingKey(texts["ordering_key"]),
-		Data:        usual.data,
-		CreatedAt:   c.Usual.CreatedAt,
+		Store:         c.Usual.Store,
+		Type:          c.Usual.Type,
+		OrderingKey:   validOrderingKey(texts["ordering_key"]),
+		Data:          usual.data,
+		CreatedAt:     c.Usual.CreatedAt,
+		CreatedMicros: c.Usual.CreatedMicros,
 	}
 	if texts["topic"] != c.topic {
 		e.Type = c.typeOf(texts["topic"])

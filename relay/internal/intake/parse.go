@@ -47,7 +47,7 @@ func (i *Intake) parse(
 			}
 			return err
 		case "created_at":
-			return readTime(raw, &e.CreatedAt)
+			return readTime(raw, e)
 		case "ordering_key":
 			return readKey(raw, &e.OrderingKey)
 		case "channels":
@@ -154,7 +154,7 @@ func (i *Intake) findType(tenant uint32, name string) (*catalogue.Type, error) {
 	return eventType, nil
 }
 
-func readTime(raw []byte, to *int64) error {
+func readTime(raw []byte, e *relay.Event) error {
 	var s string
 	if err := readString(raw, "created_at", &s); err != nil || string(raw) == "null" {
 		return err
@@ -166,7 +166,7 @@ func readTime(raw []byte, to *int64) error {
 	if t.UTC().Year() < 0 || t.UTC().Year() > 9999 {
 		return relay.Invalid("created_at", "must be an RFC 3339 time, such as 2025-01-16T10:30:00Z")
 	}
-	*to = t.Unix()
+	e.SetCreated(t)
 	return nil
 }
 

@@ -254,9 +254,9 @@ func TestEventsWithoutAKeyAreNotCombined(t *testing.T) {
 
 func TestTimeOfTheSourceDecidesWithByCreatedAt(t *testing.T) {
 	whileWaiting(t, `,"by":"created_at"`, func(t *testing.T, api servertest.API, m *marketplace) {
-		updates := history(stockChanged, stockChanged, stockChanged, stockChanged)
-		for i, ago := range []time.Duration{20, 10, 10, 30} {
-			updates[i].more = fmt.Sprintf(`,"created_at":%q`, time.Now().Add(-ago*time.Minute).Format(time.RFC3339))
+		updates := history(slices.Repeat([]string{stockChanged}, 5)...)
+		for i, at := range []string{"10:00:00", "10:00:01.9", "10:00:01.9", "10:00:01.1", "09:00:00"} {
+			updates[i].more = `,"created_at":"1999-05-01T` + at + `Z"`
 		}
 		publishUpdates(t, api, updates...)
 		m.drain(t, api)
@@ -363,6 +363,20 @@ func TestWaitCountsFromTheOldestEvent(t *testing.T) {
 			<-time.After(time.Second)
 		}
 		m.want(t, 3, 6, 9)
+	})
+}
+
+func TestChangedWaitAppliesToWaitingEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		api := servertest.Start(t).API
+		m := newMarketplace(t, api, latestOnly(`,"wait_ms":30000`))
+		publishUpdates(t, api, history(stockChanged, stockChanged)...)
+
+		api.Must(t, 200, "PATCH", m.path, `{"paused":false`+latestOnly(`,"wait_ms":4000`)+`}`)
+		<-time.After(3 * time.Second)
+		m.want(t)
+		<-time.After(2 * time.Second)
+		m.want(t, 2)
 	})
 }
 

@@ -90,7 +90,7 @@ func readAccept(d *codec.Reader) *Accept {
 }
 
 // Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, its
-// customer, and its references.
+// customer, its references, and the fraction of its time.
 const (
 	headerErased = 1 << iota
 	headerFilterErrors
@@ -98,14 +98,19 @@ const (
 	headerCustomer   // since Format7
 	headerReferences // since Format9
 	newEventKept     // since Format11; only in commands, where the kept request follows the data
+	headerMicros     // since Format11
 )
 
 // appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the version,
 // which is 0, and the flags.
 func appendHeader(b []byte, e *relay.Event) []byte {
 	indexed := e.IndexedFields != 0
-	b = append(b, codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != "", indexed))
-	b = binary.AppendUvarint(b, uint64(e.Store))
+	flags := codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != "", indexed)
+	if e.CreatedMicros != 0 {
+		flags |= headerMicros
+	}
+
+	b = binary.AppendUvarint(append(b, flags), uint64(e.Store))
 	b = codec.AppendBytes(b, e.ID)
 	b = codec.AppendBytes(b, e.Type)
 	b = binary.AppendVarint(binary.AppendVarint(b, e.CreatedAt), e.AcceptedAt)
@@ -136,6 +141,9 @@ func appendHeader(b []byte, e *relay.Event) []byte {
 	if indexed {
 		b = appendReferences(b, e)
 	}
+	if e.CreatedMicros != 0 {
+		b = binary.AppendUvarint(b, uint64(e.CreatedMicros))
+	}
 	return b
 }
 
@@ -157,7 +165,7 @@ func readHeaderStart(d *codec.Reader) (flags byte, tenant uint32) {
 }
 
 func readHeaderTenant(d *codec.Reader, flags byte) uint32 {
-	if flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer|headerReferences) != 0 {
+	if flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer|headerReferences|headerMicros) != 0 {
 		d.Fail()
 	}
 	return d.Uint32()
@@ -233,6 +241,12 @@ func readHeaderRest(d *codec.Reader, flags byte, webhook uint32) *relay.Event {
 	}
 	if flags&headerReferences != 0 {
 		readReferences(d, e)
+	}
+	if flags&headerMicros != 0 {
+		e.CreatedMicros = d.Uint32()
+		if e.CreatedMicros == 0 {
+			d.Fail()
+		}
 	}
 	return e
 }
