@@ -74,7 +74,7 @@ const (
 type JobResults struct {
 	Succeeded int `json:"succeeded"`
 	Failed    int `json:"failed"`
-	Dropped   int `json:"dropped"` // by a plugin, or because the event was erased or the webhook deleted
+	Dropped   int `json:"dropped"` // by a plugin, or because the event was replaced or erased, or the webhook deleted
 	Waiting   int `json:"waiting"`
 }
 

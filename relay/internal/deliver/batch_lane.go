@@ -191,8 +191,12 @@ const maxFillTime = time.Second
 // returns nil if the batch must be sent now.
 func (l *lane) nextInBatch(last *delivery) *delivery {
 	b, now := last.batch, l.d.engine.opt.Now()
-	for l.queue.Ready() > 0 && l.isExpired(l.queue.At(0)) {
-		l.popFirst()
+	for l.queue.Ready() > 0 {
+		if l.isExpired(l.queue.At(0)) {
+			l.popFirst()
+		} else if !l.skipIfReplaced() {
+			break
+		}
 	}
 	if l.queue.Ready() == 0 || len(b.attempts) == b.maxEvents || b.maxEvents == 1 || now.Sub(b.opened) > maxFillTime ||
 		l.d.stopped || l.paused || l.endpoint.draining || l.d.engine.draining || !l.d.partition.HasLease() {
@@ -200,7 +204,10 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 	}
 	dl := l.queue.At(0)
 	l.countMemory(b, b.memory)
-	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) || l.mustCombine(dl) {
+	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) {
+		return nil
+	}
+	if l.mustCombine(dl) || l.awaitsSuccessors(dl) {
 		return nil
 	}
 

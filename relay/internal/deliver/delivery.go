@@ -19,6 +19,7 @@ type delivery struct {
 	orderingGroup uint64 // 0: it has no ordering key
 	attempts      int    // attempts made before
 	replayed      bool   // somebody has replayed or resent it
+	inJob         bool   // a replay job has done that
 	retried       bool   // its last attempt has failed
 	source        turn.Source
 	waitsSince    int64     // when its event was accepted or its timer was due, unix ms; see also makeHead
@@ -122,6 +123,7 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		waitsSince:    max(e.AcceptedAt, row.Due),
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
+		inJob:         row.Job != 0,
 		retried:       isRetry(row),
 		revision:      row.Revision,
 		orderingGroup: row.OrderingGroup,

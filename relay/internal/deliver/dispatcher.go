@@ -47,7 +47,7 @@ type Dispatcher struct {
 	spillers        []*lane   // they have spills, whose rows run writes
 	spilling        int       // the spills of all lanes
 	erasures        erasures
-	turns           queue.Fair[uint32, *keyTurn] // those whose next step run can take, by webhook
+	steps           queue.Fair[uint32, latestStep] // that run can take, by webhook
 	past            map[deliveryKey]*pastAttempts
 	queued          int           // deliveries that wait in memory
 	queuedNew       int           // those of them without a row, which hold the window
@@ -196,6 +196,10 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
 	dl.waitsSince = min(ev.acceptedAt, now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
+	if o := l.ordering; o != nil && o.successors != nil && !erased && isReplaceable(o.latest, dl) {
+		o.successors.note(ev)
+	}
+
 	switch {
 	case erased || dl.givenUp:
 		d.erasures.cancel(dl)

@@ -51,7 +51,7 @@ func (d *Dispatcher) runRound(started *bool) (again time.Duration, err error) {
 	d.lookUpDeleted()
 	d.checkLanes()
 	d.writeSpills()
-	reads := []func() error{d.takeDueTimers, d.readErasedRows, d.combineKeys, d.refillLanes, d.readEvents}
+	reads := []func() error{d.takeDueTimers, d.readErasedRows, d.takeSteps, d.refillLanes, d.readEvents}
 	for _, read := range reads {
 		if err := read(); err != nil {
 			return 0, err
@@ -68,7 +68,7 @@ func (d *Dispatcher) nextRound() time.Duration {
 	if due := d.timers.nextDue; due != math.MaxInt64 {
 		wait = min(wait, time.Duration(due-d.clock.now().UnixMilli())*time.Millisecond)
 	}
-	if d.catchUp.wanting.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 || d.turns.Len() > 0 {
+	if d.catchUp.wanting.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 || d.steps.Len() > 0 {
 		return 0
 	}
 

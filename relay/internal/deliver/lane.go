@@ -260,7 +260,7 @@ func (l *lane) take() *delivery {
 		l.d.engine.capacity.acquire(l.endpoint, dl)
 		return dl
 	}
-	if l.sendsLatestOnly() && l.beginTurns() {
+	if l.sendsLatestOnly() && (l.skipIfReplaced() || l.beginTurns()) {
 		return nil
 	}
 

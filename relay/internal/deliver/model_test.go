@@ -232,8 +232,10 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 	case relay.Cancelled:
 		because = h.deleted || m.erased[o.Sequence]
 	case relay.Superseded:
-		untried := f.attempts == 0 && f.respond == 0 && !f.inFlight && !f.resent
-		because = untried && m.replaces(m.events[m.ids[o.SupersededBy]], m.events[o.Sequence], o.Webhook)
+		newer, older := m.events[m.ids[o.SupersededBy]], m.events[o.Sequence]
+		isNewer := newer != nil && newer.Sequence > older.Sequence && slices.Contains(replaceable, older.Type) &&
+			newer.Type == older.Type && older.OrderingKey != "" && newer.OrderingKey == older.OrderingKey
+		because = isNewer && f.respond == 0 && (f.resent || f.attempts == 0 && !f.inFlight && m.follows(newer, older, o.Webhook))
 	}
 	if !because {
 		m.fail("delivery %v is %v without a cause: outcome %+v of %+v", p, o.State, o, f)
@@ -247,13 +249,8 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 // replaceable are the event types that a life's webhooks may get only the latest of.
 var replaceable = []string{"order.updated", "stock.updated"}
 
-// replaces reports whether an event may be sent to a webhook in place of an older one.
-func (m *model) replaces(newer, older *relay.Event, webhook uint32) bool {
-	if newer == nil || newer.Sequence <= older.Sequence || !slices.Contains(replaceable, older.Type) ||
-		newer.Type != older.Type || older.OrderingKey == "" || newer.OrderingKey != older.OrderingKey {
-		return false
-	}
-
+// follows reports whether an event waits for a webhook behind an older one, with no unlisted event between them.
+func (m *model) follows(newer, older *relay.Event, webhook uint32) bool {
 	for sequence := older.Sequence; sequence <= newer.Sequence; sequence++ {
 		f := m.deliveries[deliveryKey{sequence, webhook}]
 		waits := f != nil && !f.resent && !f.state.Terminal() && !m.erased[sequence]

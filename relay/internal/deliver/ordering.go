@@ -13,15 +13,17 @@ import (
 // active; the next starts when its outcome is committed. The order is: the head, those waiting in memory, those on
 // disk. Guarded by Engine.mu.
 type orderQueue struct {
-	group   uint64
-	head    uint64                // sequence of the active delivery: waiting, in flight, or to be retried; 0: none
+	group uint64
+	// head is the sequence of the active delivery, which waits, is in flight or will be retried. Without one it is 0,
+	// headUnknown, headGathering or headCombining.
+	head    uint64
 	waiting queue.Ring[*delivery] // behind the head
 	hasRows bool                  // more deliveries have rows behind these, and new ones get rows too
-	// spilling has the deliveries whose rows are being written, or that are being recorded as superseded. Rows behind
-	// the first of them must not be read yet.
-	spilling  []uint64
-	written   uint64 // rows written since the queue exists; shows whether one was written during a read
-	wantsRows bool   // it is in one of the lists of orderQueues that wait for a read
+	// uncommitted has the deliveries that are getting a row, or are being recorded as superseded. Rows behind the first
+	// of them must not be read yet.
+	uncommitted []uint64
+	written     uint64 // rows written since the queue exists; shows whether one was written during a read
+	wantsRows   bool   // it is in one of the lists of orderQueues that wait for a read
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
@@ -33,7 +35,7 @@ type orderQueue struct {
 type orderQueues struct {
 	lane    *lane
 	byGroup map[uint64]*orderQueue
-	groupOf map[uint64]uint64 // group of each head and each spilling delivery, by sequence
+	groupOf map[uint64]uint64 // group of each head and each uncommitted delivery, by sequence
 	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
 	// next event the lane may not have taken from the log yet.
 	wantRows, wantResentRows, wantLog queue.Ring[uint64]
@@ -47,8 +49,10 @@ type orderQueues struct {
 	rowsUnknown     bool // the groups with rows are not known yet, so no delivery with a key may start
 	startedBefore   int  // how many deliveries were in flight when the lane became ordered
 
-	latest    *relay.LatestOnly // nil: all deliveries are sent
-	combining int               // the number of queues with headCombining
+	latest        *relay.LatestOnly // nil: all deliveries are sent
+	combining     int               // the number of queues with headCombining
+	combiningTook time.Duration     // in the last turn that has skipped deliveries
+	successors    *successors       // nil: no replay job needs them
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -184,10 +188,13 @@ func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
 	o.setHead(q, dl.sequence)
 	if !q.hasWon(dl) {
 		q.turn = nil
+	}
+	if !q.keepsTurn() {
 		o.lane.add(dl)
 		return
 	}
 
+	q.turn.started++
 	dl.since = q.turn.since
 	dl.waitsSince = q.turn.waitsSince
 	if dl.parked {
@@ -209,9 +216,9 @@ func (o *orderQueues) markSpilling(sequence, group uint64) {
 	o.awaitOutcome(q, sequence)
 }
 
-// awaitOutcome adds a delivery to orderQueue.spilling.
+// awaitOutcome adds a delivery to orderQueue.uncommitted.
 func (o *orderQueues) awaitOutcome(q *orderQueue, sequence uint64) {
-	q.spilling = append(q.spilling, sequence)
+	q.uncommitted = append(q.uncommitted, sequence)
 	o.groupOf[sequence] = q.group
 }
 
@@ -292,11 +299,11 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		return // it got a row during its attempt and stays active
 	}
 	delete(o.groupOf, out.Sequence)
-	if at := slices.Index(q.spilling, out.Sequence); at >= 0 {
-		q.spilling[at] = q.spilling[0] // it is usually the first, and a long list must not be copied for each
-		q.spilling = q.spilling[1:]
-		if len(q.spilling) == 0 {
-			q.spilling = nil
+	if at := slices.Index(q.uncommitted, out.Sequence); at >= 0 {
+		q.uncommitted[at] = q.uncommitted[0] // it is usually the first, and a long list must not be copied for each
+		q.uncommitted = q.uncommitted[1:]
+		if len(q.uncommitted) == 0 {
+			q.uncommitted = nil
 		}
 	}
 	if q.head == out.Sequence {
@@ -346,7 +353,7 @@ func (o *orderQueues) startNext(q *orderQueue) {
 		if q.head == 0 {
 			o.makeHead(q, o.takeWaiting(q))
 		}
-	case !q.hasRows && len(q.spilling) == 0:
+	case !q.hasRows && len(q.uncommitted) == 0:
 		delete(o.byGroup, q.group)
 	case !q.wantsRows:
 		o.requestRows(q)
@@ -357,7 +364,7 @@ func (o *orderQueues) startNext(q *orderQueue) {
 // requestRows lets the next round read a queue's rows.
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
-	if wanting := o.wanting(sourceOf(q.group)); q.turn != nil {
+	if wanting := o.wanting(sourceOf(q.group)); q.keepsTurn() {
 		wanting.PushFront(q.group)
 	} else {
 		wanting.Push(q.group)

@@ -12,6 +12,9 @@ import (
 // maxRun is how many deliveries of a key are combined in one step, and about how many in one round of Dispatcher.run.
 const maxRun = 1000
 
+// maxWinnersInARow is how many winners of a key pass the other keys. A key may have the events of many customers.
+const maxWinnersInARow = 8
+
 // keyTurn is the turn of an ordering key whose waiting deliveries are combined. Dispatcher.run records the replaced
 // ones as superseded. When that is committed, the others, the winners, go from the front of the lane's queue, one after
 // the other. Engine.mu guards it.
@@ -23,11 +26,14 @@ type keyTurn struct {
 	since      time.Time
 	waitsSince int64
 
+	began   time.Time
+	started int // winners so far
+
 	newest      uint64 // the partition's last event when the turn began; a steady stream can't prolong the turn
 	firstWinner uint64 // sequences, as far as the deliveries have been combined
 	lastWinner  uint64
 	awaited     uint64 // the next step waits for the key's outcomes up to this sequence
-	queued      bool   // it is in Dispatcher.turns
+	queued      bool   // it is in Dispatcher.steps
 	decided     bool   // the next step ends the combining
 }
 
@@ -45,6 +51,7 @@ func (o *orderQueues) beginTurn(head *delivery) {
 		q:           q,
 		since:       head.since,
 		waitsSince:  head.waitsSince,
+		began:       time.Now(),
 		newest:      o.lane.d.newest,
 		firstWinner: head.sequence,
 		lastWinner:  head.sequence,
@@ -53,9 +60,12 @@ func (o *orderQueues) beginTurn(head *delivery) {
 	q.turn.requestStep()
 }
 
+// keepsTurn reports whether the key's next winner goes before the other keys.
+func (q *orderQueue) keepsTurn() bool { return q.turn != nil && q.turn.started < maxWinnersInARow }
+
 // awaitsOutcomes reports whether the key's rows are about to change, so that they must not be read yet.
 func (t *keyTurn) awaitsOutcomes() bool {
-	return slices.ContainsFunc(t.q.spilling, func(sequence uint64) bool { return sequence <= t.awaited })
+	return slices.ContainsFunc(t.q.uncommitted, func(sequence uint64) bool { return sequence <= t.awaited })
 }
 
 // requestStep has Dispatcher.run take the next step, unless outcomes must be committed first.
@@ -64,37 +74,11 @@ func (t *keyTurn) requestStep() {
 		return
 	}
 
-	l := t.queues.lane
 	t.queued = true
-	l.d.turns.Push(l.webhook, t)
-	l.d.wake()
+	t.queues.lane.requestStep(t)
 }
 
-// combineKeys takes the next steps of turns.
-func (d *Dispatcher) combineKeys() error {
-	e := d.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	for work := 0; work < maxRun && d.turns.Len() > 0; {
-		skips, combined, err := d.turns.Pop().step()
-		if err != nil {
-			return err
-		}
-		work += 1 + combined
-
-		e.mu.Unlock()
-		e.stats.superseded.Add(uint64(len(skips)))
-		for _, o := range skips {
-			d.partition.RecordOutcome(o)
-		}
-		e.mu.Lock()
-	}
-	return nil
-}
-
-// step combines the next deliveries of the key, or starts its first winner. It returns the outcomes that the caller
-// must record, and how many deliveries it has compared. It releases Engine.mu meanwhile.
+// step implements latestStep. It combines the next deliveries of the key, or starts its first winner.
 func (t *keyTurn) step() (skips []*relay.Outcome, combined int, err error) {
 	o := t.queues
 	if o.lane.ordering != o || t.awaitsOutcomes() { // its deliveries may have got rows since the request
@@ -141,6 +125,9 @@ func (t *keyTurn) readRun(latest *relay.LatestOnly) (run []*delivery, err error)
 		l.d.engine.mu.Unlock()
 		rows, err = l.readReplaceable(latest, q.group, after, before)
 		l.d.engine.mu.Lock()
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	// A delivery that has ended or will be cancelled must not win.
@@ -152,7 +139,7 @@ func (t *keyTurn) readRun(latest *relay.LatestOnly) (run []*delivery, err error)
 		switch dl := q.waiting.At(i); {
 		case ended(dl) || l.isExpired(dl):
 		case len(run) == maxRun || !isReplaceable(latest, dl):
-			return run, err
+			return run, nil
 		default:
 			run = append(run, dl)
 		}
@@ -163,7 +150,7 @@ func (t *keyTurn) readRun(latest *relay.LatestOnly) (run []*delivery, err error)
 		}
 		run = append(run, dl)
 	}
-	return run, err
+	return run, nil
 }
 
 // readReplaceable returns the deliveries of an ordering group's rows between two sequences, without their data. It stops
@@ -192,13 +179,6 @@ func (l *lane) readReplaceable(latest *relay.LatestOnly, group, after, before ui
 	return found, err
 }
 
-// subject is what an event has the state of. It has the ordering key, because keys can share an ordering group.
-type subject struct{ orderingKey, eventType, customer string }
-
-func subjectOf(dl *delivery) subject { return subject{dl.orderingKey, dl.eventType, dl.customer} }
-
-func (e *windowEvent) created() time.Time { return time.Unix(e.createdAt, int64(e.createdMicros)*1000) }
-
 // supersede keeps the newest delivery of each subject in a run, and returns the outcomes of the others.
 func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []*relay.Outcome) {
 	if len(run) == 0 {
@@ -207,9 +187,9 @@ func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []
 
 	winners := map[subject]*delivery{}
 	for _, dl := range run {
-		best := winners[subjectOf(dl)]
-		if best == nil || latest.By != relay.LatestByCreatedAt || !dl.created().Before(best.created()) {
-			winners[subjectOf(dl)] = dl
+		best := winners[dl.subject()]
+		if best == nil || dl.version().replaces(best.version(), latest) {
+			winners[dl.subject()] = dl
 		}
 	}
 
@@ -218,19 +198,20 @@ func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []
 	last := run[len(run)-1].sequence
 	t.firstWinner = last
 	for _, dl := range run {
-		winner := winners[subjectOf(dl)]
+		winner := winners[dl.subject()]
 		if dl == winner {
 			t.firstWinner = min(t.firstWinner, dl.sequence)
 			t.lastWinner = dl.sequence
 			continue
 		}
 
-		skip := backlogOutcome(dl, o.lane.webhook, dl.parked)
-		skip.State = relay.Superseded
-		skip.SupersededBy = winner.id
-		skips = append(skips, skip)
+		skips = append(skips, supersededOutcome(dl, winner.id))
 		replaced[dl] = true
 		o.awaitOutcome(t.q, dl.sequence)
+	}
+
+	if len(skips) == 0 {
+		return nil
 	}
 
 	for _, dl := range t.q.waiting.Remove(func(dl *delivery) bool { return replaced[dl] }) {
@@ -258,6 +239,9 @@ func (t *keyTurn) startWinner() (err error) {
 	}
 
 	o.combining--
+	if t.decided {
+		o.combiningTook = time.Since(t.began)
+	}
 	for _, l := range o.lane.endpoint.lanes {
 		l.d.engine.schedule(l)
 	}

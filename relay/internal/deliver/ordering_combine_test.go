@@ -8,15 +8,15 @@ import (
 
 func TestKeysWithTheSameHashAreNotCombined(t *testing.T) {
 	o := &orderQueues{lane: &lane{}, groupOf: map[uint64]uint64{}}
-	turn := &keyTurn{queues: o, q: &orderQueue{group: 2}}
+	k := &keyTurn{queues: o, q: &orderQueue{group: 2}}
 
 	var run []*delivery
 	for i, key := range []string{"a", "b", "a"} {
 		event := &windowEvent{sequence: uint64(i + 1), id: key, orderingKey: key, eventType: "product.updated"}
-		run = append(run, &delivery{windowEvent: event, orderingGroup: 2})
+		run = append(run, &delivery{lane: o.lane, windowEvent: event, orderingGroup: 2})
 	}
 
-	skips := turn.supersede(run, &relay.LatestOnly{})
+	skips := k.supersede(run, &relay.LatestOnly{})
 	if len(skips) != 1 || skips[0].Sequence != 1 || skips[0].SupersededBy != "a" {
 		t.Errorf("%d deliveries are skipped: %+v", len(skips), skips)
 	}

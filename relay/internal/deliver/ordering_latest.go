@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 )
 
 // This file decides when the waiting deliveries of an ordering key are combined (relay.LatestOnly), and
@@ -29,9 +28,12 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 	}
 
 	changed := !reflect.DeepEqual(was, o.latest)
-	if !changed && !w.DeliveriesPaused() {
+	if changed {
+		o.successors = nil
+	} else if !w.DeliveriesPaused() {
 		return
 	}
+
 	for _, q := range o.byGroup {
 		if q.head != headCombining {
 			q.turn = nil // its winners may be outdated
@@ -44,19 +46,6 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 
 // sendsLatestOnly reports whether the lane combines deliveries.
 func (l *lane) sendsLatestOnly() bool { return l.ordering != nil && l.ordering.latest != nil }
-
-// isReplaceable reports whether a setting, which may be nil, lets a delivery replace others and be replaced.
-func isReplaceable(latest *relay.LatestOnly, dl *delivery) bool {
-	switch {
-	case latest == nil || dl.orderingGroup == 0:
-		return false
-	case dl.retried || dl.replayed: // the breaker and the alarms depend on how it ends
-		return false
-	case dl.failedFilters.contains(dl.lane.webhook): // it will probably not be sent
-		return false
-	}
-	return slices.ContainsFunc(latest.Events, func(p string) bool { return catalogue.PatternMatches(p, dl.eventType) })
-}
 
 // hasWon reports whether a delivery was kept when its key had the turn. It is not replaced any more, because one of
 // two alternating event types would otherwise never be sent.
@@ -139,13 +128,17 @@ func (l *lane) awaitsWinners() bool {
 	return true
 }
 
-// combineAhead is the part of a second for whose requests keys are combined at the same time. It should cover a commit.
-// With more, winners would become outdated in the queue.
-const combineAhead = 8
+// Keys are combined for the requests of about two commits, within these limits. With fewer, requests would wait for
+// the commits. With more, winners would become outdated in the queue.
+const (
+	minCombineAhead = time.Second / 8
+	maxCombineAhead = time.Second
+)
 
 // mayCombine reports whether the keys of another request may be combined now.
 func (ep *endpoint) mayCombine() bool {
-	requests, perSecond := 0, 0
+	var requests, perSecond int
+	ahead := minCombineAhead
 	behind := false
 	for _, l := range ep.lanes {
 		if !l.sendsLatestOnly() || l.d.stopped || !l.d.partition.HasLease() {
@@ -155,11 +148,14 @@ func (ep *endpoint) mayCombine() bool {
 		events := l.batching.maxEvents()
 		requests += (l.ordering.combining + events - 1) / events
 		perSecond += l.pace.recent() / events
+		ahead = max(ahead, 2*l.ordering.combiningTook)
 		behind = behind || l.position.behind()
 	}
 
-	// Unread events may replace the winners, so reading them comes first.
-	return requests == 0 || !behind && requests <= perSecond/combineAhead
+	if behind { // unread events may replace the winners, so reading them comes first
+		return requests == 0
+	}
+	return float64(requests) <= float64(perSecond)*min(ahead, maxCombineAhead).Seconds()
 }
 
 // beginTurns takes the deliveries that may have been replaced out of the lane's next request, and has their keys
@@ -195,4 +191,38 @@ func (l *lane) beginTurns() bool {
 		l.pushFront(dl)
 	}
 	return true
+}
+
+// latestStep is work for relay.LatestOnly that reads the state. keyTurn and successors implement it.
+type latestStep interface {
+	// step returns the outcomes that the caller must record, and how many events it has looked at. It releases
+	// Engine.mu meanwhile.
+	step() (skips []*relay.Outcome, work int, err error)
+}
+
+func (l *lane) requestStep(s latestStep) {
+	l.d.steps.Push(l.webhook, s)
+	l.d.wake()
+}
+
+// takeSteps takes some of the steps that lanes have asked for. Unlike the other functions here, it takes Engine.mu.
+func (d *Dispatcher) takeSteps() (err error) {
+	e := d.engine
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	for done := 0; done < maxRun && d.steps.Len() > 0 && err == nil; {
+		var skips []*relay.Outcome
+		var work int
+		skips, work, err = d.steps.Pop().step()
+		done += 1 + work
+
+		e.mu.Unlock()
+		e.stats.superseded.Add(uint64(len(skips)))
+		for _, o := range skips {
+			d.partition.RecordOutcome(o)
+		}
+		e.mu.Lock()
+	}
+	return err
 }

@@ -139,8 +139,8 @@ func (l *lane) readNextOfGroup(group uint64) error {
 // firstGap returns the sequence from which a queue's rows may be incomplete.
 func (o *orderQueues) firstGap(q *orderQueue) uint64 {
 	first := uint64(math.MaxUint64)
-	if len(q.spilling) > 0 {
-		first = slices.Min(q.spilling)
+	if len(q.uncommitted) > 0 {
+		first = slices.Min(q.uncommitted)
 	}
 
 	// An earlier leader may have written rows for events that are not read yet.
@@ -179,7 +179,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		o.setHead(q, rows.later)
 		q.noteFailed(rows.laterAccepted)
 	}
-	if rows.whole && rows.later == 0 && len(q.spilling) == 0 {
+	if rows.whole && rows.later == 0 && len(q.uncommitted) == 0 {
 		q.hasRows = false
 	}
 	switch {
@@ -188,7 +188,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	case q.head == 0 && unread && next >= first:
 		q.wantsRows = true
 		o.wantLog.Push(q.group)
-	case q.head == 0 && len(q.spilling) == 0:
+	case q.head == 0 && len(q.uncommitted) == 0:
 		o.startNext(q)
 		o.lane.dropIfDeleted()
 	}

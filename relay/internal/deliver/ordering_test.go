@@ -288,7 +288,7 @@ func (t *testNode) spilling(w *relay.Webhook) (n int) {
 	for d := range t.engine.leading {
 		if l := d.lanes[w.Ordinal]; l != nil && d.spilling == 0 {
 			for _, q := range l.ordering.byGroup {
-				n += len(q.spilling)
+				n += len(q.uncommitted)
 			}
 		}
 	}

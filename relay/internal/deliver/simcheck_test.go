@@ -229,7 +229,7 @@ func (s *sim) explain(e *Engine) {
 					q.head,
 					q.waiting.Len(),
 					q.hasRows,
-					q.spilling,
+					q.uncommitted,
 					q.wantsRows,
 				)
 			}

@@ -36,7 +36,7 @@ func (l *lane) arrange() {
 		}
 
 		held := !l.deleted && !until.IsZero() && l.d.engine.opt.Now().Before(until)
-		l.queue.Hold(s, held)
+		l.queue.Hold(s, held || l.awaitsSuccessors(l.queue.FirstOf(s)))
 		if held {
 			l.endpoint.wakeAt(until)
 		}

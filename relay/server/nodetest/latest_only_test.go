@@ -267,6 +267,7 @@ func TestTimeOfTheSourceDecidesWithByCreatedAt(t *testing.T) {
 func TestErasedEventReplacesNoOther(t *testing.T) {
 	whileWaiting(t, "", func(t *testing.T, api servertest.API, m *marketplace) {
 		publishUpdates(t, api, history(stockChanged, stockChanged, stockChanged)...)
+		<-time.After(time.Second) // a paused webhook has written its rows
 		api.Must(t, 200, "DELETE", "/api/events/a-3/data", "")
 		m.drain(t, api)
 		m.want(t, 2)
@@ -337,6 +338,67 @@ func TestNewestEventThatFailsIsAListedFailure(t *testing.T) {
 	})
 }
 
+func TestRepairAfterAnOutageBringsBackNoOldState(t *testing.T) {
+	for name, c := range map[string]struct{ settings, route, request string }{
+		"resend":            {"", "/resend", allMissing + "}"},
+		"resend in batches": {`,"batch":{"max_events":8}`, "/resend", allMissing + "}"},
+		"replay":            {"", "/replay", `{"all":true}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				const products = 30
+				api := servertest.Start(t).API
+				m := newMarketplace(t, api, latestOnly("")+`,"max_retries":1`+c.settings)
+				updates := rounds(2, products)
+
+				m.respond(422)
+				publishUpdates(t, api, updates[:products]...)
+				publishUpdates(t, api, history(stockChanged)...) // it gets no successor
+				m.drain(t, api)
+
+				m.respond(200)
+				for n := range 2500 { // the successors are far from the failures
+					updates = slices.Insert(updates, products, update{Type: refunded, Key: fmt.Sprint("order", n)})
+				}
+				publishUpdates(t, api, updates[products:]...)
+				m.drain(t, api)
+
+				api.Must(t, 200, "POST", m.path+c.route, c.request)
+				if stats := m.drain(t, api); stats.Failed != 0 || stats.Superseded != products {
+					t.Errorf("the statistics are %+v", stats)
+				}
+				m.want(t, 1)
+				for i := range products {
+					if got := m.numbers(fmt.Sprint("sku", i)); !slices.Equal(got, []int{2}) {
+						t.Errorf("product %d has got %v", i, got)
+					}
+				}
+				if d := deliveryOfUpdate(t, api, "sku0-1"); d.SupersededBy != "sku0-2" {
+					t.Errorf("the old failure is %+v", d)
+				}
+			})
+		})
+	}
+}
+
+func TestEventThatArrivesDuringASlowResendReplacesTheMissedOne(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const products = 20
+		api := servertest.Start(t).API
+		m := newMarketplace(t, api, latestOnly("")+`,"is_active":false,"rate_limit":{"per_second":1,"burst":1}`)
+		updates := rounds(2, products)
+		publishUpdates(t, api, updates[:products]...)
+		api.Must(t, 200, "PATCH", m.path, `{"is_active":true}`)
+		<-time.After(time.Second)
+
+		api.Must(t, 200, "POST", m.path+"/resend", allMissing+"}")
+		<-time.After(3 * time.Second)
+		publishUpdates(t, api, updates[products:]...)
+		m.drain(t, api)
+		m.wantNewest(t, 2, products, products+6)
+	})
+}
+
 func TestAttemptedEventIsNotSkipped(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		api := servertest.Start(t).API
@@ -401,6 +463,40 @@ func TestAlternatingTypesAreBothSentDuringASteadyStream(t *testing.T) {
 	})
 }
 
+func TestKeyWithManyCustomersDelaysNoOtherKey(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		api := servertest.Start(t).API
+		m := newMarketplace(t, api, latestOnly("")+`,"rate_limit":{"per_second":2,"burst":1}`)
+		var updates []update
+		for n := range 200 {
+			updates = append(updates, update{stockChanged, "shared", n, fmt.Sprintf(`,"customer":"c%d"`, n)})
+		}
+
+		publishUpdates(t, api, updates...)
+		<-time.After(time.Second)
+		publishUpdates(t, api, history(refunded)...)
+		<-time.After(10 * time.Second)
+		m.want(t, 1)
+	})
+}
+
+func TestSlowCommitsDontLimitTheRateOfWinners(t *testing.T) {
+	longtest.Skip(t)
+	servertest.Run(t, func(t *testing.T) {
+		c := servertest.StartCluster(t, 3)
+		api := c.Node(0).API
+		m := newMarketplace(t, api, latestOnly("")+`,"max_in_flight":100,"paused":true`)
+		publishUpdates(t, api, rounds(2, 2000)...)
+		c.SetDelay(80 * time.Millisecond)
+
+		began := time.Now()
+		m.drain(t, api)
+		if took := time.Since(began); took > 30*time.Second { // in virtual time
+			t.Errorf("2,000 products have taken %v", took)
+		}
+	})
+}
+
 func TestBurstOfUpdatesNeedsFewRequests(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		api := servertest.Start(t).API
@@ -435,7 +531,7 @@ func TestWinnersFillBatches(t *testing.T) {
 		if stats := m.drain(t, api); stats.Superseded != 800 {
 			t.Errorf("the statistics are %+v", stats)
 		}
-		if requests, _ := m.received(); requests > 10 {
+		if requests, _ := m.received(); requests > 6 {
 			t.Errorf("%d requests for 200 products", requests)
 		}
 	})

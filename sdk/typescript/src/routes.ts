@@ -1081,7 +1081,7 @@ export interface JobResults {
   succeeded: number;
   /** They used up their attempts. */
   failed: number;
-  /** A plugin or the filter skipped them, their event was erased, or their webhook was deleted. */
+  /** A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted. */
   dropped: number;
   /** They wait for an attempt or are being sent. */
   waiting: number;

@@ -627,7 +627,7 @@ components:
           properties:
             succeeded: {type: integer, minimum: 0, description: They arrived.}
             failed: {type: integer, minimum: 0, description: They used up their attempts.}
-            dropped: {type: integer, minimum: 0, description: "A plugin or the filter skipped them, their event was erased, or their webhook was deleted."}
+            dropped: {type: integer, minimum: 0, description: "A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted."}
             waiting: {type: integer, minimum: 0, description: They wait for an attempt or are being sent.}
         left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}

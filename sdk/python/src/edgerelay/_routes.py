@@ -1106,7 +1106,7 @@ class JobResults(TypedDict):
     failed: int
     """They used up their attempts."""
     dropped: int
-    """A plugin or the filter skipped them, their event was erased, or their webhook was deleted."""
+    """A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted."""
     waiting: int
     """They wait for an attempt or are being sent."""
 

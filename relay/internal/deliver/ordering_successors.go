@@ -1,0 +1,145 @@
+package deliver
+
+import (
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// This file keeps a replay job from bringing back an old state. With relay.LatestOnly, a delivery of a job is skipped
+// if a newer event of its subject has arrived or is on its way. Callers hold Engine.mu.
+
+// successors has the newest event of each subject that the webhook has got or will get. No index finds events by their
+// key, so it is read from the log, backwards, and exists only while a job needs it.
+type successors struct {
+	queues *orderQueues
+	latest *relay.LatestOnly
+	newest map[subject]version
+
+	readFrom uint64 // events from this sequence on are in newest
+	wanted   uint64 // the oldest event that was asked about
+	usedAt   time.Time
+	skips    []*relay.Outcome // the next step returns them
+	queued   bool             // it is in Dispatcher.steps
+}
+
+// keepSuccessors is how long successors stay after their last use.
+const keepSuccessors = time.Minute
+
+// mayHaveSuccessor reports whether a delivery must be compared with later events before it starts.
+func (l *lane) mayHaveSuccessor(dl *delivery) bool {
+	return dl.inJob && l.sendsLatestOnly() && dl.orderingGroup != 0 && isListed(l.ordering.latest, dl.eventType)
+}
+
+// awaitsSuccessors reports whether a delivery must wait until the events after it are read, and has them read.
+func (l *lane) awaitsSuccessors(dl *delivery) bool {
+	if !l.mayHaveSuccessor(dl) {
+		return false
+	}
+
+	o := l.ordering
+	if o.successors == nil {
+		next := l.d.newest + 1
+		o.successors = &successors{queues: o, latest: o.latest, newest: map[subject]version{}, readFrom: next, wanted: next}
+		o.successors.dropLater()
+	}
+
+	s := o.successors
+	s.usedAt = time.Now()
+	s.wanted = min(s.wanted, dl.sequence)
+	s.requestStep()
+	return dl.sequence < s.readFrom
+}
+
+// skipIfReplaced removes the first delivery of the queue and has it recorded as superseded, if it has a successor.
+func (l *lane) skipIfReplaced() bool {
+	dl := l.queue.At(0)
+	if !l.mayHaveSuccessor(dl) || l.isExpired(dl) || l.awaitsSuccessors(dl) {
+		return false
+	}
+
+	s := l.ordering.successors
+	successor, found := s.newest[dl.subject()]
+	if !found || !successor.replaces(dl.version(), s.latest) {
+		return false
+	}
+
+	s.skips = append(s.skips, supersededOutcome(l.popFirst(), successor.id))
+	s.requestStep()
+	return true
+}
+
+// note adds an event that the webhook has got or will get.
+func (s *successors) note(e *windowEvent) {
+	if e.orderingKey == "" || !isListed(s.latest, e.eventType) {
+		return
+	}
+	if known, found := s.newest[e.subject()]; !found || e.version().replaces(known, s.latest) {
+		s.newest[e.subject()] = e.version()
+	}
+}
+
+func (s *successors) requestStep() {
+	if !s.queued && (s.wanted < s.readFrom || len(s.skips) > 0) {
+		s.queued = true
+		s.queues.lane.requestStep(s)
+	}
+}
+
+// step implements latestStep. It reads the next older events.
+func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
+	l := s.queues.lane
+	if l.ordering != s.queues || s.queues.successors != s {
+		s.wanted = s.readFrom // nobody waits for it any more
+	}
+
+	if end := s.readFrom; s.wanted < end {
+		from := end - min(end-s.wanted, maxRun)
+		work = int(end - from)
+
+		l.d.engine.mu.Unlock()
+		var found []partitionstate.Candidate
+		found, err = partitionstate.DeliveriesBetween(l.d.partition.Reader(), l.webhook, from, end)
+		l.d.engine.mu.Lock()
+
+		if err == nil {
+			s.noteRead(found)
+			s.readFrom = from
+			l.d.engine.schedule(l)
+		}
+	}
+
+	skips, s.skips = s.skips, nil
+	s.queued = false
+	s.requestStep()
+	return skips, work, err
+}
+
+// noteRead notes the events that have arrived or will be sent. Resent events don't count, because they keep their order.
+func (s *successors) noteRead(found []partitionstate.Candidate) {
+	for _, c := range found {
+		state := c.Delivery.State
+		waits := !state.Terminal() && state != relay.Replaying
+		if state == relay.Succeeded || waits && c.ErasedAt == 0 && !c.FilterFailed(s.queues.lane.webhook) {
+			s.note(newWindowEvent(c.Event))
+		}
+	}
+}
+
+// dropLater frees the memory when no job uses it any more.
+func (s *successors) dropLater() {
+	o := s.queues
+	time.AfterFunc(keepSuccessors, func() {
+		o.lane.d.engine.mu.Lock()
+		defer o.lane.d.engine.mu.Unlock()
+
+		switch {
+		case o.successors != s || o.lane.d.stopped:
+		case s.queued || time.Since(s.usedAt) < keepSuccessors:
+			s.dropLater()
+		default:
+			o.successors = nil
+		}
+	})
+}

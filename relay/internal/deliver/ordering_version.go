@@ -1,0 +1,59 @@
+package deliver
+
+import (
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
+)
+
+// This file says which event replaces which: see relay.LatestOnly.
+
+// subject is what an event has the state of. It has the ordering key, because keys can share an ordering group.
+type subject struct{ orderingKey, eventType, customer string }
+
+func (e *windowEvent) subject() subject { return subject{e.orderingKey, e.eventType, e.customer} }
+
+// version is one of the events of a subject.
+type version struct {
+	id       string
+	sequence uint64
+	created  int64 // unix µs
+}
+
+func (e *windowEvent) version() version {
+	return version{e.id, e.sequence, e.createdAt*1e6 + int64(e.createdMicros)}
+}
+
+// replaces reports whether v is newer than other.
+func (v version) replaces(other version, latest *relay.LatestOnly) bool {
+	if latest.By == relay.LatestByCreatedAt && v.created != other.created {
+		return v.created > other.created
+	}
+	return v.sequence > other.sequence
+}
+
+func isListed(latest *relay.LatestOnly, eventType string) bool {
+	return slices.ContainsFunc(latest.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+}
+
+// isReplaceable reports whether a setting, which may be nil, lets a delivery be combined with those of its key.
+func isReplaceable(latest *relay.LatestOnly, dl *delivery) bool {
+	switch {
+	case latest == nil || dl.orderingGroup == 0:
+		return false
+	case dl.retried || dl.replayed: // the breaker and the alarms depend on how it ends
+		return false
+	case dl.failedFilters.contains(dl.lane.webhook): // it will probably not be sent
+		return false
+	}
+	return isListed(latest, dl.eventType)
+}
+
+// supersededOutcome returns the outcome of a delivery that the event with an id replaces.
+func supersededOutcome(dl *delivery, id string) *relay.Outcome {
+	o := backlogOutcome(dl, dl.lane.webhook, dl.parked)
+	o.State = relay.Superseded
+	o.SupersededBy = id
+	return o
+}
