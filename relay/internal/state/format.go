@@ -13,7 +13,7 @@ import "github.com/omnisales/edgerelay/relay"
 //     This holds for binary commands too; there, a zero field must encode to the same bytes as before.
 //   - A value of a field, such as a role: add it to the field's values tag with its format, as in
 //     `values:"admin,read,audit:5"`. Values without a format came with the first one.
-//   - A kind of command: add it at the end of the list in its machine's kinds.go, and to introducedIn there. The tests
+//   - A kind of command: add it at the end of the list in its machine's kinds.go, and to commands there. The tests
 //     want a sample of it in formats() of format_test.go, and its struct in stored() of format_fields_test.go and in
 //     testdata/fields.txt; the fields that a new struct begins with need no tag. The gateway proposes the command when
 //     metadata.Group.FormatActive reports its format. Before, metadata.Group.CheckCommand refuses it.

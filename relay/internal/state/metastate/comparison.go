@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-func metaCheckpoint(body []byte) (*Result, error) {
+func metaCheckpoint(_ state.Batch, _ uint64, body []byte) (*Result, error) {
 	d := codec.NewReader(body)
 	c := state.ReadCheckpoint(&d)
 	return &Result{Checkpoint: c.ID}, d.End()

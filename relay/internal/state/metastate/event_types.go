@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -31,7 +32,12 @@ func keyEventType(tenant uint32, name string) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{tableEventType}, tenant), name...)
 }
 
-func putEventType(w state.Batch, index uint64, e *relay.EventType) (*Result, error) {
+func putEventType(w state.Batch, index uint64, c *PutEventType) (*Result, error) {
+	e := c.Type
+	if e == nil {
+		return nil, codec.ErrMalformed
+	}
+
 	key := keyEventType(e.Store, e.Name)
 	stored, err := getJSON[relay.EventType](w, key)
 	if err != nil {

@@ -86,7 +86,7 @@ func TestOlderNodeCannotJoin(t *testing.T) {
 	}
 	join := func(id string, format int) *relay.Error {
 		t.Helper()
-		return refusal(putNode(rows, &relay.Node{ID: id, CommandFormat: format}))
+		return refusal(putNode(rows, &PutNode{&relay.Node{ID: id, CommandFormat: format}}))
 	}
 	if err := join("old", state.FormatDeleteReplayed); err != nil {
 		t.Errorf("nothing newer is used: %v", err)
@@ -176,9 +176,20 @@ func TestFieldsNameTheirFormat(t *testing.T) { statetest.CheckFields(t, stored()
 func TestKindsNameTheirFormat(t *testing.T) {
 	samples := formats(t)
 	_, samples["command inside an audited one"] = splitAudited(samples["command put store"])
-	statetest.CheckKinds(t, Check, samples, kindPutPlacementWithSets, introducedIn)
+	statetest.CheckKinds(t, Check, samples, kindPutPlacementWithSets, introducedIn())
 }
 
 func TestOfferedFormatsGetNoAdditions(t *testing.T) {
-	statetest.CheckOffered(t, stored(), introducedIn)
+	statetest.CheckOffered(t, stored(), introducedIn())
+}
+
+// introducedIn returns the format of each kind of command that did not come with the first format.
+func introducedIn() map[byte]int {
+	formats := map[byte]int{}
+	for kind, c := range commands {
+		if c.since > state.FirstFormat {
+			formats[byte(kind)] = c.since
+		}
+	}
+	return formats
 }

@@ -109,146 +109,15 @@ func (f FSM) run(w state.Batch, index uint64, data []byte) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch kind {
-	case kindPutWebhook:
-		return applyJSON(w, body, func(c *PutWebhook) (*Result, error) {
-			if c.Webhook == nil {
-				return nil, codec.ErrMalformed
-			}
-			if err := checkSecretKeys(w, c.Webhook); err != nil {
-				return nil, err
-			}
-			return putWebhook(w, index, c)
-		})
-	case kindDeleteWebhook:
-		return applyJSON(w, body, func(c *DeleteWebhook) (*Result, error) { return deleteWebhook(w, c) })
-	case kindPutEventType:
-		return applyJSON(w, body, func(c *PutEventType) (*Result, error) {
-			if c.Type == nil {
-				return nil, codec.ErrMalformed
-			}
-			return putEventType(w, index, c.Type)
-		})
-	case kindDeleteEventType:
-		return applyJSON(w, body, func(c *DeleteEventType) (*Result, error) { return deleteEventType(w, c) })
-	case kindPutTenant:
-		return applyJSON(w, body, func(c *PutTenant) (*Result, error) { return f.putTenant(w, c) })
-	case kindPutKey:
-		return applyJSON(w, body, func(c *PutKey) (*Result, error) { return putKey(w, c) })
-	case kindDeleteKey:
-		return applyJSON(w, body, func(c *DeleteKey) (*Result, error) { return deleteKey(w, c) })
-	case kindEndSession:
-		return applyJSON(w, body, func(c *EndSession) (*Result, error) { return endSession(w, c) })
-	case kindTouchKeys:
-		return applyJSON(w, body, func(c *TouchKeys) (*Result, error) { return touchKeys(w, c) })
-	case kindClaimIdempotencyKey:
-		return applyJSON(w, body, func(c *ClaimIdempotencyKey) (*Result, error) { return claimIdempotencyKey(w, c) })
-	case kindIdempotencyRecord:
-		return applyJSON(w, body, func(c *IdempotencyRecord) (*Result, error) { return &Result{}, recordResponse(w, c) })
-	case kindPutPlugin:
-		return applyJSON(w, body, func(c *PutPlugin) (*Result, error) {
-			if c.Plugin == nil {
-				return nil, codec.ErrMalformed
-			}
-			return putPlugin(w, index, c.Plugin, c.IfVersion)
-		})
-	case kindDeletePlugin:
-		return applyJSON(w, body, func(c *DeletePlugin) (*Result, error) { return deletePlugin(w, c) })
-	case kindPutQuarantine:
-		return applyJSON(w, body, func(c *PutQuarantine) (*Result, error) { return putQuarantine(w, index, c) })
-	case kindLiftQuarantine:
-		return applyJSON(w, body, func(c *LiftQuarantine) (*Result, error) { return liftQuarantine(w, index, c) })
-	case kindCollectGarbage:
-		return applyJSON(w, body, func(c *CollectGarbage) (*Result, error) { return collectGarbage(w, c) })
-	case kindPutJob:
-		return applyJSON(w, body, func(c *PutJob) (*Result, error) {
-			if c.Job == nil {
-				return nil, codec.ErrMalformed
-			}
-			return putJob(w, index, c.Job)
-		})
-	case kindCancelJob:
-		return applyJSON(w, body, func(c *CancelJob) (*Result, error) { return cancelJob(w, c) })
-	case kindCompleteJobPartition:
-		return applyJSON(w, body, func(c *CompleteJobPartition) (*Result, error) { return completeJobPartition(w, c) })
-	case kindPutNode:
-		return applyJSON(w, body, func(c *PutNode) (*Result, error) {
-			if c.Node == nil {
-				return nil, codec.ErrMalformed
-			}
-			return putNode(w, c.Node)
-		})
-	case kindDrainNode:
-		return applyJSON(w, body, func(c *DrainNode) (*Result, error) { return drainNode(w, c) })
-	case kindPutRetention:
-		return applyJSON(w, body, func(c *PutRetention) (*Result, error) { return putRetention(w, c) })
-	case kindDeleteNode:
-		return applyJSON(w, body, func(c *DeleteNode) (*Result, error) { return deleteNode(w, c) })
-	case kindPutPlacement, kindPutPlacementWithSets:
-		return applyJSON(w, body, func(c *PutPlacement) (*Result, error) {
-			if c.Placement == nil {
-				return nil, codec.ErrMalformed
-			}
-			return putPlacement(w, index, c.Placement)
-		})
-	case kindResetToSingleNode:
-		return applyJSON(w, body, func(c *ResetToSingleNode) (*Result, error) { return resetToSingleNode(w, index, c) })
-	case kindPauseDeliveries:
-		return applyJSON(w, body, func(c *PauseDeliveries) (*Result, error) { return pauseDeliveries(w, c) })
-	case kindRaiseFormat:
-		return applyJSON(w, body, func(c *RaiseFormat) (*Result, error) { return raiseFormat(w, c) })
-	case kindPutSettings:
-		return applyJSON(w, body, func(c *PutSettings) (*Result, error) { return putSettings(w, index, c) })
-	case kindDeleteTenant:
-		return applyJSON(w, body, func(c *DeleteTenant) (*Result, error) { return deleteTenant(w, c) })
-	case kindPutOutageReport:
-		return applyJSON(w, body, func(c *PutOutageReport) (*Result, error) { return putOutageReport(w, c) })
-	case kindNoteDeletedFailures:
-		return applyJSON(w, body, func(c *NoteDeletedFailures) (*Result, error) { return noteDeletedFailures(w, c) })
-	case kindNoteRefusedEvents:
-		return applyJSON(w, body, func(c *NoteRefusedEvents) (*Result, error) { return noteRefusedEvents(w, c) })
-	case kindNoteSilences:
-		return applyJSON(w, body, func(c *NoteSilences) (*Result, error) { return noteSilences(w, c) })
-	case kindResealChain:
-		return applyJSON(w, body, func(c *ResealChain) (*Result, error) { return resealChain(w, index, c) })
-	case kindConfirmBackup:
-		return applyJSON(w, body, func(c *ConfirmBackup) (*Result, error) { return confirmBackup(w, c) })
-	case kindPutSecretKeys:
-		return applyJSON(w, body, func(c *PutSecretKeys) (*Result, error) { return putSecretKeys(w, c) })
-	case kindClaimRefresh:
-		return applyJSON(w, body, func(c *ClaimRefresh) (*Result, error) { return claimRefresh(w, c) })
-	case kindFinishRefresh:
-		return applyJSON(w, body, func(c *FinishRefresh) (*Result, error) { return finishRefresh(w, index, c) })
-	case kindClaimAccessToken:
-		return applyJSON(w, body, func(c *ClaimAccessToken) (*Result, error) { return claimAccessToken(w, c) })
-	case kindFinishAccessToken:
-		return applyJSON(w, body, func(c *FinishAccessToken) (*Result, error) { return finishAccessToken(w, index, c) })
-	case kindPutInbound:
-		return applyJSON(w, body, func(c *PutInbound) (*Result, error) { return putInbound(w, index, &c.Inbound) })
-	case kindDeleteInbound:
-		return applyJSON(w, body, func(c *DeleteInbound) (*Result, error) { return deleteInbound(w, c) })
-	case state.KindCheckpoint:
-		return metaCheckpoint(body)
-	case kindComparison:
-		return applyJSON(w, body, func(c *Comparison) (*Result, error) { return putComparison(w, c) })
-	case kindUploadModuleChunk:
-		c, err := decodeUploadModuleChunk(body)
-		if err != nil {
-			return nil, fmt.Errorf("decode %T: %w", c, err)
-		}
-		return uploadModuleChunk(w, c)
-	case kindAudited:
+	switch {
+	case kind == kindAudited:
 		return f.applyAudited(w, index, body)
+	case kind == kindPutTenant:
+		return plain(f.putTenant)(w, index, body)
+	case commands[kind].apply != nil:
+		return commands[kind].apply(w, index, body)
 	}
 	return nil, fmt.Errorf("meta command kind %d is unknown to this program: upgrade it", kind)
-}
-
-func applyJSON[C any](w state.Batch, body []byte, do func(*C) (*Result, error)) (*Result, error) {
-	c := new(C)
-	if err := decodeJSON(w, body, c); err != nil {
-		return nil, err
-	}
-	return do(c)
 }
 
 // setJSON writes a row that consists of a version byte and JSON.
@@ -308,6 +177,13 @@ func keyDeletedWebhook(ordinal uint32) []byte {
 
 func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 	webhook := c.Webhook
+	if webhook == nil {
+		return nil, codec.ErrMalformed
+	}
+	if err := checkSecretKeys(w, webhook); err != nil {
+		return nil, err
+	}
+
 	stored, err := FindWebhook(w, webhook.Store, webhook.ID)
 	if err != nil {
 		return nil, err

@@ -101,17 +101,17 @@ func findRecord(r state.Reader, c *ClaimIdempotencyKey) (*IdempotencyRecord, err
 }
 
 // recordResponse stores the response of a request, or releases its key.
-func recordResponse(w state.Batch, c *IdempotencyRecord) error {
+func recordResponse(w state.Batch, c *IdempotencyRecord) (*Result, error) {
 	key := keyIdempotency(c.Store, c.Key)
 	row, err := getJSON[IdempotencyRecord](w, key)
 	if err != nil || row == nil || row.Status != 0 || !bytes.Equal(row.Request, c.Request) {
-		return err
+		return &Result{}, err
 	}
 	if c.Status == 0 {
-		return cmp.Or(w.Delete(key), w.Delete(keyClaimTime(row.ReservedAt, key)))
+		return &Result{}, cmp.Or(w.Delete(key), w.Delete(keyClaimTime(row.ReservedAt, key)))
 	}
 	row.Status, row.Body = c.Status, c.Body
-	return setJSON(w, key, row)
+	return &Result{}, setJSON(w, key, row)
 }
 
 // deleteStaleRecords deletes records that were claimed before a time (unix ms). If a key was claimed again since, its

@@ -37,7 +37,8 @@ func keyInbound(tenant uint32, name string) []byte {
 
 const inboundDeleted = "no such inbound endpoint; it was deleted"
 
-func putInbound(w state.Batch, index uint64, in *relay.Inbound) (*Result, error) {
+func putInbound(w state.Batch, index uint64, c *PutInbound) (*Result, error) {
+	in := &c.Inbound
 	key := keyInbound(in.Store, in.Name)
 	stored, err := getJSON[relay.Inbound](w, key)
 	if err != nil {

@@ -43,7 +43,12 @@ func keyJob(j *relay.ReplayJob) []byte { return state.KeyByWebhook(tableJob, j.S
 func keyJobID(id string) []byte { return append([]byte{tableJobID}, id...) }
 
 // putJob returns the stored job if the command is repeated. Ids are random, so two jobs never have the same.
-func putJob(w state.Batch, index uint64, j *relay.ReplayJob) (*Result, error) {
+func putJob(w state.Batch, index uint64, c *PutJob) (*Result, error) {
+	j := c.Job
+	if j == nil {
+		return nil, codec.ErrMalformed
+	}
+
 	stored, err := FindJob(w, j.Store, j.ID)
 	if err != nil || stored != nil {
 		return &Result{Job: stored}, err

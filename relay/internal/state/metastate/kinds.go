@@ -62,32 +62,76 @@ const (
 	kindNoteSilences
 )
 
-// introducedIn has the format of each kind of command that did not come with the first format.
-var introducedIn = map[byte]int{
-	kindResetToSingleNode:    2,
-	kindPutPlacementWithSets: state.FormatPartitionSets,
-	kindPauseDeliveries:      state.Format5,
-	kindRaiseFormat:          state.Format5,
-	kindPutSettings:          state.Format7,
-	kindDeleteTenant:         state.Format7,
-	kindPutOutageReport:      state.Format7,
-	kindNoteDeletedFailures:  state.Format8,
-	kindResealChain:          state.Format8,
-	kindConfirmBackup:        state.Format8,
-	kindNoteRefusedEvents:    state.Format9,
-	kindDrainNode:            state.Format9,
-	kindPutRetention:         state.Format9,
-	kindPutSecretKeys:        state.Format9,
-	state.KindCheckpoint:     state.Format9,
-	kindComparison:           state.Format9,
-	kindClaimRefresh:         state.Format9,
-	kindFinishRefresh:        state.Format9,
-	kindPutInbound:           state.Format9,
-	kindDeleteInbound:        state.Format9,
-	kindEndSession:           state.Format9,
-	kindClaimAccessToken:     state.Format10,
-	kindFinishAccessToken:    state.Format10,
-	kindNoteSilences:         state.Format10,
+// commands has, by kind, the format that introduced a command and the function that applies it. FSM.run itself applies
+// kindPutTenant and kindAudited, which need the FSM and came with the first format.
+var commands = [256]struct {
+	since int
+	apply applyFunc
+}{
+	kindPutWebhook:           {state.FirstFormat, indexed(putWebhook)},
+	kindDeleteWebhook:        {state.FirstFormat, plain(deleteWebhook)},
+	kindPutEventType:         {state.FirstFormat, indexed(putEventType)},
+	kindDeleteEventType:      {state.FirstFormat, plain(deleteEventType)},
+	kindPutKey:               {state.FirstFormat, plain(putKey)},
+	kindDeleteKey:            {state.FirstFormat, plain(deleteKey)},
+	kindTouchKeys:            {state.FirstFormat, plain(touchKeys)},
+	kindClaimIdempotencyKey:  {state.FirstFormat, plain(claimIdempotencyKey)},
+	kindIdempotencyRecord:    {state.FirstFormat, plain(recordResponse)},
+	kindUploadModuleChunk:    {state.FirstFormat, uploadModuleChunk},
+	kindPutPlugin:            {state.FirstFormat, indexed(putPlugin)},
+	kindDeletePlugin:         {state.FirstFormat, plain(deletePlugin)},
+	kindPutQuarantine:        {state.FirstFormat, indexed(putQuarantine)},
+	kindLiftQuarantine:       {state.FirstFormat, indexed(liftQuarantine)},
+	kindCollectGarbage:       {state.FirstFormat, plain(collectGarbage)},
+	kindPutJob:               {state.FirstFormat, indexed(putJob)},
+	kindCancelJob:            {state.FirstFormat, plain(cancelJob)},
+	kindCompleteJobPartition: {state.FirstFormat, plain(completeJobPartition)},
+	kindPutNode:              {state.FirstFormat, plain(putNode)},
+	kindDeleteNode:           {state.FirstFormat, plain(deleteNode)},
+	kindPutPlacement:         {state.FirstFormat, indexed(putPlacement)},
+	kindResetToSingleNode:    {2, indexed(resetToSingleNode)},
+	kindPutPlacementWithSets: {state.FormatPartitionSets, indexed(putPlacement)},
+	kindPauseDeliveries:      {state.Format5, plain(pauseDeliveries)},
+	kindRaiseFormat:          {state.Format5, plain(raiseFormat)},
+	kindPutSettings:          {state.Format7, indexed(putSettings)},
+	kindDeleteTenant:         {state.Format7, plain(deleteTenant)},
+	kindPutOutageReport:      {state.Format7, plain(putOutageReport)},
+	kindNoteDeletedFailures:  {state.Format8, plain(noteDeletedFailures)},
+	kindResealChain:          {state.Format8, indexed(resealChain)},
+	kindConfirmBackup:        {state.Format8, plain(confirmBackup)},
+	kindDrainNode:            {state.Format9, plain(drainNode)},
+	kindPutRetention:         {state.Format9, plain(putRetention)},
+	kindPutSecretKeys:        {state.Format9, plain(putSecretKeys)},
+	kindComparison:           {state.Format9, plain(putComparison)},
+	kindClaimRefresh:         {state.Format9, plain(claimRefresh)},
+	kindFinishRefresh:        {state.Format9, indexed(finishRefresh)},
+	kindPutInbound:           {state.Format9, indexed(putInbound)},
+	kindDeleteInbound:        {state.Format9, plain(deleteInbound)},
+	kindNoteRefusedEvents:    {state.Format9, plain(noteRefusedEvents)},
+	kindEndSession:           {state.Format9, plain(endSession)},
+	kindClaimAccessToken:     {state.Format10, plain(claimAccessToken)},
+	kindFinishAccessToken:    {state.Format10, indexed(finishAccessToken)},
+	kindNoteSilences:         {state.Format10, plain(noteSilences)},
+	state.KindCheckpoint:     {state.Format9, metaCheckpoint},
+}
+
+// applyFunc decodes the body of a command and applies it. index is that of its raft entry.
+type applyFunc func(w state.Batch, index uint64, body []byte) (*Result, error)
+
+// indexed returns the applyFunc of a command in JSON.
+func indexed[C any](do func(state.Batch, uint64, *C) (*Result, error)) applyFunc {
+	return func(w state.Batch, index uint64, body []byte) (*Result, error) {
+		c := new(C)
+		if err := decodeJSON(w, body, c); err != nil {
+			return nil, err
+		}
+		return do(w, index, c)
+	}
+}
+
+// plain is like indexed, for a command that doesn't need its index.
+func plain[C any](do func(state.Batch, *C) (*Result, error)) applyFunc {
+	return indexed(func(w state.Batch, _ uint64, c *C) (*Result, error) { return do(w, c) })
 }
 
 // Check returns a command of the metadata group as nodes of a format can apply it: without newer fields that the
@@ -101,7 +145,7 @@ func Check(data []byte, format int) ([]byte, state.Needs, error) {
 	audit, command := splitAudited(data)
 	for _, kind := range [][]byte{data, command} {
 		if len(kind) > 1 && kind[1] != kindRaiseFormat {
-			p.needs.Add(introducedIn[kind[1]], "")
+			p.needs.Add(commands[kind[1]].since, "")
 		}
 	}
 	if p.command != nil {

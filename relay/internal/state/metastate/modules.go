@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -72,7 +73,12 @@ func keyChunk(sum []byte, number int) []byte {
 	return binary.BigEndian.AppendUint32(append([]byte{tableChunk}, sum...), uint32(number))
 }
 
-func uploadModuleChunk(w state.Batch, c *UploadModuleChunk) (*Result, error) {
+func uploadModuleChunk(w state.Batch, _ uint64, body []byte) (*Result, error) {
+	c, err := decodeUploadModuleChunk(body)
+	if err != nil {
+		return nil, fmt.Errorf("decode %T: %w", c, err)
+	}
+
 	m, err := LoadModule(w, c.Sum[:])
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package metastate
 
 import (
+	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -59,7 +60,12 @@ func keyNode(id string) []byte { return append([]byte{tableNode}, id...) }
 
 // putNode refuses a node whose program is too old for the stored data. For example, a program that does not know
 // partition sets would publish events to closed partitions, and take their response for an acceptance.
-func putNode(w state.Batch, n *relay.Node) (*Result, error) {
+func putNode(w state.Batch, c *PutNode) (*Result, error) {
+	n := c.Node
+	if n == nil {
+		return nil, codec.ErrMalformed
+	}
+
 	placed, err := LoadPlacement(w)
 	if err != nil {
 		return nil, err
@@ -99,7 +105,12 @@ func deleteNode(w state.Batch, c *DeleteNode) (*Result, error) {
 	return &Result{Node: stored, Deleted: true}, w.Delete(keyNode(c.ID))
 }
 
-func putPlacement(w state.Batch, index uint64, p *relay.Placement) (*Result, error) {
+func putPlacement(w state.Batch, index uint64, c *PutPlacement) (*Result, error) {
+	p := c.Placement
+	if p == nil {
+		return nil, codec.ErrMalformed
+	}
+
 	stored, err := LoadPlacement(w)
 	switch {
 	case err != nil:

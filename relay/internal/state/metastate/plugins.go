@@ -85,7 +85,12 @@ func prefixEnd(prefix []byte) []byte {
 	return end
 }
 
-func putPlugin(w state.Batch, index uint64, p *relay.Plugin, ifVersion uint64) (*Result, error) {
+func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
+	p := c.Plugin
+	if p == nil {
+		return nil, codec.ErrMalformed
+	}
+
 	if !relay.ValidPluginName(p.Name) {
 		return nil, relay.Invalid("name", "must be 1 to 64 characters of a-z, 0-9, _ and -, and start with a letter or digit")
 	}
@@ -96,7 +101,7 @@ func putPlugin(w state.Batch, index uint64, p *relay.Plugin, ifVersion uint64) (
 	if n := len(versions); n > 0 && versions[n-1].SHA256 == p.SHA256 { // the command was repeated
 		return &Result{Plugins: versions[n-1:]}, nil
 	}
-	if err := checkNewestVersion(ifVersion, versions); err != nil {
+	if err := checkNewestVersion(c.IfVersion, versions); err != nil {
 		return nil, err
 	}
 	if n, err := countRows(w, keyName(tablePlugin, p.Store, "")[:5]); err != nil {

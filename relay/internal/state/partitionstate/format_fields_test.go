@@ -81,9 +81,20 @@ func TestFieldsNameTheirFormat(t *testing.T) { statetest.CheckFields(t, stored()
 
 func TestKindsNameTheirFormat(t *testing.T) {
 	samples := formats(t)
-	statetest.CheckKinds(t, Check, samples, kindDeleteReplayed, introducedIn)
+	statetest.CheckKinds(t, Check, samples, kindDeleteReplayed, introducedIn())
 }
 
 func TestOfferedFormatsGetNoAdditions(t *testing.T) {
-	statetest.CheckOffered(t, stored(), introducedIn)
+	statetest.CheckOffered(t, stored(), introducedIn())
+}
+
+// introducedIn returns the format of each kind of command that did not come with the first format.
+func introducedIn() map[byte]int {
+	formats := map[byte]int{}
+	for kind, c := range commands {
+		if c.since > state.FirstFormat {
+			formats[byte(kind)] = c.since
+		}
+	}
+	return formats
 }

@@ -109,8 +109,8 @@ func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
 	}
 	p.tally.webhooks.reset()
 	p.tally.totals.reset()
-	a := &applier{Batch: w, fsm: p, result: &Result{}, tally: &p.tally}
-	if err := a.run(term, data); err != nil {
+	a := &applier{Batch: w, term: term, fsm: p, result: &Result{}, tally: &p.tally}
+	if err := a.run(data); err != nil {
 		return nil, err
 	}
 	a.flushTally()
@@ -124,6 +124,7 @@ func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
 type applier struct {
 	state.Batch
 	checked        *commandCheck // if set, the command is only checked, and there is no state
+	term           uint64        // of the raft entry
 	fsm            *FSM
 	result         *Result
 	err            error
@@ -138,75 +139,31 @@ type applier struct {
 	job            uint64                 // the job that counts the outcomes of the deliveries that this entry queues; 0: none
 }
 
-func (a *applier) run(term uint64, data []byte) error {
+func (a *applier) run(data []byte) error {
 	kind, body, err := state.ReadCommandHeader(data)
 	if err != nil {
 		return err
 	}
-	switch kind {
-	case kindAccept:
-		return apply(a, body, readAccept, a.accept)
-	case kindRecordOutcomes:
-		return apply(a, body, readRecordOutcomes, func(c *RecordOutcomes) { a.recordOutcomes(term, c) })
-	case kindReplay:
-		return apply(a, body, readReplay, a.replay)
-	case kindExpire:
-		return apply(a, body, readExpire, a.expire)
-	case kindEvict:
-		return apply(a, body, readEvict, a.evict)
-	case kindPurgeWebhook:
-		return apply(a, body, readPurgeWebhook, a.purgeWebhook)
-	case kindErase:
-		return apply(a, body, readErase, a.erase)
-	case kindEraseEvents:
-		return apply(a, body, readEraseEvents, a.eraseEvents)
-	case kindConfirmPurge:
-		return apply(a, body, readConfirmPurge, a.confirmPurge)
-	case kindPositions:
-		return apply(a, body, readPositions, a.putPositions)
-	case kindResend:
-		return apply(a, body, readResend, a.resend)
-	case kindEvictFailures:
-		return apply(a, body, readEvictFailures, a.evictFailures)
-	case kindAdvanceJob:
-		return apply(a, body, readAdvanceJob, a.advanceJob)
-	case kindClosePartition:
-		return apply(a, body, readClosePartition, a.closePartition)
-	case kindDeleteReplayed:
-		return apply(a, body, readDeleteReplayed, a.deleteReplayed)
-	case kindCorrectTime:
-		return apply(a, body, readCorrectTime, a.correctTime)
-	case kindSelectChain:
-		return apply(a, body, readSelectChain, a.selectChain)
-	case kindEndWait:
-		return apply(a, body, readEndWait, a.endWait)
-	case kindTryNow:
-		return apply(a, body, readTryNow, a.tryNow)
-	case kindDismiss:
-		return apply(a, body, readDismiss, a.dismiss)
-	case kindAdoptErrors:
-		return apply(a, body, readAdoptErrors, a.adoptErrors)
-	case kindReleaseKept:
-		return apply(a, body, readReleaseKept, a.releaseKept)
-	case kindStartTotals:
-		return apply(a, body, readStartTotals, a.startTotals)
-	case state.KindCheckpoint:
-		return apply(a, body, state.ReadCheckpoint, a.checkpoint)
+	if apply := commands[kind].apply; apply != nil {
+		return apply(a, body)
 	}
 	return fmt.Errorf("command kind %d is unknown to this program: upgrade it", kind)
 }
 
-func apply[C any](a *applier, body []byte, read func(*codec.Reader) *C, do func(*C)) error {
-	a.body = codec.NewReader(body)
-	c := read(&a.body)
-	if err := a.body.End(); err != nil {
-		return fmt.Errorf("decode %T: %w", c, err)
+// applyWith returns a function that decodes the body of a command with read, and applies it with do.
+func applyWith[C any](read func(*codec.Reader) *C, do func(*applier, *C)) func(*applier, []byte) error {
+	return func(a *applier, body []byte) error {
+		a.body = codec.NewReader(body)
+		c := read(&a.body)
+		if err := a.body.End(); err != nil {
+			return fmt.Errorf("decode %T: %w", c, err)
+		}
+		if a.checked != nil {
+			return a.checked.check(c)
+		}
+		do(a, c)
+		return a.err
 	}
-	if a.checked != nil {
-		return a.checked.check(c)
-	}
-	do(c)
-	return a.err
 }
 
 // advance moves the partition's time forward, never back, and returns it. It also records where each hour begins.

@@ -34,31 +34,44 @@ const (
 	kindReleaseKept
 )
 
-// introducedIn has the format of each kind of command that did not come with the first format.
-var introducedIn = map[byte]int{
-	kindClosePartition:   state.FormatPartitionSets,
-	kindDeleteReplayed:   state.FormatDeleteReplayed,
-	kindCorrectTime:      state.Format5,
-	kindStartTotals:      state.Format8,
-	kindEndWait:          state.Format8,
-	state.KindCheckpoint: state.Format9,
-	kindEraseEvents:      state.Format9,
-	kindConfirmPurge:     state.Format9,
-	kindPositions:        state.Format9,
-	kindSelectChain:      state.Format9,
-	kindTryNow:           state.Format9,
-	kindDismiss:          state.Format9,
-	kindAdoptErrors:      state.Format11,
-	kindReleaseKept:      state.Format11,
+// commands has, by kind, the format that introduced a command and the function that applies its body.
+var commands = [256]struct {
+	since int
+	apply func(a *applier, body []byte) error
+}{
+	kindAccept:           {state.FirstFormat, applyWith(readAccept, (*applier).accept)},
+	kindRecordOutcomes:   {state.FirstFormat, applyWith(readRecordOutcomes, (*applier).recordOutcomes)},
+	kindReplay:           {state.FirstFormat, applyWith(readReplay, (*applier).replay)},
+	kindExpire:           {state.FirstFormat, applyWith(readExpire, (*applier).expire)},
+	kindEvict:            {state.FirstFormat, applyWith(readEvict, (*applier).evict)},
+	kindPurgeWebhook:     {state.FirstFormat, applyWith(readPurgeWebhook, (*applier).purgeWebhook)},
+	kindErase:            {state.FirstFormat, applyWith(readErase, (*applier).erase)},
+	kindResend:           {state.FirstFormat, applyWith(readResend, (*applier).resend)},
+	kindEvictFailures:    {state.FirstFormat, applyWith(readEvictFailures, (*applier).evictFailures)},
+	kindAdvanceJob:       {state.FirstFormat, applyWith(readAdvanceJob, (*applier).advanceJob)},
+	kindClosePartition:   {state.FormatPartitionSets, applyWith(readClosePartition, (*applier).closePartition)},
+	kindDeleteReplayed:   {state.FormatDeleteReplayed, applyWith(readDeleteReplayed, (*applier).deleteReplayed)},
+	kindCorrectTime:      {state.Format5, applyWith(readCorrectTime, (*applier).correctTime)},
+	kindEndWait:          {state.Format8, applyWith(readEndWait, (*applier).endWait)},
+	kindStartTotals:      {state.Format8, applyWith(readStartTotals, (*applier).startTotals)},
+	kindEraseEvents:      {state.Format9, applyWith(readEraseEvents, (*applier).eraseEvents)},
+	kindConfirmPurge:     {state.Format9, applyWith(readConfirmPurge, (*applier).confirmPurge)},
+	kindPositions:        {state.Format9, applyWith(readPositions, (*applier).putPositions)},
+	kindSelectChain:      {state.Format9, applyWith(readSelectChain, (*applier).selectChain)},
+	kindTryNow:           {state.Format9, applyWith(readTryNow, (*applier).tryNow)},
+	kindDismiss:          {state.Format9, applyWith(readDismiss, (*applier).dismiss)},
+	kindAdoptErrors:      {state.Format11, applyWith(readAdoptErrors, (*applier).adoptErrors)},
+	kindReleaseKept:      {state.Format11, applyWith(readReleaseKept, (*applier).releaseKept)},
+	state.KindCheckpoint: {state.Format9, applyWith(state.ReadCheckpoint, (*applier).checkpoint)},
 }
 
 // Check is metastate.Check for a command of a partition.
 func Check(data []byte, format int) ([]byte, state.Needs, error) {
 	a := &applier{checked: &commandCheck{needs: state.Needs{Format: state.FirstFormat}, format: format}}
-	if err := a.run(0, data); err != nil {
+	if err := a.run(data); err != nil {
 		return nil, state.Needs{}, err
 	}
-	a.checked.needs.Add(introducedIn[data[1]], "")
+	a.checked.needs.Add(commands[data[1]].since, "")
 	if a.checked.command != nil {
 		data = a.checked.command
 	}

@@ -11,9 +11,9 @@ import (
 // recordOutcomes records delivery outcomes. The outcome of a delivery without a row counts only if its event is after
 // the cursor, that of a delivery with a row only if the row still exists. Deliveries that ended in the meantime, by
 // expiry for example, stay as they are.
-func (a *applier) recordOutcomes(term uint64, c *RecordOutcomes) {
+func (a *applier) recordOutcomes(c *RecordOutcomes) {
 	stamp := a.advance(c.Stamp)
-	if c.Term != term {
+	if c.Term != a.term {
 		return
 	}
 	ends, systemEvents := finalOutcomes{}, c.SystemEvents
