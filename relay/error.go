@@ -86,9 +86,20 @@ func cut(field string) string {
 // NotFound returns a 404 with a message such as "no such webhook".
 func NotFound(message string) *Error { return &Error{Code: CodeNotFound, Message: message} }
 
+// Conflict returns the error of a request that doesn't fit the current state.
+func Conflict(message string) *Error { return FieldConflict("", message) }
+
+// FieldConflict is like Conflict, and names the field of the request that causes it.
+func FieldConflict(field, message string) *Error {
+	return &Error{Code: CodeConflict, Field: field, Message: message}
+}
+
+// TryAgain returns the error of a temporary failure. The request should be repeated after that many seconds.
+func TryAgain(seconds int, message string) *Error {
+	return &Error{Code: CodeUnavailable, Message: message, RetryAfter: seconds}
+}
+
 // AsError returns the *Error that err is or wraps.
 func AsError(err error) (*Error, bool) {
-	var e *Error
-	ok := errors.As(err, &e)
-	return e, ok
+	return errors.AsType[*Error](err)
 }

@@ -32,7 +32,7 @@ func (e *Engine) Test(
 }
 
 func errShuttingDown() error {
-	return &relay.Error{Code: relay.CodeUnavailable, Message: "this node is shutting down", RetryAfter: 1}
+	return relay.TryAgain(1, "this node is shutting down")
 }
 
 // test sends a test event. It makes one attempt, whatever the state of the webhook.

@@ -275,12 +275,9 @@ func (h Handler) eventsToErase(tenant uint32) (found []Found, err error) {
 	// failed.
 	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(a.Event.ErasedAt, b.Event.ErasedAt) })
 	if len(results.Warnings) > 0 {
-		err = &relay.Error{
-			Code: relay.CodeUnavailable,
-			Message: "the event's data is erased, but another event with this id may be on nodes that are down; " +
-				"send the DELETE again, or add the event's ordering_key",
-			RetryAfter: 1,
-		}
+		err = relay.TryAgain(1,
+			"the event's data is erased, but another event with this id may be on nodes that are down; "+
+				"send the DELETE again, or add the event's ordering_key")
 	}
 	return found, err
 }

@@ -101,7 +101,7 @@ func errNotFoundWith(warnings []relay.Warning) error {
 		return errNoEvent()
 	}
 	message := "not found, but " + warnings[0].Message
-	return &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
+	return relay.TryAgain(1, message)
 }
 
 // CheckHasData returns an error if the data of an event was deleted.
@@ -115,5 +115,5 @@ func CheckHasData(e *relay.Event) error {
 	default:
 		return nil
 	}
-	return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: why}
+	return relay.FieldConflict("event_id", why)
 }

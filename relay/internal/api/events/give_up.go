@@ -50,17 +50,10 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 			}
 			return h.Succeed(200, s)
 		case d.State.Terminal():
-			return &relay.Error{
-				Code:    relay.CodeConflict,
-				Field:   "event_id",
-				Message: "the delivery has ended already: it is " + d.State.String(),
-			}
+			return relay.FieldConflict("event_id", "the delivery has ended already: it is "+d.State.String())
 		case try == giveUpTries:
-			return &relay.Error{
-				Code:    relay.CodeConflict,
-				Field:   "event_id",
-				Message: "the delivery is being attempted, or is far back in its queue and may still be stopped; try again later",
-			}
+			return relay.FieldConflict("event_id",
+				"the delivery is being attempted, or is far back in its queue and may still be stopped; try again later")
 		case try > 0:
 			<-time.After(giveUpEvery)
 		default:

@@ -151,12 +151,9 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 		return n, append(notMoved, waits...), err
 	}
 	if f.Expired {
-		return 0, nil, &relay.Error{
-			Code:  relay.CodeConflict,
-			Field: "event_id",
-			Message: "the event is past its retention and can't be resent by its id; " +
-				"if its delivery has failed, send it from the list of failures, or with edgerelay webhooks replay",
-		}
+		return 0, nil, relay.FieldConflict("event_id",
+			"the event is past its retention and can't be resent by its id; "+
+				"if its delivery has failed, send it from the list of failures, or with edgerelay webhooks replay")
 	}
 	if err := CheckHasData(f.Event); err != nil {
 		return 0, nil, err
@@ -186,7 +183,7 @@ func (h Handler) restrictCustomer(
 	settled := d.State == relay.Succeeded || d.State == relay.Superseded
 	if settled && e.Data != nil && !h.stillAllows(w, e) {
 		const message = "the webhook has changed since this event was published; ask the sender to resend it"
-		return &relay.Error{Code: relay.CodeConflict, Field: "event_id", Message: message}
+		return relay.FieldConflict("event_id", message)
 	}
 
 	c.keepsChain = true

@@ -58,7 +58,7 @@ func (h Handler) checkNoneKept(e *inbound.Endpoint) error {
 
 		message := fmt.Sprintf("the endpoint keeps requests, which would be lost; first retry them with "+
 			"POST /api/inbound/%s/retry, or erase their events %s", e.Name, relay.InboundFailed)
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
+		return relay.Conflict(message)
 	}
 	return nil
 }

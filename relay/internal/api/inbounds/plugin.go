@@ -32,11 +32,7 @@ var (
 )
 
 // errNotTranslated is all that the sender learns about a failure.
-var errNotTranslated = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "the plugin of the inbound endpoint could not process the request",
-	RetryAfter: 30,
-}
+var errNotTranslated = relay.TryAgain(30, "the plugin of the inbound endpoint could not process the request")
 
 // answerWithPlugin responds to a verified request as the endpoint's plugin says, or returns its refusal.
 func (r *received) answerWithPlugin(call *inbound.Call) *inbound.Refusal {

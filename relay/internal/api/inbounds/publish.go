@@ -111,11 +111,7 @@ func (r *received) store(v *inbound.Verified, events []*relay.Event, kept []byte
 	return added, errRevoked
 }
 
-var errNewPlugin = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "the plugin of the inbound endpoint was changed while the request waited",
-	RetryAfter: 1,
-}
+var errNewPlugin = relay.TryAgain(1, "the plugin of the inbound endpoint was changed while the request waited")
 
 // hasNewPlugin reports whether the endpoint has got a plugin or config that has not seen this request.
 func (r *received) hasNewPlugin() bool {

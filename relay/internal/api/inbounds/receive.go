@@ -121,7 +121,7 @@ func (h Handler) readBody(limit int) error {
 }
 
 // errOutdated doesn't say more, because anybody may read it.
-var errOutdated = &relay.Error{Code: relay.CodeUnavailable, Message: "the node is not ready", RetryAfter: 1}
+var errOutdated = relay.TryAgain(1, "the node is not ready")
 
 // failUnverified responds with an error, unless the node may have missed a new endpoint or secret.
 func (h Handler) failUnverified(err error) {

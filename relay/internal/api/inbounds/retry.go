@@ -219,11 +219,9 @@ func (r *received) storeKept(call *inbound.Call) (added int, failure string, err
 	return added, "", err
 }
 
-var errRetryWithoutPlugin = &relay.Error{
-	Code: relay.CodeConflict,
-	Message: "the endpoint has no plugin, so a retry would store the data that the plugin was to remove; attach one, " +
-		"even if it changes nothing",
-}
+var errRetryWithoutPlugin = relay.Conflict(
+	"the endpoint has no plugin, so a retry would store the data that the plugin was to remove; attach one, " +
+		"even if it changes nothing")
 
 // asUnfinished replaces the advice of an error that is meant for publishers.
 func asUnfinished(err error) error {
@@ -234,5 +232,5 @@ func asUnfinished(err error) error {
 
 	cause, _, _ := strings.Cut(e.Message, ";")
 	message := "the retry is not complete: " + cause + "; repeat it, which stores no event twice"
-	return &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
+	return relay.TryAgain(1, message)
 }

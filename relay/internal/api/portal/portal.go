@@ -73,11 +73,8 @@ func (h Handler) CreateLink() error {
 	case err != nil:
 		return err
 	case h.Principal.Actor == access.ActorOpen:
-		return &relay.Error{
-			Code: relay.CodeConflict,
-			Message: "create an admin key first (edgerelay keys create --name me --role admin), " +
-				"because the link ends the access without a key",
-		}
+		return relay.Conflict("create an admin key first (edgerelay keys create --name me --role admin), " +
+			"because the link ends the access without a key")
 	case k.Customer == "":
 		return relay.Invalid("customer", "is required: your id of the customer, as in its webhooks")
 	case k.ExpiresAt > now+maxPortalLinkSeconds:

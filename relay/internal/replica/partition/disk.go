@@ -113,11 +113,7 @@ func (d *Disk) IsLow() bool { return d.low.Load() }
 // IsFull reports whether the partitions that this node leads accept no events.
 func (d *Disk) IsFull() bool { return d.full.Load() }
 
-var errDiskFull = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "the server is temporarily out of storage",
-	RetryAfter: 30,
-}
+var errDiskFull = relay.TryAgain(30, "the server is temporarily out of storage")
 
 // CheckFull returns an error if the disk is full.
 func (d *Disk) CheckFull() error {

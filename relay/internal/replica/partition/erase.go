@@ -63,11 +63,8 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	p.outcomes.wait()
 	request := purgeRequest{Applied: p.group.AppliedIndex(), Spans: keyRanges(result.Erased.Spans)}
 	if !p.purgeAll(ctx, &request) {
-		return &relay.Error{
-			Code:       relay.CodeUnavailable,
-			Message:    "the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone",
-			RetryAfter: 5,
-		}
+		return relay.TryAgain(5,
+			"the event's data is erased, but may still be on the disk of a node; send the DELETE again to wait until it is gone")
 	}
 	return nil
 }

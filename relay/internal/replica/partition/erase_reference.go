@@ -235,9 +235,5 @@ func asUnfinished(err error) error {
 	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeOutcomeUnknown {
 		return err
 	}
-	return &relay.Error{
-		Code:       relay.CodeUnavailable,
-		Message:    "the erasure is not complete, because a node did not answer; repeat it",
-		RetryAfter: 1,
-	}
+	return relay.TryAgain(1, "the erasure is not complete, because a node did not answer; repeat it")
 }

@@ -152,12 +152,8 @@ func (p *Partition) purgeAndConfirm(numbers []uint64) error {
 		return err
 	}
 	if !p.purgeAll(ctx, &purgeRequest{Applied: p.group.AppliedIndex(), Pending: numbers}) {
-		return &relay.Error{
-			Code: relay.CodeUnavailable,
-			Message: "the events are erased, but their data may still be on the disk of a node; " +
-				"repeat the erasure when all nodes are up, even if it finds no events",
-			RetryAfter: 5,
-		}
+		return relay.TryAgain(5, "the events are erased, but their data may still be on the disk of a node; "+
+			"repeat the erasure when all nodes are up, even if it finds no events")
 	}
 
 	_, err := p.Propose(ctx, (&partitionstate.ConfirmPurge{Stamp: p.stamp(), Numbers: numbers}).Encode())

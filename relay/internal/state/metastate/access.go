@@ -71,7 +71,7 @@ func (f FSM) putTenant(w state.Batch, c *PutTenant) (_ *Result, err error) {
 		return nil, err
 	}
 	if taken {
-		return nil, &relay.Error{Code: relay.CodeConflict, Field: "name", Message: "a tenant with this name already exists; choose another name"}
+		return nil, relay.FieldConflict("name", "a tenant with this name already exists; choose another name")
 	}
 	n, err := nextNumber(w, rowLastTenant)
 	if err != nil {

@@ -168,7 +168,7 @@ func putQuarantine(w state.Batch, index uint64, c *PutQuarantine) (*Result, erro
 			)
 		}
 	}
-	return nil, &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf("the webhook no longer uses %s@%d", c.Name, c.Version)}
+	return nil, relay.Conflict(fmt.Sprintf("the webhook no longer uses %s@%d", c.Name, c.Version))
 }
 
 func (p *PutQuarantine) same(q relay.Quarantine) bool {
@@ -181,10 +181,8 @@ func liftQuarantine(w state.Batch, index uint64, c *LiftQuarantine) (*Result, er
 		return nil, err
 	}
 	if !slices.ContainsFunc(webhook.Quarantined, func(q relay.Quarantine) bool { return q.Name == c.Name }) {
-		return nil, &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "the plugin " + c.Name + " is not stopped for this webhook, so there is nothing to release",
-		}
+		return nil, relay.Conflict(
+			"the plugin " + c.Name + " is not stopped for this webhook, so there is nothing to release")
 	}
 	return &Result{Webhook: webhook}, endQuarantine(w, index, webhook, func(q relay.Quarantine) bool { return q.Name == c.Name })
 }

@@ -25,7 +25,7 @@ func addCustomerWebhook(w state.Batch, webhook *relay.Webhook, limit int) error 
 	}
 	if limit > 0 && int(n) >= limit {
 		message := fmt.Sprintf("you have reached the limit of webhooks, %d; delete one first", limit)
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
+		return relay.Conflict(message)
 	}
 	return setNumber(w, keyCustomerWebhooks(webhook), n+1)
 }

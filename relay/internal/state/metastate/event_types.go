@@ -49,11 +49,8 @@ func putEventType(w state.Batch, index uint64, c *PutEventType) (*Result, error)
 	} else if n, err := countRows(w, keyEventType(e.Store, "")); err != nil {
 		return nil, err
 	} else if n >= relay.MaxEventTypes {
-		return nil, &relay.Error{
-			Code:    relay.CodeConflict,
-			Field:   "name",
-			Message: fmt.Sprintf("the tenant has reached its limit of %d custom event types; delete one first", n),
-		}
+		return nil, relay.FieldConflict("name",
+			fmt.Sprintf("the tenant has reached its limit of %d custom event types; delete one first", n))
 	}
 	if version != e.Version {
 		return nil, outdated("someone else changed the event type at the same time; read it again, then repeat your change")

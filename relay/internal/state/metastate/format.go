@@ -32,7 +32,7 @@ func raiseFormat(w state.Batch, c *RaiseFormat) (*Result, error) {
 	}
 	if older != "" {
 		message := "node " + older + " has just joined with an older version of edgerelay; upgrade it first"
-		return nil, &relay.Error{Code: relay.CodeUnavailable, Message: message, RetryAfter: 1}
+		return nil, relay.TryAgain(1, message)
 	}
 	return &Result{Format: c.Format}, w.Set(rowFormat, []byte{0, byte(c.Format)})
 }

@@ -68,11 +68,8 @@ func claimIdempotencyKey(w state.Batch, c *ClaimIdempotencyKey) (*Result, error)
 		row.ReservedAt, row.TakenAt, row.Status, row.OtherKey = c.Stamp, c.Stamp, 0, nil
 		return &Result{}, cmp.Or(setJSON(w, key, &row), w.Set(keyClaimTime(c.Stamp, key), nil))
 	case !bytes.Equal(row.Request, c.Request) && (len(c.Content) == 0 || !bytes.Equal(row.Content, c.Content)):
-		return nil, &relay.Error{
-			Code:    relay.CodeConflict,
-			Field:   "Idempotency-Key",
-			Message: "this Idempotency-Key was used for a different request in the last 24 hours; use a new one",
-		}
+		return nil, relay.FieldConflict("Idempotency-Key",
+			"this Idempotency-Key was used for a different request in the last 24 hours; use a new one")
 	case row.Status != 0:
 		return &Result{EarlierClaim: row}, nil
 	case len(c.Seed.Nonce) > 0 && bytes.Equal(row.Seed.Nonce, c.Seed.Nonce):

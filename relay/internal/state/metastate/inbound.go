@@ -53,7 +53,7 @@ func putInbound(w state.Batch, index uint64, c *PutInbound) (*Result, error) {
 		return &Result{Inbound: stored}, nil
 	case isNew:
 		const message = "the tenant already has an inbound endpoint with this name; choose another"
-		err = &relay.Error{Code: relay.CodeConflict, Field: "name", Message: message}
+		err = relay.FieldConflict("name", message)
 	case stored == nil:
 		err = relay.NotFound(inboundDeleted)
 	case stored.Version != in.Version:
@@ -91,7 +91,7 @@ func checkNoInboundUses(r state.Reader, p *relay.Plugin, newest bool) (err error
 	for _, in := range state.Rows(r, prefix, prefixEnd(prefix), false, rowJSON[relay.Inbound], &err) {
 		if in.Uses(p, newest) {
 			message := fmt.Sprintf("%s is in use by the inbound endpoint %s; change its plugin first", p.Ref(), in.Name)
-			return &relay.Error{Code: relay.CodeConflict, Message: message}
+			return relay.Conflict(message)
 		}
 	}
 	return err
@@ -105,7 +105,7 @@ func checkRoomForInbound(w state.Batch, tenant uint32) error {
 	n, err := countRows(w, keyInbound(tenant, ""))
 	if err == nil && n >= relay.MaxInbound {
 		message := fmt.Sprintf("the tenant has reached its limit of %d inbound endpoints; delete one first", n)
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
+		return relay.Conflict(message)
 	}
 	return err
 }
@@ -139,7 +139,7 @@ func checkNoInbound(w state.Batch, tenant uint32) error {
 	n, err := countRows(w, keyInbound(tenant, ""))
 	if err == nil && n > 0 {
 		const message = "an inbound endpoint was created in the tenant meanwhile; delete the tenant again"
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
+		return relay.Conflict(message)
 	}
 	return err
 }

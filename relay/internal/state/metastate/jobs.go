@@ -98,10 +98,7 @@ func checkCustomerJobs(r state.Reader, next *relay.ReplayJob) error {
 		return err
 	}
 
-	return &relay.Error{
-		Code:    relay.CodeConflict,
-		Message: fmt.Sprintf("%d of your resends are in progress; wait for one, or stop one", open),
-	}
+	return relay.Conflict(fmt.Sprintf("%d of your resends are in progress; wait for one, or stop one", open))
 }
 
 // makeRoomForJob deletes the oldest finished jobs in the scope of a new one. It returns an error for the user if too
@@ -124,11 +121,8 @@ func makeRoomForJob(w state.Batch, next *relay.ReplayJob) error {
 		if next.AllWebhooks {
 			scope = "for all webhooks"
 		}
-		return &relay.Error{
-			Code: relay.CodeConflict,
-			Message: fmt.Sprintf("%d jobs %s are already in progress; "+
-				"wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open, scope),
-		}
+		return relay.Conflict(fmt.Sprintf("%d jobs %s are already in progress; "+
+			"wait for one to finish, or cancel one with DELETE /api/jobs/{id}", open, scope))
 	}
 	for _, j := range old {
 		if err := deleteJob(w, j); err != nil {
@@ -163,7 +157,7 @@ func cancelJob(w state.Batch, c *CancelJob) (*Result, error) {
 	case j == nil:
 		return nil, relay.NotFound("no such job; GET /api/webhooks/{id}/jobs lists a webhook's jobs")
 	case j.EndedAt != 0:
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the job has already finished, so there is nothing to cancel"}
+		return nil, relay.Conflict("the job has already finished, so there is nothing to cancel")
 	case j.CancelledAt != 0:
 		return &Result{Job: j}, nil
 	}

@@ -64,10 +64,7 @@ func checkDrainedMinority(r state.Reader, id string) error {
 	if len(drained) > 0 {
 		advice = "undrain " + strings.Join(drained, " or ") + " first"
 	}
-	return &relay.Error{
-		Code:    relay.CodeConflict,
-		Message: fmt.Sprintf("%s can't be drained, because most nodes must be able to lead; %s", id, advice),
-	}
+	return relay.Conflict(fmt.Sprintf("%s can't be drained, because most nodes must be able to lead; %s", id, advice))
 }
 
 func putRetention(w state.Batch, c *PutRetention) (*Result, error) {

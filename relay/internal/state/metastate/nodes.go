@@ -78,10 +78,8 @@ func putNode(w state.Batch, c *PutNode) (*Result, error) {
 		needed = max(needed, state.FormatPartitionSets)
 	}
 	if n.CommandFormat < needed {
-		return nil, &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "node " + n.ID + " runs a version of edgerelay that is too old for this cluster; upgrade the node",
-		}
+		return nil, relay.Conflict(
+			"node " + n.ID + " runs a version of edgerelay that is too old for this cluster; upgrade the node")
 	}
 	stored, err := getJSON[relay.Node](w, keyNode(n.ID))
 	if err != nil {
@@ -118,14 +116,14 @@ func putPlacement(w state.Batch, index uint64, c *PutPlacement) (*Result, error)
 	case stored != nil && p.Version == 0: // another leader has already written the first placement
 		return &Result{Placement: stored}, nil
 	case stored != nil && stored.Version != p.Version:
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the cluster moved partitions at the same time; try again"}
+		return nil, relay.Conflict("the cluster moved partitions at the same time; try again")
 	}
 	if stored != nil && p.DroppedCount > stored.DroppedCount {
 		// Every partition that is older than a job has a part in it, and must stay until the job is finished.
 		if open, _, err := UnfinishedJobs(w); err != nil {
 			return nil, err
 		} else if len(open) > 0 {
-			return nil, &relay.Error{Code: relay.CodeConflict, Message: "resend jobs are in progress; wait for them to finish"}
+			return nil, relay.Conflict("resend jobs are in progress; wait for them to finish")
 		}
 	}
 	p.Version = index

@@ -107,12 +107,9 @@ func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
 	if n, err := countRows(w, keyName(tablePlugin, p.Store, "")[:5]); err != nil {
 		return nil, err
 	} else if n >= relay.MaxStorePlugins {
-		return nil, &relay.Error{
-			Code:  relay.CodeConflict,
-			Field: "name",
-			Message: fmt.Sprintf("the tenant has reached its limit of %d plugin versions; delete some. "+
-				"Deleted versions count until the events that used them have expired", n),
-		}
+		return nil, relay.FieldConflict("name",
+			fmt.Sprintf("the tenant has reached its limit of %d plugin versions; delete some. "+
+				"Deleted versions count until the events that used them have expired", n))
 	}
 	modules, err := modulesOf(w, p)
 	if err != nil {
@@ -120,11 +117,7 @@ func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
 	}
 	for _, m := range modules {
 		if m.Module == nil || !m.Complete {
-			return nil, &relay.Error{
-				Code:       relay.CodeUnavailable,
-				Message:    "the uploaded plugin was removed before it became a version; upload it again",
-				RetryAfter: 1,
-			}
+			return nil, relay.TryAgain(1, "the uploaded plugin was removed before it became a version; upload it again")
 		}
 	}
 	return addPluginVersion(w, index, p, modules)
@@ -208,11 +201,8 @@ func deletePlugin(w state.Batch, c *DeletePlugin) (*Result, error) {
 			return nil, err
 		}
 		if len(users) > 0 {
-			return nil, &relay.Error{
-				Code: relay.CodeConflict,
-				Message: fmt.Sprintf("%s is in use by webhooks %s; remove it from their plugins first",
-					p.Ref(), strings.Join(users, ", ")),
-			}
+			return nil, relay.Conflict(fmt.Sprintf("%s is in use by webhooks %s; remove it from their plugins first",
+				p.Ref(), strings.Join(users, ", ")))
 		}
 	}
 	if len(deleted) == 0 {

@@ -32,7 +32,7 @@ func putSecretKeys(w state.Batch, c *PutSecretKeys) (*Result, error) {
 		return nil, err
 	}
 	if c.Version != stored.Version && !c.Force {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "the secret key was changed by another request"}
+		return nil, relay.Conflict("the secret key was changed by another request")
 	}
 
 	// No token may stay readable with a retired key. The nodes keep the tokens that they have in memory.
@@ -68,11 +68,7 @@ func checkSecretKeys(r state.Reader, w *relay.Webhook) error {
 			return err
 		}
 		if stored == nil || !slices.Contains(stored.KeyIDs(), id) {
-			return &relay.Error{
-				Code:       relay.CodeUnavailable,
-				Message:    "the secret.key of this node is not that of the cluster; repeat the request",
-				RetryAfter: 1,
-			}
+			return relay.TryAgain(1, "the secret.key of this node is not that of the cluster; repeat the request")
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ func deleteTenant(w state.Batch, c *DeleteTenant) (*Result, error) {
 		return nil, err
 	}
 	if used {
-		return nil, &relay.Error{Code: relay.CodeConflict, Message: "a webhook was created in the tenant meanwhile; delete the tenant again"}
+		return nil, relay.Conflict("a webhook was created in the tenant meanwhile; delete the tenant again")
 	}
 	if err := checkNoInbound(w, c.Tenant); err != nil {
 		return nil, err

@@ -98,7 +98,7 @@ func LoadKeptCount(r state.Reader, owner KeptOwner) (KeptCount, error) {
 // maxKeptBytes limits the kept requests of one endpoint, because nothing deletes them when the disk fills up.
 const maxKeptBytes = 1 << 30
 
-var errKeepsTooMuch = &relay.Error{Code: relay.CodeConflict, Message: "the endpoint already keeps 1 GiB of requests"}
+var errKeepsTooMuch = relay.Conflict("the endpoint already keeps 1 GiB of requests")
 
 // CheckRoomToKeep returns an error if an event's endpoint can't keep a further request of a size, which may be 0.
 func CheckRoomToKeep(r state.Reader, e *relay.Event, size int) error {
