@@ -68,6 +68,16 @@ func LoadNumber(r Reader, key []byte) (uint64, error) {
 	return n, err
 }
 
+// KeyByOrdinal returns the key of a table's row with a 32-bit number, such as the ordinal of a tenant or a webhook.
+func KeyByOrdinal(table byte, n uint32) []byte {
+	return binary.BigEndian.AppendUint32([]byte{table}, n)
+}
+
+// KeyByName returns the key of a table's row with a name that is unique within a tenant.
+func KeyByName(table byte, tenant uint32, name string) []byte {
+	return append(KeyByOrdinal(table, tenant), name...)
+}
+
 // KeyByNumber returns the key of a table that is ordered by one number.
 func KeyByNumber(table byte, a uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), table), a)

@@ -51,11 +51,9 @@ var (
 	rowDeletedOtherAudit  = []byte{tableMeta, 'a', 'o'}
 )
 
-func keyTenant(ordinal uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableTenant}, ordinal)
-}
-func keyKey(id string) []byte       { return append([]byte{tableKey}, id...) }
-func keyAudit(number uint32) []byte { return binary.BigEndian.AppendUint32([]byte{tableAudit}, number) }
+func keyTenant(ordinal uint32) []byte { return state.KeyByOrdinal(tableTenant, ordinal) }
+func keyKey(id string) []byte         { return append([]byte{tableKey}, id...) }
+func keyAudit(number uint32) []byte   { return state.KeyByOrdinal(tableAudit, number) }
 
 func (f FSM) putTenant(w state.Batch, c *PutTenant) (_ *Result, err error) {
 	taken, first := c.Tenant.Name == relay.DefaultTenant.Name, uint32(0)
@@ -95,7 +93,9 @@ func putKey(w state.Batch, c *PutKey) (*Result, error) {
 	}
 	result := &Result{Keys: []*relay.Key{&c.Key}}
 	if c.Key.Role == relay.RoleCustomer {
-		if result.ExpiredLinks, err = deleteExpiredLinks(w, c.Key.CreatedAt); err != nil {
+		expiredBelow := keyKey(relay.NewLinkID(c.Key.CreatedAt, [8]byte{}))
+		result.ExpiredLinks, err = deleteFirst(w, keyKey(relay.LinkPrefix), expiredBelow, maxExpiredLinks)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -104,17 +104,6 @@ func putKey(w state.Batch, c *PutKey) (*Result, error) {
 
 // maxExpiredLinks limits how many expired portal links are deleted when one is created.
 const maxExpiredLinks = 16
-
-func deleteExpiredLinks(w state.Batch, now int64) (ids []string, err error) {
-	err = w.Scan(keyKey(relay.LinkPrefix), keyKey(relay.NewLinkID(now, [8]byte{})), false, func(key, _ []byte) bool {
-		ids = append(ids, string(key[1:]))
-		return len(ids) < maxExpiredLinks
-	})
-	for _, id := range ids {
-		err = cmp.Or(err, w.Delete(keyKey(id)))
-	}
-	return ids, err
-}
 
 func deleteKey(w state.Batch, c *DeleteKey) (*Result, error) {
 	stored, err := getJSON[relay.Key](w, keyKey(c.ID))

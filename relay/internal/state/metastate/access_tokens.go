@@ -2,7 +2,6 @@ package metastate
 
 import (
 	"cmp"
-	"encoding/binary"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -39,12 +38,10 @@ func (c *ClaimAccessToken) Encode() ([]byte, error) { return encodeJSON(kindClai
 func (f *FinishAccessToken) Encode() ([]byte, error) { return encodeJSON(kindFinishAccessToken, f) }
 
 func keyAccessToken(tenant uint32, id string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableAccessToken}, tenant), id...)
+	return state.KeyByName(tableAccessToken, tenant, id)
 }
 
-func keyTokenOwner(webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableTokenOwner}, webhook)
-}
+func keyTokenOwner(webhook uint32) []byte { return state.KeyByOrdinal(tableTokenOwner, webhook) }
 
 // FindAccessToken returns the row of a tenant's client, or nil if there is none.
 func FindAccessToken(r state.Reader, tenant uint32, id string) (*AccessToken, error) {

@@ -19,9 +19,6 @@ func confirmBackup(w state.Batch, c *ConfirmBackup) (*Result, error) {
 
 // LastBackup returns the time of the last confirmed backup in unix seconds, or 0 if there is none.
 func LastBackup(r state.Reader) (int64, error) {
-	c, err := getJSON[ConfirmBackup](r, rowLastBackup)
-	if c == nil {
-		return 0, err
-	}
+	c, err := getOrZero[ConfirmBackup](r, rowLastBackup)
 	return c.Time, err
 }

@@ -31,7 +31,7 @@ func (p *PutQuarantine) Encode() ([]byte, error)  { return encodeJSON(kindPutQua
 func (l *LiftQuarantine) Encode() ([]byte, error) { return encodeJSON(kindLiftQuarantine, l) }
 
 func keyChain(webhook, revision uint32) []byte {
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{tableChain}, webhook), revision)
+	return binary.BigEndian.AppendUint32(state.KeyByOrdinal(tableChain, webhook), revision)
 }
 
 // Kinds of rows in tableUse.

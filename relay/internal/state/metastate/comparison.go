@@ -92,9 +92,5 @@ func putComparison(w state.Batch, c *Comparison) (*Result, error) {
 
 // LoadComparison returns the latest comparison, which is empty if there has been none.
 func LoadComparison(r state.Reader) (*Comparison, error) {
-	c, err := getJSON[Comparison](r, rowComparison)
-	if c == nil {
-		return &Comparison{}, err
-	}
-	return c, nil
+	return getOrZero[Comparison](r, rowComparison)
 }

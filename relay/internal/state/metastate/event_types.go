@@ -1,7 +1,6 @@
 package metastate
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
@@ -29,7 +28,7 @@ func (p *PutEventType) Encode() ([]byte, error)    { return encodeJSON(kindPutEv
 func (d *DeleteEventType) Encode() ([]byte, error) { return encodeJSON(kindDeleteEventType, d) }
 
 func keyEventType(tenant uint32, name string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableEventType}, tenant), name...)
+	return state.KeyByName(tableEventType, tenant, name)
 }
 
 func putEventType(w state.Batch, index uint64, c *PutEventType) (*Result, error) {

@@ -135,6 +135,24 @@ func getJSON[T any](r state.Reader, key []byte) (*T, error) {
 	return row, err
 }
 
+// getOrZero is like getJSON, but returns an empty row instead of nil.
+func getOrZero[T any](r state.Reader, key []byte) (*T, error) {
+	row, err := getJSON[T](r, key)
+	return cmp.Or(row, new(T)), err
+}
+
+// deleteFirst deletes the first rows in a range of a table whose keys are ids, and returns these ids.
+func deleteFirst(w state.Batch, lower, upper []byte, limit int) (ids []string, err error) {
+	err = w.Scan(lower, upper, false, func(key, _ []byte) bool {
+		ids = append(ids, string(key[1:]))
+		return len(ids) < limit
+	})
+	for _, id := range ids {
+		err = cmp.Or(err, w.Delete(append([]byte{lower[0]}, id...)))
+	}
+	return ids, err
+}
+
 // orNotFound returns err or, if a row that a command needs does not exist, an error for the user.
 func orNotFound[T any](row *T, err error, message string) error {
 	if err == nil && row == nil {
@@ -163,16 +181,16 @@ func eachJSON[T any](r state.Reader, table byte, fn func(*T)) (err error) {
 }
 
 func keyWebhook(tenant, ordinal uint32) []byte {
-	b := binary.BigEndian.AppendUint32([]byte{tableWebhook}, tenant)
+	b := state.KeyByOrdinal(tableWebhook, tenant)
 	return binary.BigEndian.AppendUint32(b, ordinal)
 }
 
 func keyUUID(tenant uint32, id string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableUUID}, tenant), id...)
+	return state.KeyByName(tableUUID, tenant, id)
 }
 
 func keyDeletedWebhook(ordinal uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableDeletedWebhook}, ordinal)
+	return state.KeyByOrdinal(tableDeletedWebhook, ordinal)
 }
 
 func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {

@@ -48,7 +48,7 @@ const (
 )
 
 func keyIdempotency(tenant uint32, key []byte) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableIdempotency}, tenant), key...)
+	return append(state.KeyByOrdinal(tableIdempotency, tenant), key...)
 }
 
 func keyClaimTime(reservedAt int64, recordKey []byte) []byte {

@@ -1,7 +1,6 @@
 package metastate
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -32,7 +31,7 @@ func (p *PutInbound) Encode() ([]byte, error) { return encodeJSON(kindPutInbound
 func (d *DeleteInbound) Encode() ([]byte, error) { return encodeJSON(kindDeleteInbound, d) }
 
 func keyInbound(tenant uint32, name string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableInbound}, tenant), name...)
+	return state.KeyByName(tableInbound, tenant, name)
 }
 
 const inboundDeleted = "no such inbound endpoint; it was deleted"

@@ -205,7 +205,7 @@ func (n *nullState) read(body []byte, c any) error {
 
 // decodeJSON decodes a command or a part of one.
 func decodeJSON(w state.Batch, body []byte, c any) error {
-	err := error(nil)
+	var err error
 	if p, ok := w.(*nullState); ok {
 		err = p.read(body, c)
 	} else {

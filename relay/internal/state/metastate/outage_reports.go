@@ -1,8 +1,6 @@
 package metastate
 
 import (
-	"encoding/binary"
-
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -29,9 +27,7 @@ type PutOutageReport struct {
 // Encode writes the command.
 func (p *PutOutageReport) Encode() ([]byte, error) { return encodeJSON(kindPutOutageReport, p) }
 
-func keyOutageReport(webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableOutageReport}, webhook)
-}
+func keyOutageReport(webhook uint32) []byte { return state.KeyByOrdinal(tableOutageReport, webhook) }
 
 func putOutageReport(w state.Batch, c *PutOutageReport) (*Result, error) {
 	if id, err := DeletedWebhookID(w, c.Webhook); err != nil || id != "" {
@@ -55,10 +51,8 @@ func putOutageReport(w state.Batch, c *PutOutageReport) (*Result, error) {
 
 // LoadOutageReport returns the report of a webhook. It is empty if nothing was reported yet.
 func LoadOutageReport(r state.Reader, webhook uint32) (*OutageReport, error) {
-	row, err := getJSON[OutageReport](r, keyOutageReport(webhook))
-	if row == nil {
-		row = &OutageReport{Webhook: webhook}
-	}
+	row, err := getOrZero[OutageReport](r, keyOutageReport(webhook))
+	row.Webhook = webhook
 	return row, err
 }
 

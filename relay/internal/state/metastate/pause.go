@@ -45,9 +45,5 @@ func pauseDeliveries(w state.Batch, c *PauseDeliveries) (*Result, error) {
 
 // LoadPauses returns whether deliveries are paused now, and when they were.
 func LoadPauses(r state.Reader) (*relay.Pauses, error) {
-	p, err := getJSON[relay.Pauses](r, rowPauses)
-	if p == nil {
-		p = &relay.Pauses{}
-	}
-	return p, err
+	return getOrZero[relay.Pauses](r, rowPauses)
 }

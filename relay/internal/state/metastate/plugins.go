@@ -53,7 +53,7 @@ func Revision(r state.Reader) (uint32, error) {
 }
 
 func keyName(table byte, tenant uint32, name string) []byte {
-	return append(append(binary.BigEndian.AppendUint32([]byte{table}, tenant), name...), 0) // names have no NUL
+	return append(state.KeyByName(table, tenant, name), 0) // names have no NUL
 }
 
 func keyPlugin(tenant uint32, name string, version int) []byte {

@@ -1,8 +1,6 @@
 package metastate
 
 import (
-	"encoding/binary"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -17,7 +15,7 @@ type NoteRefusedEvents struct {
 func (n *NoteRefusedEvents) Encode() ([]byte, error) { return encodeJSON(kindNoteRefusedEvents, n) }
 
 func keyRefusedEvents(tenant uint32, reason string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableRefusedEvents}, tenant), reason...)
+	return state.KeyByName(tableRefusedEvents, tenant, reason)
 }
 
 func noteRefusedEvents(w state.Batch, c *NoteRefusedEvents) (*Result, error) {

@@ -44,10 +44,7 @@ func putSecretKeys(w state.Batch, c *PutSecretKeys) (*Result, error) {
 
 // LoadSecretKeys returns the recorded keys of the cluster.
 func LoadSecretKeys(r state.Reader) (SecretKeys, error) {
-	stored, err := getJSON[SecretKeys](r, rowSecretKeys)
-	if stored == nil {
-		return SecretKeys{}, err
-	}
+	stored, err := getOrZero[SecretKeys](r, rowSecretKeys)
 	return *stored, err
 }
 

@@ -22,14 +22,7 @@ func keyEndedSession(id string) []byte { return append([]byte{tableEndedSession}
 const maxExpiredSessions = 16
 
 func endSession(w state.Batch, c *EndSession) (*Result, error) {
-	var expired []string
-	err := w.Scan(keyEndedSession(""), keyEndedSession(c.ExpiredBelow), false, func(key, _ []byte) bool {
-		expired = append(expired, string(key[1:]))
-		return len(expired) < maxExpiredSessions
-	})
-	for _, id := range expired {
-		err = cmp.Or(err, w.Delete(keyEndedSession(id)))
-	}
+	expired, err := deleteFirst(w, keyEndedSession(""), keyEndedSession(c.ExpiredBelow), maxExpiredSessions)
 
 	return &Result{EndedSession: c.ID, ExpiredSessions: expired}, cmp.Or(err, w.Set(keyEndedSession(c.ID), []byte{0}))
 }

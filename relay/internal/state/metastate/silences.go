@@ -20,7 +20,7 @@ type NoteSilences struct {
 func (n *NoteSilences) Encode() ([]byte, error) { return encodeJSON(kindNoteSilences, n) }
 
 func keySilences(tenant, webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{tableSilence}, tenant), webhook)
+	return binary.BigEndian.AppendUint32(state.KeyByOrdinal(tableSilence, tenant), webhook)
 }
 
 // keySilence gives a type two rows, because it can stop while some of its events are unwanted.

@@ -171,12 +171,7 @@ func readHeaderTenant(d *codec.Reader, flags byte) uint32 {
 	return d.Uint32()
 }
 
-// readHeaderFor keeps only the target of one webhook, or all targets if webhook is 0.
-func readHeaderFor(d *codec.Reader, webhook uint32) *relay.Event {
-	return readHeaderRest(d, d.Byte(), webhook)
-}
-
-// readHeaderRest is readHeaderFor after the flags.
+// readHeaderRest reads a header after its flags. It keeps only the target of one webhook, or all if webhook is 0.
 func readHeaderRest(d *codec.Reader, flags byte, webhook uint32) *relay.Event {
 	tenant := readHeaderTenant(d, flags)
 	e := &relay.Event{Store: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}

@@ -47,7 +47,7 @@ func Ahead(r state.Reader, stamp int64, most int) (c *CorrectTime, left uint64, 
 		return nil, 0, err
 	}
 	c = &CorrectTime{Stamp: stamp, Most: most}
-	if _, c.Events, err = searchEventsByTime(r, stamp+1, status.Sequence+1); err != nil {
+	if c.Events, err = FirstAcceptedSince(r, stamp+1, status.Sequence); err != nil {
 		return nil, 0, err
 	}
 	if _, c.Attempts, err = searchByTime(r, tableFeed, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
@@ -158,8 +158,7 @@ func (a *applier) correctTimers(now, ahead int64) {
 	timers, _, err := Timers(a, RetryTimer{Due: now + 1}, math.MaxInt64, math.MaxInt)
 	a.setErr(err)
 	for _, timer := range timers {
-		p, ok, err := LoadDeliveryRow(a, timer.Sequence, timer.Webhook)
-		a.setErr(err)
+		p, ok := a.deliveryRow(timer.Sequence, timer.Webhook)
 		a.delete(keyTimer(timer.Due, timer.Sequence, timer.Webhook))
 		if ok && p.Due == timer.Due {
 			p.Due = max(now, timer.Due-ahead)

@@ -90,12 +90,19 @@ func MergeCounters(dst, a, b []byte) []byte {
 
 // addEncoded adds the numbers of an encoded bucket to c.
 func (c Counters) addEncoded(b []byte) error {
+	return eachCounter(b, func(key []byte, n int64) {
+		c[Counter{Kind: key[0], Arg: be32(key[1:5]), Type: string(typeOf(key))}] += n
+	})
+}
+
+// eachCounter calls fn with the key and the number of each encoded counter.
+func eachCounter(b []byte, fn func(key []byte, n int64)) error {
 	for len(b) > 0 {
 		key, n, rest, ok := splitCounter(b)
 		if !ok {
 			return codec.ErrMalformed
 		}
-		c[Counter{Kind: key[0], Arg: be32(key[1:5]), Type: string(typeOf(key))}] += n
+		fn(key, n)
 		b = rest
 	}
 	return nil

@@ -49,8 +49,7 @@ func (a *applier) dismiss(c *Dismiss) {
 }
 
 func (a *applier) dismissOne(key DeliveryKey) {
-	row, _, err := LoadDeliveryRow(a, key.Sequence, key.Webhook)
-	a.setErr(err)
+	row, _ := a.deliveryRow(key.Sequence, key.Webhook)
 	if !row.openFailure() {
 		return
 	}

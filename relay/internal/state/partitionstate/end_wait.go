@@ -29,8 +29,8 @@ func readEndWait(d *codec.Reader) *EndWait {
 
 func (a *applier) endWait(c *EndWait) {
 	stamp := a.advance(c.Stamp)
-	row, ok, err := LoadDeliveryRow(a, c.Sequence, c.Webhook)
-	switch a.setErr(err); {
+	row, ok := a.deliveryRow(c.Sequence, c.Webhook)
+	switch {
 	case !ok && c.GiveUp:
 		a.result.GiveUp = c
 	case !ok || row.State == relay.Dead:

@@ -50,8 +50,7 @@ type Erased struct {
 
 func (a *applier) erase(c *Erase) {
 	stamp := a.advance(c.Stamp)
-	e, err := LoadHeader(a, c.Sequence)
-	a.setErr(err)
+	e := a.header(c.Sequence)
 	if e == nil {
 		return
 	}
@@ -233,8 +232,7 @@ func (a *applier) isErased(sequence uint64) bool {
 		if a.erasedCheck == nil {
 			a.erasedCheck = map[uint64]bool{}
 		}
-		e, err := LoadHeader(a, sequence)
-		a.setErr(err)
+		e := a.header(sequence)
 		erased = e != nil && e.ErasedAt != 0
 		a.erasedCheck[sequence] = erased
 	}

@@ -59,8 +59,7 @@ func (a *applier) eraseEvents(c *EraseEvents) {
 	quotes := quoteErasure{mailReplies: true, keepRequestVersion: c.KeepRequestVersion}
 	var spans [][2][]byte
 	for _, event := range c.Events {
-		e, err := LoadHeader(a, event.Sequence)
-		a.setErr(err)
+		e := a.header(event.Sequence)
 		if e == nil || e.ErasedAt != 0 {
 			continue
 		}

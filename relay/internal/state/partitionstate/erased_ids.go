@@ -2,7 +2,6 @@ package partitionstate
 
 import (
 	"bytes"
-	"encoding/binary"
 	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -17,7 +16,7 @@ func erasedOrderingKey(sequence uint64) string {
 }
 
 func keyErasedID(tenant uint32, id string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableErasedID}, tenant), id...)
+	return state.KeyByName(tableErasedID, tenant, id)
 }
 
 // moveID moves the row of an event's id to erasedOrderingKey. It deletes a range and writes the range's other rows

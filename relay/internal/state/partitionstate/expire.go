@@ -96,8 +96,8 @@ func (a *applier) failedSince(r *storedDelivery, at int64) bool {
 func (a *applier) failPending(stamp int64, r *storedDelivery, reason string, ends *finalOutcomes) bool {
 	a.deleteDeliveryRow(r.sequence, r.webhook)
 	a.fsm.status.LastAttempt++
-	e, err := LoadHeader(a, r.sequence)
-	if a.setErr(err); e == nil {
+	e := a.header(r.sequence)
+	if e == nil {
 		return false
 	}
 	o := &relay.Outcome{
@@ -153,11 +153,9 @@ func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
 		a.delete(keyFailure(f.ID))
 	}
 	a.delete(state.KeyByWebhook(tableDead, webhook, index))
-	if was, _, err := LoadDeliveryRow(a, sequence, webhook); was.openFailure() {
+	if was, _ := a.deliveryRow(sequence, webhook); was.openFailure() {
 		a.countFailed(webhook, f.Error, -1)
 		a.result.Dropped++
-	} else {
-		a.setErr(err)
 	}
 	a.delete(keyDelivery(sequence, webhook))
 }
@@ -173,8 +171,8 @@ func (a *applier) purgeWebhook(c *PurgeWebhook) {
 		failures = append(failures, failure{be64(k[5:]), f.Sequence})
 	}
 	for _, f := range failures {
-		p, ok, err := LoadDeliveryRow(a, f.sequence, c.Webhook)
-		if a.setErr(err); ok && p.State != relay.Dead {
+		p, ok := a.deliveryRow(f.sequence, c.Webhook)
+		if ok && p.State != relay.Dead {
 			continue // it is being replayed; the dispatcher has to cancel it first
 		}
 		a.dropFailure(f.sequence, c.Webhook, f.index)

@@ -30,9 +30,7 @@ func decodeStreak(v []byte) (s FailureStreak, err error) {
 	return s, d.End()
 }
 
-func keyStreak(webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableStreak}, webhook)
-}
+func keyStreak(webhook uint32) []byte { return state.KeyByOrdinal(tableStreak, webhook) }
 
 // LoadStreak returns a webhook's failure streak, or zero if it has none.
 func LoadStreak(r state.Reader, webhook uint32) (FailureStreak, error) {

@@ -1,10 +1,10 @@
 package partitionstate
 
 import (
+	"cmp"
 	"encoding/binary"
 	"iter"
 
-	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -14,18 +14,11 @@ import (
 func CountsByType(r state.Reader, tenant, webhook uint32, from, end int, fn func(bucket int, c Counter, n int)) error {
 	var err error
 	visit := func(bucket int, row []byte) {
-		for len(row) > 0 {
-			key, n, rest, ok := splitCounter(row)
-			if !ok {
-				err = codec.ErrMalformed
-				return
-			}
-
+		err = cmp.Or(err, eachCounter(row, func(key []byte, n int64) {
 			if name := typeOf(key); len(name) > 0 {
 				fn(bucket, Counter{Kind: key[0], Arg: be32(key[1:]), Type: string(name)}, int(n))
 			}
-			row = rest
-		}
+		}))
 	}
 
 	if webhook == 0 {

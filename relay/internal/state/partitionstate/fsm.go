@@ -260,4 +260,16 @@ func (a *applier) get(key []byte) ([]byte, bool) {
 	return v, ok && err == nil
 }
 
+func (a *applier) header(sequence uint64) *relay.Event {
+	e, err := LoadHeader(a, sequence)
+	a.setErr(err)
+	return e
+}
+
+func (a *applier) deliveryRow(sequence uint64, webhook uint32) (DeliveryRow, bool) {
+	row, ok, err := LoadDeliveryRow(a, sequence, webhook)
+	a.setErr(err)
+	return row, ok
+}
+
 func (a *applier) checkpoint(c *state.Checkpoint) { a.result.Checkpoint = c.ID }

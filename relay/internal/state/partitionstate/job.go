@@ -173,8 +173,7 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 
 // resendInJob resends an event, unless its delivery was dismissed.
 func (a *applier) resendInJob(stamp int64, bound uint64, c *AdvanceJob, sequence uint64) {
-	row, _, err := LoadDeliveryRow(a, sequence, c.Webhook)
-	a.setErr(err)
+	row, _ := a.deliveryRow(sequence, c.Webhook)
 	if row.Dismissed || c.Settled && a.arrivedAfter(bound, sequence, c.Webhook) {
 		return
 	}
@@ -195,8 +194,7 @@ func (a *applier) arrivedAfter(logIndex, sequence uint64, webhook uint32) (arriv
 
 // replayOne replays a delivery if it had failed when the job began.
 func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery, dismissedToo bool) {
-	p, ok, err := LoadDeliveryRow(a, d.Sequence, d.Webhook)
-	a.setErr(err)
+	p, ok := a.deliveryRow(d.Sequence, d.Webhook)
 	if !ok || p.State != relay.Dead || p.Failure > bound || p.Dismissed && !dismissedToo {
 		return
 	}

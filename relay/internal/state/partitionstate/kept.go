@@ -32,7 +32,7 @@ type KeptRequest struct {
 }
 
 func (o KeptOwner) key(table byte) []byte {
-	return append(append(binary.BigEndian.AppendUint32([]byte{table}, o.Tenant), o.Endpoint...), 0)
+	return append(state.KeyByName(table, o.Tenant, o.Endpoint), 0)
 }
 
 func (o KeptOwner) keyOf(sequence uint64) []byte {
@@ -173,8 +173,7 @@ func (a *applier) releaseKept(c *ReleaseKept) {
 	var spans [][2][]byte
 	var last uint64
 	for _, sequence := range c.Sequences {
-		e, err := LoadHeader(a, sequence)
-		a.setErr(err)
+		e := a.header(sequence)
 		if e != nil && a.dropKept(e) {
 			spans = append(spans, [2][]byte{keyKept(e), nextKey(keyKept(e))})
 			last = sequence

@@ -81,9 +81,7 @@ func keyStats(day, webhook uint32, bucket uint16) []byte {
 	return binary.BigEndian.AppendUint16(keyDay(tableStats, day, webhook), bucket)
 }
 
-func keyHour(hour uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableHour}, hour)
-}
+func keyHour(hour uint32) []byte { return state.KeyByOrdinal(tableHour, hour) }
 
 func keyID(tenant uint32, orderingKey, id string) []byte {
 	b := make([]byte, 0, 6+len(orderingKey)+len(id))

@@ -1,7 +1,6 @@
 package partitionstate
 
 import (
-	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -81,17 +80,11 @@ func outageOf(f *relay.Failure) relay.Outage {
 // countDead returns the number of a webhook's failures that were not replayed.
 func countDead(r state.Reader, webhook uint32) (n int64, err error) {
 	err = eachStoredBucket(r, webhook, func(_ int64, bucket []byte) error {
-		for len(bucket) > 0 {
-			key, count, rest, ok := splitCounter(bucket)
-			if !ok {
-				return codec.ErrMalformed
-			}
+		return eachCounter(bucket, func(key []byte, count int64) {
 			if key[0] == CountState && be32(key[1:5]) == uint32(relay.Dead) {
 				n += count
 			}
-			bucket = rest
-		}
-		return nil
+		})
 	})
 	return n, err
 }

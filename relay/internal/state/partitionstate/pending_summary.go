@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -58,19 +57,15 @@ func SummarizePending(r state.Reader, webhook uint32) (w PendingSummary, err err
 
 // countPending returns how many deliveries of an encoded statistics bucket are pending.
 func countPending(bucket []byte) (n int64, err error) {
-	for len(bucket) > 0 {
-		key, count, rest, ok := splitCounter(bucket)
-		switch {
-		case !ok:
-			return 0, codec.ErrMalformed
-		case key[0] == CountCreated:
+	err = eachCounter(bucket, func(key []byte, count int64) {
+		switch key[0] {
+		case CountCreated:
 			n += count
-		case key[0] == CountState:
+		case CountState:
 			n -= count
 		}
-		bucket = rest
-	}
-	return n, nil
+	})
+	return n, err
 }
 
 // OldestPending returns when the first event with a pending delivery was accepted (unix ms; 0: there is none). The

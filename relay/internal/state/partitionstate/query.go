@@ -37,7 +37,7 @@ func decodeEvent(sequence uint64, v []byte) (*relay.Event, error) {
 
 func decodeEventFor(sequence uint64, v []byte, webhook uint32) (*relay.Event, error) {
 	d := codec.NewReader(v)
-	e := readHeaderFor(&d, webhook)
+	e := readHeaderRest(&d, d.Byte(), webhook)
 	e.Sequence = sequence
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("event %d: %w", sequence, err)

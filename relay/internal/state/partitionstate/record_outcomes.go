@@ -194,8 +194,7 @@ func (a *applier) writeDeliveryRow(sequence uint64, webhook uint32, p DeliveryRo
 
 // deleteDeliveryRow deletes the rows of a pending delivery. ok is false if it had none, or if it is a dead letter.
 func (a *applier) deleteDeliveryRow(sequence uint64, webhook uint32) (DeliveryRow, bool) {
-	p, ok, err := LoadDeliveryRow(a, sequence, webhook)
-	a.setErr(err)
+	p, ok := a.deliveryRow(sequence, webhook)
 	if !ok || p.State == relay.Dead {
 		return p, false
 	}
@@ -216,8 +215,7 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 	queueIndex := was.Failure
 	if queueIndex == 0 {
 		queueIndex = a.fsm.status.LastAttempt
-		e, err := LoadHeader(a, o.Sequence)
-		a.setErr(err)
+		e := a.header(o.Sequence)
 		if e == nil {
 			return
 		}
@@ -269,12 +267,11 @@ func (a *applier) replay(c *Replay) {
 
 // requeueFailure queues one failure for delivery, due immediately.
 func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueIndex uint64, f *relay.Failure) {
-	was, ok, err := LoadDeliveryRow(a, f.Sequence, webhook)
-	if a.setErr(err); !ok {
+	was, ok := a.deliveryRow(f.Sequence, webhook)
+	if !ok {
 		return
 	}
-	e, err := LoadHeader(a, f.Sequence)
-	a.setErr(err)
+	e := a.header(f.Sequence)
 	if e == nil {
 		return
 	}

@@ -25,9 +25,7 @@ func decodeRecovery(v []byte) (s Recovery, err error) {
 	return s, d.End()
 }
 
-func keyRecovery(webhook uint32) []byte {
-	return binary.BigEndian.AppendUint32([]byte{tableRecovery}, webhook)
-}
+func keyRecovery(webhook uint32) []byte { return state.KeyByOrdinal(tableRecovery, webhook) }
 
 // Recoveries returns the webhooks in this partition that need an automatic replay.
 func Recoveries(r state.Reader) (all []Recovery, err error) {

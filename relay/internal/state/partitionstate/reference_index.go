@@ -47,7 +47,7 @@ type indexedType struct {
 }
 
 func keyIndexedType(tenant uint32, name string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableIndexedType}, tenant), name...)
+	return state.KeyByName(tableIndexedType, tenant, name)
 }
 
 func (i indexedType) encode() []byte {

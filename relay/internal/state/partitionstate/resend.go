@@ -73,8 +73,7 @@ func (a *applier) resend(c *Resend) {
 
 // resendOne resends an event, unless it has expired or lost its data.
 func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
-	e, err := LoadHeader(a, sequence)
-	a.setErr(err)
+	e := a.header(sequence)
 	if e == nil || sequence <= a.fsm.status.ExpiredThrough {
 		return
 	}

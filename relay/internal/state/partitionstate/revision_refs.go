@@ -10,11 +10,7 @@ func OldestRetained(r state.Reader) (at int64, ok bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
-	events, err := headersAfter(r, status.ExpiredThrough, 1)
-	if err != nil || len(events) == 0 {
-		return 0, false, err
-	}
-	return events[0].AcceptedAt, true, nil
+	return AcceptedAfter(r, status.ExpiredThrough)
 }
 
 // ExpiredReferences calls fn for each plugin revision that an expired event still needs. Such events stay because one

@@ -27,8 +27,7 @@ func readSelectChain(d *codec.Reader) *SelectChain {
 
 func (a *applier) selectChain(c *SelectChain) {
 	a.advance(c.Stamp)
-	e, err := LoadHeader(a, c.Sequence)
-	a.setErr(err)
+	e := a.header(c.Sequence)
 	if e == nil || !e.HasTarget(c.Webhook) {
 		return
 	}
@@ -40,8 +39,7 @@ func (a *applier) selectChain(c *SelectChain) {
 	}
 	a.result.SelectedChain = c
 
-	row, ok, err := LoadDeliveryRow(a, c.Sequence, c.Webhook)
-	a.setErr(err)
+	row, ok := a.deliveryRow(c.Sequence, c.Webhook)
 	if !ok {
 		return
 	}

@@ -27,11 +27,7 @@ func StoredTypes(r state.Reader, tenant uint32) (names []string, err error) {
 // FirstOfTenant returns when a tenant's first event at or after a time was accepted, or 0 if there is none. Times are
 // in unix ms.
 func FirstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
-	status, err := LoadStatus(r)
-	if err != nil {
-		return 0, err
-	}
-	_, from, err := searchEventsByTime(r, since, status.Sequence+1)
+	from, err := FirstEventSince(r, since)
 	if err != nil {
 		return 0, err
 	}

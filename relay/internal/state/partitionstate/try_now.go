@@ -33,8 +33,7 @@ func (a *applier) tryNow(c *TryNow) {
 	a.result.TryNow = c
 
 	for _, sequence := range c.Sequences {
-		row, _, err := LoadDeliveryRow(a, sequence, c.Webhook)
-		a.setErr(err)
+		row, _ := a.deliveryRow(sequence, c.Webhook)
 		if row.State != relay.Retrying || row.Due <= stamp {
 			continue
 		}

@@ -28,6 +28,5 @@ func FirstEventSince(r state.Reader, at int64) (uint64, error) {
 		return 0, err
 	}
 
-	_, first, err := searchEventsByTime(r, at, status.Sequence+1)
-	return first, err
+	return FirstAcceptedSince(r, at, status.Sequence)
 }
