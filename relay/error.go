@@ -99,6 +99,11 @@ func TryAgain(seconds int, message string) *Error {
 	return &Error{Code: CodeUnavailable, Message: message, RetryAfter: seconds}
 }
 
+// Overloaded is like TryAgain, for a request that exceeds a limit of load.
+func Overloaded(seconds int, message string) *Error {
+	return &Error{Code: CodeOverloaded, Message: message, RetryAfter: seconds}
+}
+
 // AsError returns the *Error that err is or wraps.
 func AsError(err error) (*Error, bool) {
 	return errors.AsType[*Error](err)

@@ -179,8 +179,7 @@ func (i *Intake) PublishBatch(
 	if e, ok := relay.AsError(err); ok && e.Code != relay.CodeOutcomeUnknown {
 		return nil, e // no event was accepted
 	}
-	var partial *relay.PartialError
-	errors.As(err, &partial)
+	partial, _ := errors.AsType[*relay.PartialError](err)
 	for j, p := range parsed {
 		eventErr := err
 		if partial != nil {
@@ -356,8 +355,7 @@ func (i *Intake) newID(tenant uint32) (string, error) {
 
 // describeError returns the text of a canonical error and its path, if it has one.
 func describeError(err error) (message, path string) {
-	var e *canonical.Error
-	if errors.As(err, &e) && e.Path != "" {
+	if e, ok := errors.AsType[*canonical.Error](err); ok && e.Path != "" {
 		return e.Reason, e.Path
 	}
 	return err.Error(), ""

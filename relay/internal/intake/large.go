@@ -22,11 +22,7 @@ const (
 	maxRoomWait = 20 * time.Second
 )
 
-var errNoRoom = &relay.Error{
-	Code:       relay.CodeOverloaded,
-	Message:    "large events are being published faster than this node can store them",
-	RetryAfter: 2,
-}
+var errNoRoom = relay.Overloaded(2, "large events are being published faster than this node can store them")
 
 // waitForRoom waits until the node can work on a single event whose request has size bytes. The caller must call leave
 // when the event has been stored or refused. Small events never wait.

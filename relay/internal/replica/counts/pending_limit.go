@@ -124,11 +124,8 @@ func (d *deliveryCounter) overloaded(owner relay.Owner, who string, over int, no
 		rate = &queue.DrainRate{}
 		rate.Start(now)
 	}
-	return &relay.Error{
-		Code:       relay.CodeOverloaded,
-		Message:    who + " has too many waiting deliveries; check its webhooks for failing receivers",
-		RetryAfter: rate.SecondsUntil(over, now, maxPendingRetryAfter),
-	}
+	return relay.Overloaded(rate.SecondsUntil(over, now, maxPendingRetryAfter),
+		who+" has too many waiting deliveries; check its webhooks for failing receivers")
 }
 
 // ReserveSystemEvent reserves the deliveries of a system event, and removes the targets whose owner has no room for
