@@ -60,7 +60,7 @@ func (w *Watcher) Dismiss(ctx context.Context, s relay.Silence) error {
 func (w *Watcher) Run(ctx context.Context) {
 	stops := newStopFinder(w.opt)
 	unmatched := newUnmatchedFinder(w.opt)
-	off := newOffFinder(w.opt)
+	off := &offFinder{Options: w.opt}
 	meta := w.opt.Metadata
 
 	tick := time.NewTicker(interval)
@@ -75,7 +75,7 @@ func (w *Watcher) Run(ctx context.Context) {
 
 		if !meta.Leads() || meta.CheckLease() != nil || !meta.FormatActive(state.Format10) {
 			unmatched = newUnmatchedFinder(w.opt)
-			off = newOffFinder(w.opt)
+			off = &offFinder{Options: w.opt}
 			continue
 		}
 

@@ -25,8 +25,6 @@ type missed struct {
 	countFrom int64 // unix ms; earlier events are from before that, or were counted by an earlier leader
 }
 
-func newOffFinder(opt Options) *offFinder { return &offFinder{Options: opt} }
-
 func (f *offFinder) update(ctx context.Context, open *silences) error {
 	if !f.Metadata.FormatActive(state.Format11) {
 		return nil

@@ -39,13 +39,11 @@ func (j *Jobs) Run(ctx context.Context, p *partition.Partition) {
 			j.logger.Warn("replay jobs failed and will be retried", "partition", p.ID, "error", err)
 			wait = jobRetryEvery
 		}
-		timer := time.NewTimer(wait)
 		select {
 		case <-changed:
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
 		}
-		timer.Stop()
 	}
 }
 

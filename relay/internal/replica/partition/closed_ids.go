@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -46,13 +45,7 @@ func (p *Partition) mayHold(e *relay.Event) bool {
 
 // keepIDFilters gets the filters that are missing, until the node stops.
 func (p *Partitions) keepIDFilters() {
-	for {
-		select {
-		case <-cluster.AlignedTick(time.Second):
-		case <-p.ctx.Done():
-			return
-		}
-
+	for waitTick(p.ctx, time.Second) {
 		used := 0
 		for _, partition := range slices.Backward(p.All()) {
 			if partition.inClosedSet() && used < filterBudget && partition.currentIDs() == nil {

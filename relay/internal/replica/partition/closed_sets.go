@@ -98,8 +98,7 @@ func (p *Partition) findIDs(ctx context.Context, events []partitionstate.NewEven
 	// Forwarding changes the events, which other partitions use at the same time.
 	events = slices.Clone(events)
 	for i := range events {
-		own := *events[i].Event
-		events[i].Event = &own
+		events[i].Event = new(*events[i].Event)
 	}
 	return p.forward(ctx, events)
 }

@@ -47,13 +47,8 @@ const (
 // Watch checks the disk every second until ctx ends. It needs a goroutine of its own, because deleting data may take
 // minutes.
 func (d *Disk) Watch(ctx context.Context) {
-	for {
-		select {
-		case <-cluster.AlignedTick(diskEvery):
-			d.check()
-		case <-ctx.Done():
-			return
-		}
+	for waitTick(ctx, diskEvery) {
+		d.check()
 	}
 }
 

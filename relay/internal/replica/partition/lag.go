@@ -55,8 +55,7 @@ func (p *Partition) watchLag(ctx context.Context) {
 		applied[len(applied)-1] = p.group.AppliedIndex()
 
 		if p.reachesLeader(ctx) {
-			now := time.Now()
-			p.lag.currentAt.Store(&now)
+			p.lag.currentAt.Store(new(time.Now()))
 		}
 
 		next := cluster.AlignedTick(lagCheckEvery)

@@ -297,7 +297,7 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) bool {
 		}
 		_, err := proposal.Wait()
 		// Proposals are also rejected during a leadership transfer, which may fail.
-		refused := overloaded(err) || errors.Is(err, cluster.ErrNotLeader)
+		refused := errors.Is(err, cluster.ErrOverloaded) || errors.Is(err, cluster.ErrNotLeader)
 		if !refused || !w.p.group.IsLeader() || w.p.group.Term() != w.term {
 			return full // recorded, or the term is over and its outcomes are void
 		}
@@ -313,5 +313,3 @@ func omitFilterQuotes(batch []*relay.Outcome) {
 		}
 	}
 }
-
-func overloaded(err error) bool { return errors.Is(err, cluster.ErrOverloaded) }

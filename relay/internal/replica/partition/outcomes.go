@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -83,13 +84,11 @@ func (o *outcomes) sendLate(batch []*relay.Outcome) {
 		if err == nil {
 			return
 		}
-		if e, ok := relay.AsError(err); ok && e.Code == relay.CodeOutcomeUnknown {
+		if peer.CodeOf(err) == relay.CodeOutcomeUnknown {
 			// Repeating an outcome that is not final would count the attempt twice.
 			batch = slices.DeleteFunc(batch, func(outcome *relay.Outcome) bool { return !outcome.State.Terminal() })
 		}
-		select {
-		case <-time.After(peer.LeaderRetry):
-		case <-ctx.Done():
+		if !sleep.For(ctx, peer.LeaderRetry) {
 			o.p.opt.Logger.Warn("failed to record the outcomes of attempts: these deliveries will be repeated",
 				"partition", o.p.ID, "attempts", len(batch), "error", err)
 			return

@@ -266,8 +266,12 @@ func (p *Partition) ProposeAtLeader(ctx context.Context, command []byte) (int, e
 		return 0, err
 	}
 	return peer.AtLeader(ctx, p.peers, p, func() (int, error) { return p.proposeHere(ctx, command) },
-		peer.MethodProposeReplay, func() []byte { return append([]byte{byte(p.Index)}, command...) },
-		func(b []byte) (n int, err error) { return n, json.Unmarshal(b, &n) })
+		peer.MethodProposeReplay, func() []byte { return append([]byte{byte(p.Index)}, command...) }, readJSON[int])
+}
+
+func readJSON[T any](b []byte) (v T, err error) {
+	err = json.Unmarshal(b, &v)
+	return v, err
 }
 
 // proposeHere is ProposeAtLeader at the leader.

@@ -175,11 +175,8 @@ func (q *publishQueue) overloadError(queued, size int) *relay.Error {
 	if queued == 0 {
 		tenants++
 	}
-	return &relay.Error{
-		Code:       relay.CodeOverloaded,
-		Message:    "events are being published faster than this node can store them",
-		RetryAfter: q.rate.SecondsUntil((queued+size)*tenants, q.now(), maxQueueRetryAfter),
-	}
+	return relay.Overloaded(q.rate.SecondsUntil((queued+size)*tenants, q.now(), maxQueueRetryAfter),
+		"events are being published faster than this node can store them")
 }
 
 // nextEntry removes the requests of the next log entry, and returns them with the number of their events.

@@ -1,11 +1,8 @@
 package partition
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -37,23 +34,12 @@ func (p *Partitions) purgePending(ctx context.Context) (purging bool, err error)
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
 
-	all := p.Started()
-	running := make([]bool, len(all))
-	errs := make([]error, len(all))
-	var wg sync.WaitGroup
-	for i, partition := range all {
-		wg.Go(func() {
-			running[i], errs[i] = peer.AtLeader(ctx, p.peers, partition,
-				func() (bool, error) { return partition.waitPurged(ctx) },
-				peer.MethodPurgePending, func() []byte { return []byte{byte(partition.Index)} },
-				func(b []byte) (running bool, err error) {
-					err = json.Unmarshal(b, &running)
-					return running, err
-				})
-		})
-	}
-	wg.Wait()
-	return slices.Contains(running, true), asUnfinished(cmp.Or(errs...))
+	running, err := inEach(p.Started(), func(partition *Partition) (bool, error) {
+		return peer.AtLeader(ctx, p.peers, partition,
+			func() (bool, error) { return partition.waitPurged(ctx) },
+			peer.MethodPurgePending, func() []byte { return []byte{byte(partition.Index)} }, readJSON[bool])
+	})
+	return slices.Contains(running, true), asUnfinished(err)
 }
 
 // waitPurged is purgePending for a partition that this node leads.
@@ -86,13 +72,7 @@ func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
 
 // resumePurges completes the purges for which no request waits any more, until the node stops.
 func (p *Partitions) resumePurges() {
-	for {
-		select {
-		case <-cluster.AlignedTick(resumePurgeEvery):
-		case <-p.ctx.Done():
-			return
-		}
-
+	for waitTick(p.ctx, resumePurgeEvery) {
 		for _, partition := range p.Started() {
 			if partition.Leads() {
 				partition.resumePurge()

@@ -116,20 +116,15 @@ func (e *Events) Dismiss(ctx context.Context, byPartition map[int][]partitionsta
 	return err
 }
 
-// inEach calls fn for several partitions at once, and returns the sum of the results and the first error. A
+// inEach calls fn for several partitions at once, and returns the results and the first error. A
 // partition that is unavailable doesn't stop the others.
-func inEach(all []*Partition, fn func(*Partition) (int, error)) (int, error) {
-	counts := make([]int, len(all))
+func inEach[T any](all []*Partition, fn func(*Partition) (T, error)) ([]T, error) {
+	results := make([]T, len(all))
 	errs := make([]error, len(all))
 	var running sync.WaitGroup
 	for i, p := range all {
-		running.Go(func() { counts[i], errs[i] = fn(p) })
+		running.Go(func() { results[i], errs[i] = fn(p) })
 	}
 	running.Wait()
-
-	sum := 0
-	for _, n := range counts {
-		sum += n
-	}
-	return sum, cmp.Or(errs...)
+	return results, cmp.Or(errs...)
 }

@@ -176,13 +176,11 @@ func (p *Partitions) replace(partition *Partition) {
 // down when they were dropped.
 func (p *Partitions) removeLeftovers(first cluster.GroupID) error {
 	for id := FirstGroup; id < first; id++ {
-		if holds, err := p.opt.Node.HasGroup(id); err != nil || !holds {
-			if err != nil {
-				return err
-			}
-			continue
+		holds, err := p.opt.Node.HasGroup(id)
+		if err == nil && holds {
+			err = p.opt.Node.RemoveGroup(id)
 		}
-		if err := p.opt.Node.RemoveGroup(id); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -197,12 +195,7 @@ const (
 )
 
 func (p *Partitions) pollRemote() {
-	for {
-		select {
-		case <-cluster.AlignedTick(remotePollEvery):
-		case <-p.ctx.Done():
-			return
-		}
+	for waitTick(p.ctx, remotePollEvery) {
 		if slices.ContainsFunc(p.Started(), func(partition *Partition) bool { return !partition.IsCurrent() }) {
 			p.opt.Consumer.OnApplied()
 		}
@@ -212,13 +205,7 @@ func (p *Partitions) pollRemote() {
 // refreshLeaderHints keeps the leader hints of remote partitions current. Other calls would do so too, but there may be
 // none, and the owners of webhook quotas are found by these hints.
 func (p *Partitions) refreshLeaderHints() {
-	for {
-		select {
-		case <-cluster.AlignedTick(leaderHintEvery):
-		case <-p.ctx.Done():
-			return
-		}
-
+	for waitTick(p.ctx, leaderHintEvery) {
 		scope := query.Scope{Wait: peer.LeaderWait}
 		for _, partition := range p.Started() {
 			if !partition.IsLocal() {

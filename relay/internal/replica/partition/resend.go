@@ -96,7 +96,9 @@ func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string
 	total := 0
 	for all := e.partitions.Started(); len(all) > 0; all = all[all[0].setSize:] {
 		replayed, err := inEach(all[:all[0].setSize], replay)
-		total += replayed
+		for _, n := range replayed {
+			total += n
+		}
 		if err != nil {
 			return total, err
 		}

@@ -1,5 +1,7 @@
 package partition
 
+import "github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+
 // Stats are metrics of the partitions on this node.
 type Stats struct {
 	QueueBytes               int // of queued publish requests
@@ -37,9 +39,7 @@ func (p *Partitions) Stats() Stats {
 			if err != nil {
 				p.opt.Logger.Warn("failed to find the oldest pending delivery", "partition", partition.ID, "error", err)
 			}
-			if at != 0 && (all.OldestPending == 0 || at < all.OldestPending) {
-				all.OldestPending = at
-			}
+			all.OldestPending = partitionstate.Earliest(all.OldestPending, at)
 		}
 		all.RefusedBacklog += partition.Counts.Refused()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
@@ -34,12 +35,10 @@ func (p *Partition) PublishSystemEvents(ctx context.Context, all []*relay.Event)
 			events = append(events, p.newEvent(e))
 		}
 	}
-	for len(events) > 0 {
-		n := min(entryEvents/4, len(events))
-		if _, err := p.Enqueue(ctx, systemTenant, events[:n]); err != nil {
+	for chunk := range slices.Chunk(events, entryEvents/4) {
+		if _, err := p.Enqueue(ctx, systemTenant, chunk); err != nil {
 			return err
 		}
-		events = events[n:]
 	}
 	return nil
 }
