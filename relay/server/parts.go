@@ -24,6 +24,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/intake"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -280,10 +281,19 @@ func (n *Node) startEngine(context.Context) error {
 	}
 	brokers := newBrokerPool()
 	n.engine = deliver.New(deliver.Options{
+		Preparer: sender.Preparer{
+			Keys:       n.keyring,
+			FieldAAD:   access.FieldAAD,
+			Client:     client,
+			AWSRoles:   c.awsFlags.roles(),
+			TenantName: n.keys.TenantName,
+			PublicURL:  c.PublicURL,
+			Settings:   n.keys.SettingsOf,
+			Mail:       mailServer,
+			Brokers:    brokers,
+			Dialer:     client,
+		},
 		Registry:             n.webhooks,
-		Keys:                 n.keyring,
-		FieldAAD:             access.FieldAAD,
-		Client:               client,
 		NodeID:               n.self.ID,
 		Peers:                n.replicas.Quotas,
 		EgressPeers:          replica.EgressPeers{Metadata: n.replicas.Metadata},
@@ -293,7 +303,6 @@ func (n *Node) startEngine(context.Context) error {
 		OneTenant:            n.keys.OneTenant,
 		Refusals:             n.refusals,
 		DetailBytesPerSecond: c.EvidenceBytes,
-		AWSRoles:             c.awsFlags.roles(),
 		MaxRetryAfter:        c.MaxRetryAfter,
 		DisableAfter:         time.Duration(c.DisableAfter),
 		Metrics:              n.eventMetrics,
@@ -302,12 +311,6 @@ func (n *Node) startEngine(context.Context) error {
 		Now:                  n.clock.Now,
 		Expiry:               n.clock.Expiry,
 		Plugins:              n.plugins,
-		TenantName:           n.keys.TenantName,
-		PublicURL:            c.PublicURL,
-		Settings:             n.keys.SettingsOf,
-		Mail:                 mailServer,
-		Brokers:              brokers,
-		Dialer:               client,
 		Resumed:              func() int64 { return n.replicas.Metadata.Pauses().Resumed() },
 		Disable:              n.disable,
 		Down:                 n.replicas.Outages.Down,

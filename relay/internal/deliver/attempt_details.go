@@ -134,10 +134,7 @@ func stepsSize(steps []relay.PluginStep) (size int) {
 }
 
 func encodeDetails(v *relay.AttemptDetails) []byte {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return []byte("{}") // cannot happen: it has only strings and numbers
-	}
+	b, _ := json.Marshal(v) // cannot fail: it has only strings and numbers
 	return b
 }
 

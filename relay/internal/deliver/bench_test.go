@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -71,13 +72,15 @@ func BenchmarkDeliver(b *testing.B) {
 				Secret:         sealed(secretA),
 			}
 			e := New(Options{
+				Preparer: sender.Preparer{
+					Keys:       plain{},
+					FieldAAD:   func(uint32, string, string) []byte { return nil },
+					Client:     yielding{},
+					TenantName: func(uint32) string { return "default" },
+					Settings:   func(uint32) *relay.Settings { return settings },
+				},
 				Registry:             withoutPlugins{webhookMap{webhooks: map[uint32]*relay.Webhook{1: webhook}}},
-				Keys:                 plain{},
-				FieldAAD:             func(uint32, string, string) []byte { return nil },
-				Client:               yielding{},
 				Plugins:              script{},
-				TenantName:           func(uint32) string { return "default" },
-				Settings:             func(uint32) *relay.Settings { return settings },
 				MaxInFlight:          1024,
 				MaxPerHost:           512,
 				DetailBytesPerSecond: 4096,

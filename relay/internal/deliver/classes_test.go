@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail/mailtest"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -48,7 +49,7 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 				continue
 			}
 			tested[status] = true
-			got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{status: status}})
+			got, _ := effectsOf(t, httpWebhook(), sender.Preparer{Client: fixedClient{status: status}})
 			if got != row.want {
 				t.Errorf("status %d: got %+v, want %+v", status, got, row.want)
 			}
@@ -70,7 +71,8 @@ func TestEffectsOfTransportErrors(t *testing.T) {
 		relay.AttemptDestinationRefused:                           other,
 		relay.AttemptProtocol:                                     other,
 	} {
-		got, _ := effectsOf(t, httpWebhook(), Options{Client: fixedClient{err: new(relay.ParseAttemptError(string(text)))}})
+		client := fixedClient{err: new(relay.ParseAttemptError(string(text)))}
+		got, _ := effectsOf(t, httpWebhook(), sender.Preparer{Client: client})
 		if got != want {
 			t.Errorf("%s: got %+v, want %+v", text, got, want)
 		}
@@ -96,7 +98,7 @@ func TestEffectsOfTokenErrors(t *testing.T) {
 	} {
 		w := httpWebhook()
 		w.Auth = &relay.Auth{Type: relay.AuthOAuth2, TokenURL: "https://id.example/token", Secret: sealed("secret")}
-		if got, o := effectsOf(t, w, Options{Client: provider}); got != want || o.StatusCode != 0 {
+		if got, o := effectsOf(t, w, sender.Preparer{Client: provider}); got != want || o.StatusCode != 0 {
 			t.Errorf("%s: got %+v and status %d, want %+v", o.Error, got, o.StatusCode, want)
 		}
 	}
@@ -132,7 +134,7 @@ func TestEffectsOfSMTPReplies(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := &relay.Webhook{URL: "mailto:ops@example.com", Format: "text"}
-		got, o := effectsOf(t, w, Options{Client: fixedClient{}, Mail: server})
+		got, o := effectsOf(t, w, sender.Preparer{Client: fixedClient{}, Mail: server})
 		if got != c.want || o.StatusCode != c.code {
 			t.Errorf("%d to %s: got %+v and code %d, want %+v", c.code, c.command, got, o.StatusCode, c.want)
 		}
@@ -140,7 +142,7 @@ func TestEffectsOfSMTPReplies(t *testing.T) {
 }
 
 func TestMailFailsWithoutAMailServer(t *testing.T) {
-	got, o := effectsOf(t, &relay.Webhook{URL: "mailto:ops@example.com"}, Options{Client: fixedClient{}})
+	got, o := effectsOf(t, &relay.Webhook{URL: "mailto:ops@example.com"}, sender.Preparer{Client: fixedClient{}})
 	if got != (effects{replays: true}) || !strings.Contains(o.Error, "--smtp-url") {
 		t.Errorf("got %+v and the error %q", got, o.Error)
 	}
@@ -173,8 +175,9 @@ func (withoutSubscribers) ApplyFilters([]relay.Target, string, []byte) ([]relay.
 }
 
 // effectsOf delivers one event with a new engine. opt has the engine's Client and Mail.
-func effectsOf(t *testing.T, w *relay.Webhook, opt Options) (got effects, o *relay.Outcome) {
+func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got effects, o *relay.Outcome) {
 	t.Helper()
+	opt := Options{Preparer: sending}
 	w.Store, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
 	w.TimeoutSeconds, w.MaxRetries, w.MaxInFlight = 600, 1, 2
 	var now atomic.Int64 // in unix seconds

@@ -3,6 +3,8 @@ package deliver
 import (
 	"context"
 	"time"
+
+	"github.com/omnisales/edgerelay/cluster/sleep"
 )
 
 // Drain prepares a planned stop. It waits until no attempt is in flight, or until ctx ends, and lets none start
@@ -75,12 +77,8 @@ func (e *Engine) awaitAttempts(ctx context.Context, counts func(*delivery) bool)
 
 // waitWhile waits until busy returns false. It returns false if ctx ends first.
 func waitWhile(ctx context.Context, busy func() bool) bool {
-	tick := time.NewTicker(drainPoll)
-	defer tick.Stop()
 	for busy() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !sleep.For(ctx, drainPoll) {
 			return false
 		}
 	}

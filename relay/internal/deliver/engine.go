@@ -19,34 +19,25 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/filter"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/pluginchain"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/token"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
 // Registry looks up webhooks and their plugins. registry.Registry implements it.
 type Registry interface {
 	egress.Registry
-	// Match appends the webhooks that an event goes to. Deliveries use it for system events.
-	Match(dst []relay.Target, tenant uint32, eventType string, channels []string, customer string) []relay.Target
+	systemevent.Matcher
 	// Chain returns a webhook's plugins at a revision. Revision returns the revision for an event that is accepted now.
 	Chain(ordinal, revision uint32) []relay.ResolvedPlugin
 	Revision(ordinal uint32) uint32
-	// ApplyFilters returns the targets whose filter accepts the event.
-	ApplyFilters(
-		targets []relay.Target,
-		eventType string,
-		data []byte,
-	) (left []relay.Target, faulty []uint32, cost uint64)
 	// PassesFilter runs the current filter of one webhook.
 	PassesFilter(webhook uint32, e *filter.Event) (bool, error)
 	// Watch calls fn after each change of a webhook, or with 0 if many changed.
@@ -68,23 +59,10 @@ type Plugins interface {
 // Options configure an Engine. Fields are required unless their comment names a default.
 type Options struct {
 	Registry Registry
-	Keys     sender.Keys
-	FieldAAD func(tenant uint32, webhookID, field string) []byte
-	Client   sender.Client
-	NodeID   string
-	Plugins  Plugins
-	// TenantName returns the tenant's name as plugins see it.
-	TenantName func(ordinal uint32) string
-	// PublicURL is the address of the admin UI, for messages to people; "": they have no links.
-	PublicURL string
-	Mail      *mail.Server // for webhooks with an e-mail address; nil: there is none
-	// Brokers has the clients of webhooks with the URL of a broker, and Dialer opens their connections.
-	Brokers *broker.Pool
-	Dialer  sender.Dialer
-	// Settings returns a tenant's settings.
-	Settings func(ordinal uint32) *relay.Settings
-	// AWSRoles says which roles of AWS may be assumed, and where.
-	AWSRoles destination.AWSRoles
+	// Preparer has what sending needs. New sets its Tokens.
+	sender.Preparer
+	NodeID  string
+	Plugins Plugins
 	// MaxInFlight is the limit of attempts in flight over all webhooks.
 	MaxInFlight int
 	// MaxPerHost is the limit of attempts in flight to one destination host.
@@ -196,19 +174,8 @@ func New(opt Options) *Engine {
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.workers.spare.New = func() any { return &worker{engine: e} }
 	e.Tokens = token.NewCache(opt.Client.Do, opt.MaxRetryAfter, opt.Logins)
-	e.preparer = sender.Preparer{
-		Keys:       opt.Keys,
-		FieldAAD:   opt.FieldAAD,
-		TenantName: opt.TenantName,
-		Settings:   opt.Settings,
-		PublicURL:  opt.PublicURL,
-		Client:     opt.Client,
-		Mail:       opt.Mail,
-		Brokers:    opt.Brokers,
-		Dialer:     opt.Dialer,
-		Tokens:     e.Tokens,
-		AWSRoles:   opt.AWSRoles,
-	}
+	e.preparer = opt.Preparer
+	e.preparer.Tokens = e.Tokens
 	e.Quotas = quota.New(quota.Options{
 		Peers:   opt.Peers,
 		Webhook: opt.Registry.Webhook,

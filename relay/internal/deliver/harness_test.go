@@ -43,13 +43,15 @@ func sealed(s string) relay.Sealed { return relay.Sealed{Ciphertext: []byte(s)} 
 // newEngine returns an engine that delivers for a node of replicatest. change may set what a test needs.
 func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Options)) *Engine {
 	o := Options{
+		Preparer: sender.Preparer{
+			Keys:       plain{},
+			FieldAAD:   func(uint32, string, string) []byte { return nil },
+			TenantName: func(uint32) string { return "default" },
+			Settings:   func(uint32) *relay.Settings { return &relay.Settings{} },
+		},
 		Registry:             opt.Registry,
-		Keys:                 plain{},
-		FieldAAD:             func(uint32, string, string) []byte { return nil },
 		NodeID:               opt.Self.ID,
 		Plugins:              script{},
-		TenantName:           func(uint32) string { return "default" },
-		Settings:             func(uint32) *relay.Settings { return &relay.Settings{} },
 		MaxInFlight:          256,
 		MaxPerHost:           256,
 		DetailBytesPerSecond: 4096,

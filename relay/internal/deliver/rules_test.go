@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
@@ -40,7 +41,7 @@ func TestEffectsOfRules(t *testing.T) {
 		if c.status == 0 {
 			client.err = wire.NewError(relay.AttemptTimeout, "late")
 		}
-		if got, o := effectsOf(t, w, Options{Client: client}); got != c.want || o.Error != c.err {
+		if got, o := effectsOf(t, w, sender.Preparer{Client: client}); got != c.want || o.Error != c.err {
 			t.Errorf("%+v: got %+v and the error %q", c, got, o.Error)
 		}
 	}

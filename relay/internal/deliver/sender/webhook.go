@@ -24,14 +24,14 @@ type Preparer struct {
 	FieldAAD func(tenant uint32, webhookID, field string) []byte
 	// TenantName returns the tenant's name as plugins see it.
 	TenantName func(ordinal uint32) string
-	// PublicURL is the address of the admin UI, or "".
+	// PublicURL is the address of the admin UI, for messages to people; "": they have no links.
 	PublicURL string
 	Client    Client
-	Mail      *mail.Server // nil: there is none
-	Brokers   *broker.Pool
-	Dialer    Dialer
+	Mail      *mail.Server // for webhooks with an e-mail address; nil: there is none
+	Brokers   *broker.Pool // has the clients of webhooks with the URL of a broker
+	Dialer    Dialer       // opens the connections of these clients
 	Tokens    *token.Cache
-	AWSRoles  destination.AWSRoles
+	AWSRoles  destination.AWSRoles // which roles of AWS may be assumed, and where
 	// Settings returns a tenant's settings.
 	Settings func(ordinal uint32) *relay.Settings
 }
