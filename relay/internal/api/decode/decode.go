@@ -236,3 +236,12 @@ func Only(name string, read func(raw []byte) error) func(key string, raw []byte)
 		return read(raw)
 	}
 }
+
+// OptionalString is like String, but reads null as "".
+func OptionalString(raw []byte, name string, to *string, maxLen int) error {
+	*to = ""
+	if string(raw) == "null" {
+		return nil
+	}
+	return String(raw, name, to, maxLen)
+}

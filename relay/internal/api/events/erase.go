@@ -147,19 +147,17 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 
 	var cursor string
 	err = decode.Fields(body, func(key string, raw []byte) error {
-		switch {
-		case key == "ref":
+		switch key {
+		case "ref":
 			return decode.String(raw, key, &q.Value, web.SmallBody)
-		case key == "dry_run":
+		case "dry_run":
 			return decode.Bool(raw, key, &q.CountOnly)
-		case key == "anywhere":
+		case "anywhere":
 			return decode.Bool(raw, key, &q.Anywhere)
-		case key == "field":
+		case "field":
 			return h.readErasureField(raw, &q)
-		case key == "cursor" && string(raw) == "null":
-			return nil
-		case key == "cursor":
-			return decode.String(raw, key, &cursor, web.SmallBody)
+		case "cursor":
+			return decode.OptionalString(raw, key, &cursor, web.SmallBody)
 		}
 		return decode.UnknownField(key, "ref", "field", "anywhere", "dry_run", "cursor")
 	})

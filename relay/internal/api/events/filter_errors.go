@@ -26,8 +26,7 @@ func TryFilter(expression string, e *relay.Event) (passes bool, message *string,
 		return false, nil, fmt.Errorf("compile a filter that was accepted: %w", err)
 	}
 	if passes, err = MatchFilter(f, e.Type, e.Data); err != nil {
-		text := err.Error()
-		return false, &text, nil
+		return false, new(err.Error()), nil
 	}
 	return passes, nil, nil
 }

@@ -44,11 +44,7 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 				Message: "the event has no delivery to this webhook",
 			}
 		case d.State == relay.Dead:
-			s, err := h.newDeliveryJSON(f.Event, *d)
-			if err != nil {
-				return err
-			}
-			return h.Succeed(200, s)
+			return h.Result(h.newDeliveryJSON(f.Event, *d))
 		case d.State.Terminal():
 			return relay.FieldConflict("event_id", "the delivery has ended already: it is "+d.State.String())
 		case try == giveUpTries:

@@ -96,15 +96,17 @@ func (h Handler) List() error {
 	return web.ListSorted(h.Request, all, name, toJSON)
 }
 
-// find returns the endpoint whose id or name is in the path.
-func (h Handler) find() (*inbound.Endpoint, error) {
-	if e := h.Endpoints.ByID(h.PathID); e != nil && e.Store == h.Tenant {
-		return e, nil
+// On returns the handler of a route for a method that gets the endpoint whose id or name is in the path.
+func (s *Service) On(method func(Handler, *inbound.Endpoint) error) func(*web.Request) error {
+	return func(r *web.Request) error {
+		if e := s.Endpoints.ByID(r.PathID); e != nil && e.Store == r.Tenant {
+			return method(s.For(r), e)
+		}
+		if e := s.Endpoints.ByName(r.Tenant, r.PathID); e != nil {
+			return method(s.For(r), e)
+		}
+		return relay.NotFound("no such inbound endpoint; GET /api/inbound lists them")
 	}
-	if e := h.Endpoints.ByName(h.Tenant, h.PathID); e != nil {
-		return e, nil
-	}
-	return nil, relay.NotFound("no such inbound endpoint; GET /api/inbound lists them")
 }
 
 func (h Handler) requestsOf(id string, limit int) []inbound.Record {
@@ -112,22 +114,13 @@ func (h Handler) requestsOf(id string, limit int) []inbound.Record {
 }
 
 // Get serves GET /api/inbound/{id}.
-func (h Handler) Get() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
+func (h Handler) Get(e *inbound.Endpoint) error {
 	h.SetETag(web.InboundTag(e.Inbound))
 	return h.Succeed(200, h.newJSON(e.Inbound, h.requestsOf(e.ID, 1), h.countKept(e)[e.ID]))
 }
 
 // ListRequests serves GET /api/inbound/{id}/requests.
-func (h Handler) ListRequests() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
-
+func (h Handler) ListRequests(e *inbound.Endpoint) error {
 	items := []*requestJSON{}
 	for _, r := range h.requestsOf(e.ID, math.MaxInt32) {
 		items = append(items, newRequestJSON(r))
@@ -154,11 +147,7 @@ func (h Handler) Create() error {
 }
 
 // Update serves PUT and PATCH /api/inbound/{id}.
-func (h Handler) Update() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
+func (h Handler) Update(e *inbound.Endpoint) error {
 	if err := h.CheckIfMatch(web.InboundTag(e.Inbound)); err != nil {
 		return err
 	}
@@ -177,10 +166,7 @@ func (h Handler) put(old *relay.Inbound) (*relay.Inbound, []relay.Warning, error
 	if err != nil {
 		return nil, nil, err
 	}
-	given, err := newInput(h.Request, old)
-	if err != nil {
-		return nil, nil, err
-	}
+	given := newInput(h.Request, old)
 	in, warnings, err := given.apply(old, body)
 	if err != nil {
 		return nil, nil, err
@@ -196,11 +182,7 @@ func (h Handler) put(old *relay.Inbound) (*relay.Inbound, []relay.Warning, error
 }
 
 // Delete serves DELETE /api/inbound/{id}. The endpoint's events and event types stay.
-func (h Handler) Delete() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
+func (h Handler) Delete(e *inbound.Endpoint) error {
 	if err := h.CheckIfMatch(web.InboundTag(e.Inbound)); err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package inbounds
 import (
 	"crypto/subtle"
 	"encoding/hex"
-	"io"
 	"maps"
 	"reflect"
 	"slices"
@@ -41,11 +40,7 @@ type input struct {
 // Apply returns an endpoint with the fields of a request's body. old is nil for a new endpoint. Missing fields don't
 // change. null clears a field, except those of the secrets.
 func Apply(r *web.Request, old *relay.Inbound, body []byte) (*relay.Inbound, []relay.Warning, error) {
-	in, err := newInput(r, old)
-	if err != nil {
-		return nil, nil, err
-	}
-	return in.apply(old, body)
+	return newInput(r, old).apply(old, body)
 }
 
 func (in *input) apply(old *relay.Inbound, body []byte) (_ *relay.Inbound, _ []relay.Warning, err error) {
@@ -82,20 +77,17 @@ func (in *input) apply(old *relay.Inbound, body []byte) (_ *relay.Inbound, _ []r
 	return &in.Inbound, append(warnings, in.warnings...), err
 }
 
-func newInput(r *web.Request, old *relay.Inbound) (*input, error) {
+func newInput(r *web.Request, old *relay.Inbound) *input {
 	now := r.Node.Now().Unix()
 	if old == nil {
-		var random [16]byte
-		if _, err := io.ReadFull(r.Random(), random[:]); err != nil {
-			return nil, err
-		}
-		old = &relay.Inbound{Store: r.Tenant, ID: idPrefix + hex.EncodeToString(random[:]), CreatedAt: now}
+		random := web.RandomBytes(r.Random(), 16)
+		old = &relay.Inbound{Store: r.Tenant, ID: idPrefix + hex.EncodeToString(random), CreatedAt: now}
 		old.SetCompatibility(r.Node.Features.InboundCompatibility())
 	}
 
 	in := &input{Inbound: *old, node: r.Node}
 	in.UpdatedAt = now
-	return in, nil
+	return in
 }
 
 func (in *input) read(key string, raw []byte) error {
@@ -118,7 +110,7 @@ func (in *input) read(key string, raw []byte) error {
 	case "signature":
 		return in.readSignature(raw)
 	case "token_header":
-		return readOptional(raw, key, &in.TokenHeader, 100)
+		return decode.OptionalString(raw, key, &in.TokenHeader, 100)
 	case "plugin":
 		return in.readPlugin(raw)
 	case "compatibility":
@@ -131,7 +123,7 @@ func (in *input) read(key string, raw []byte) error {
 
 	expressions := inbound.Expressions(&in.Inbound)
 	if source := expressions[key]; source != nil {
-		return readOptional(raw, key, source, filter.MaxBytes)
+		return decode.OptionalString(raw, key, source, filter.MaxBytes)
 	}
 
 	others := []string{
@@ -141,17 +133,9 @@ func (in *input) read(key string, raw []byte) error {
 	return decode.UnknownField(key, append(others, slices.Sorted(maps.Keys(expressions))...)...)
 }
 
-func readOptional(raw []byte, name string, to *string, maxLen int) error {
-	*to = ""
-	if string(raw) == "null" {
-		return nil
-	}
-	return decode.String(raw, name, to, maxLen)
-}
-
 func (in *input) readCompatibility(raw []byte) error {
 	var release string
-	err := readOptional(raw, "compatibility", &release, 20)
+	err := decode.OptionalString(raw, "compatibility", &release, 20)
 	if err != nil || !slices.Contains([]string{"", relay.Compatible04, relay.Compatible05}, release) {
 		return relay.Invalid("compatibility", `must be the text "0.4" or "0.5", or null for the current behavior`)
 	}

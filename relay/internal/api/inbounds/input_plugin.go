@@ -79,7 +79,7 @@ func decodePlugin(raw []byte) (p PluginJSON, err error) {
 }
 
 func readOnError(raw []byte, to *string) error {
-	err := readOptional(raw, fieldOnError, to, 100)
+	err := decode.OptionalString(raw, fieldOnError, to, 100)
 	if err != nil || !slices.Contains([]string{"", relay.OnErrorRefuse, relay.OnErrorKeep}, *to) {
 		return relay.Invalid(fieldOnError, "must be refuse, which answers 503, or keep, which stores the request for a retry")
 	}
@@ -87,7 +87,7 @@ func readOnError(raw []byte, to *string) error {
 }
 
 func (in *input) readOnFailedTrial(raw []byte, key string) error {
-	err := readOptional(raw, key, &in.onFailedTrial, 100)
+	err := decode.OptionalString(raw, key, &in.onFailedTrial, 100)
 	if err != nil || !slices.Contains([]string{"", "save", "reject"}, in.onFailedTrial) {
 		return relay.Invalid(key, "must be save or reject")
 	}

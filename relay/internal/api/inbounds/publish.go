@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
@@ -132,12 +133,7 @@ func (r *received) waitToRetry(pause time.Duration) bool {
 		return false
 	}
 
-	select {
-	case <-time.After(pause):
-		return true
-	case <-r.Done(): // the node stops
-		return false
-	}
+	return sleep.For(r.RequestCtx, pause) // the context ends when the node stops
 }
 
 func isTemporary(e *relay.Error) bool {

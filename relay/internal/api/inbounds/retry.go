@@ -59,12 +59,7 @@ type retry struct {
 }
 
 // Retry serves POST /api/inbound/{id}/retry.
-func (h Handler) Retry() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
-
+func (h Handler) Retry(e *inbound.Endpoint) error {
 	r := retry{Handler: h, endpointID: e.ID}
 	r.result.Failures = []failureJSON{}
 	if err := h.ReadOptionalFields(r.read); err != nil {
@@ -102,7 +97,7 @@ func (r *retry) read(key string, raw []byte) error {
 	}
 
 	var cursor string
-	if err := readOptional(raw, key, &cursor, web.SmallBody); err != nil || cursor == "" {
+	if err := decode.OptionalString(raw, key, &cursor, web.SmallBody); err != nil || cursor == "" {
 		return err
 	}
 	numbers, ok := r.Node.Keyring.CursorCodec().Read(cursor, r.Tenant, r.purpose())

@@ -45,11 +45,7 @@ func (in *testInput) read(key string, raw []byte) (err error) {
 }
 
 // Test serves POST /api/inbound/{id}/test.
-func (h Handler) Test() error {
-	e, err := h.find()
-	if err != nil {
-		return err
-	}
+func (h Handler) Test(e *inbound.Endpoint) error {
 	in, err := h.readTest(e)
 	if err != nil {
 		return err

@@ -117,11 +117,7 @@ func (h Handler) checkLinkShare(customer string, now int64) error {
 	if who.Customer != "" {
 		whose = "this customer"
 	}
-	return &relay.Error{
-		Code:       relay.CodeOverloaded,
-		Message:    whose + " has too many portal links; revoke some, or create them with an earlier expires_at",
-		RetryAfter: 60,
-	}
+	return relay.Overloaded(60, whose+" has too many portal links; revoke some, or create them with an earlier expires_at")
 }
 
 // ListLinks serves GET /api/portal-links.

@@ -33,26 +33,19 @@ var colorPattern = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)
 // ReadSetting reads one field of SettingsJSON.
 func ReadSetting(s *relay.Portal, key string, raw []byte) error {
 	name := "portal." + key
-	text := func(to *string, most int) error {
-		*to = ""
-		if string(raw) == "null" {
-			return nil
-		}
-		return decode.String(raw, name, to, most)
-	}
 	switch key {
 	case "name":
-		return text(&s.Name, 100)
+		return decode.OptionalString(raw, name, &s.Name, 100)
 	case "logo":
-		if err := text(&s.Logo, 1000); err != nil || s.Logo == "" {
+		if err := decode.OptionalString(raw, name, &s.Logo, 1000); err != nil || s.Logo == "" {
 			return err
 		}
-		if u, err := url.Parse(s.Logo); err != nil || u.Scheme != "https" || !isOrigin("https://"+u.Host) {
+		if u, err := url.Parse(s.Logo); err != nil || u.Scheme != "https" || !originPattern.MatchString("https://"+u.Host) {
 			return relay.Invalid(name, "must be the https URL of an image")
 		}
 		return nil
 	case "color":
-		if err := text(&s.Color, 7); err != nil || s.Color == "" {
+		if err := decode.OptionalString(raw, name, &s.Color, 7); err != nil || s.Color == "" {
 			return err
 		}
 		if !colorPattern.MatchString(s.Color) {
@@ -65,7 +58,7 @@ func ReadSetting(s *relay.Portal, key string, raw []byte) error {
 			return err
 		}
 		for _, origin := range list {
-			if !isOrigin(strings.Replace(origin, "://*.", "://", 1)) {
+			if !originPattern.MatchString(strings.Replace(origin, "://*.", "://", 1)) {
 				return relay.Invalid(name,
 					"must have origins such as https://app.example.com or https://*.example.com, without a path")
 			}
@@ -76,9 +69,5 @@ func ReadSetting(s *relay.Portal, key string, raw []byte) error {
 	return decode.UnknownField(name, "portal.name", "portal.logo", "portal.color", "portal.origins")
 }
 
-// isOrigin reports whether s is the origin of a website. It becomes a part of a Content-Security-Policy.
-func isOrigin(s string) bool {
-	return originPattern.MatchString(s)
-}
-
+// originPattern matches the origin of a website. An origin becomes a part of a Content-Security-Policy.
 var originPattern = regexp.MustCompile(`^https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?$`)

@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -47,9 +48,7 @@ func readStatsRange(r *web.Request) (s statsRange, err error) {
 	q, now := r.QueryArgs(), r.Node.Now().UnixMilli()
 	s.name = string(q.Peek("window"))
 	if len(q.Peek("since"))+len(q.Peek("until")) == 0 {
-		if s.name == "" {
-			s.name = "24h"
-		}
+		s.name = cmp.Or(s.name, "24h")
 		w, ok := windows[s.name]
 		if !ok {
 			return s, relay.Invalid("window", "must be 1h, 24h or 7d")

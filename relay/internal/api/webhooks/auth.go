@@ -186,39 +186,30 @@ func parseAuth(raw []byte) (*authJSON, error) {
 
 func (a *authJSON) read(part string, raw []byte) error {
 	name := "auth." + part
+	texts := map[string]*string{
+		"mechanism":         &a.Mechanism,
+		"username":          &a.Username,
+		"password":          &a.Password,
+		"grant":             &a.Grant,
+		"token_url":         &a.TokenURL,
+		"client_id":         &a.ClientID,
+		"client_secret":     &a.ClientSecret,
+		"refresh_token":     &a.RefreshToken,
+		"token_header":      &a.TokenHeader,
+		"region":            &a.Region,
+		"service":           &a.Service,
+		"access_key_id":     &a.AccessKeyID,
+		"secret_access_key": &a.SecretAccessKey,
+		"role_arn":          &a.RoleARN,
+		"external_id":       &a.ExternalID,
+	}
+	if text := texts[part]; text != nil {
+		return readString(raw, name, text)
+	}
+
 	switch part {
 	case "type":
 		return decode.String(raw, name, &a.Type, maxAuthText)
-	case "mechanism":
-		return readString(raw, name, &a.Mechanism)
-	case "username":
-		return readString(raw, name, &a.Username)
-	case "password":
-		return readString(raw, name, &a.Password)
-	case "grant":
-		return readString(raw, name, &a.Grant)
-	case "token_url":
-		return readString(raw, name, &a.TokenURL)
-	case "client_id":
-		return readString(raw, name, &a.ClientID)
-	case "client_secret":
-		return readString(raw, name, &a.ClientSecret)
-	case "refresh_token":
-		return readString(raw, name, &a.RefreshToken)
-	case "token_header":
-		return readString(raw, name, &a.TokenHeader)
-	case "region":
-		return readString(raw, name, &a.Region)
-	case "service":
-		return readString(raw, name, &a.Service)
-	case "access_key_id":
-		return readString(raw, name, &a.AccessKeyID)
-	case "secret_access_key":
-		return readString(raw, name, &a.SecretAccessKey)
-	case "role_arn":
-		return readString(raw, name, &a.RoleARN)
-	case "external_id":
-		return readString(raw, name, &a.ExternalID)
 	case "token_prefix":
 		a.TokenPrefix = new("")
 		return readString(raw, name, a.TokenPrefix)

@@ -19,13 +19,7 @@ type waitingJSON struct {
 // UseCurrentPlugins serves POST /api/webhooks/{id}/use-current-plugins.
 func (h Handler) UseCurrentPlugins(w *relay.Webhook) error {
 	dryRun := false
-	err := h.ReadOptionalFields(func(key string, raw []byte) error {
-		if key != "dry_run" {
-			return decode.UnknownField(key)
-		}
-		return decode.Bool(raw, key, &dryRun)
-	})
-	if err != nil {
+	if err := h.ReadOptionalFields(decode.OnlyBool("dry_run", &dryRun)); err != nil {
 		return err
 	}
 

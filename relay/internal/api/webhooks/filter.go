@@ -15,12 +15,8 @@ import (
 )
 
 // readFilter reads the filter expression. With null or "", every event passes.
-func (in *Input) readFilter(raw []byte) (err error) {
-	in.Webhook.Filter = ""
-	if string(raw) != "null" {
-		in.Webhook.Filter, err = readExpression(raw)
-	}
-	return err
+func (in *Input) readFilter(raw []byte) error {
+	return readRule(raw, "filter", &in.Webhook.Filter, filter.Compile)
 }
 
 func readExpression(raw []byte) (expression string, err error) {

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,13 +54,7 @@ func (in *Input) Apply(body []byte) error {
 	if err := in.checkLatestOnly(was.LatestOnly); err != nil {
 		return err
 	}
-	if err := in.fitToKind(was.URL); err != nil {
-		return err
-	}
-	if err := in.checkBatch(); err != nil {
-		return err
-	}
-	if err := in.readSchedule(); err != nil {
+	if err := cmp.Or(in.fitToKind(was.URL), in.checkBatch(), in.readSchedule()); err != nil {
 		return err
 	}
 	in.applyDefaults(&was)
@@ -76,20 +71,11 @@ func (in *Input) Apply(body []byte) error {
 		return err
 	}
 	if in.Principal.Customer != "" {
-		if err := in.limitCustomer(was.RateLimit); err != nil {
-			return err
-		}
-		if err := in.checkKeptSecrets(&was); err != nil {
+		if err := cmp.Or(in.limitCustomer(was.RateLimit), in.checkKeptSecrets(&was)); err != nil {
 			return err
 		}
 	}
-	if err := in.guardSendersLogin(&was); err != nil {
-		return err
-	}
-	if err := in.checkRoleAllowed(); err != nil {
-		return err
-	}
-	if err := in.checkAuthorization(); err != nil {
+	if err := cmp.Or(in.guardSendersLogin(&was), in.checkRoleAllowed(), in.checkAuthorization()); err != nil {
 		return err
 	}
 	if in.Given["headers"] || in.Given["signature"] || in.Given["auth"] {

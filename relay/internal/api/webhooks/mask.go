@@ -39,7 +39,7 @@ func (in *Input) storedHeader(name string) (string, error) {
 			return string(value), err
 		}
 	}
-	return "", relay.Invalid("headers."+name, "is masked ("+secrets.Mask+"), but no value is stored for it; send the value itself")
+	return "", errNothingStored("headers." + name)
 }
 
 // settingsJSON.maskSecrets calls one of the next three functions for each field with x-secret.

@@ -5,8 +5,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/filter"
 )
 
-// readRule reads a rule. null and "" remove it.
-func readRule(raw []byte, field string, to *string, compile func(string) (*filter.Rule, error)) error {
+// readRule reads a rule or a filter. null and "" remove it.
+func readRule[T any](raw []byte, field string, to *string, compile func(string) (T, error)) error {
 	*to = ""
 	if string(raw) == "null" {
 		return nil

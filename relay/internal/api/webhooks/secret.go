@@ -1,6 +1,8 @@
 package webhooks
 
 import (
+	"cmp"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
@@ -112,10 +114,7 @@ func FinishRotation(w *relay.Webhook, now int64) {
 
 // NewestSecret returns the signing secret, or the next one during a rotation.
 func NewestSecret(w *relay.Webhook) relay.Sealed {
-	if w.NextSecret != nil {
-		return *w.NextSecret
-	}
-	return w.Secret
+	return *cmp.Or(w.NextSecret, &w.Secret)
 }
 
 // undecryptable returns the error for a change that would lose a stored value which this node cannot decrypt.

@@ -120,8 +120,9 @@ func (in *Input) warnRate() {
 // warnEvents warns if a webhook gets both events and system events. A failing receiver would not get the system event
 // about its failure.
 func (in *Input) warnEvents() {
-	notice := func(pattern string) bool { return relay.Reserved(pattern) }
-	if i := slices.IndexFunc(in.Webhook.Events, notice); i >= 0 && slices.ContainsFunc(in.Webhook.Events, func(p string) bool { return !notice(p) }) {
+	isOrdinary := func(pattern string) bool { return !relay.Reserved(pattern) }
+	i := slices.IndexFunc(in.Webhook.Events, relay.Reserved)
+	if i >= 0 && slices.ContainsFunc(in.Webhook.Events, isOrdinary) {
 		in.warn("notices_with_events", "events",
 			"events contains the system event "+in.Webhook.Events[i]+", which can't be delivered while this same "+
 				"receiver is failing; create a separate webhook for system events")
