@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 )
@@ -162,8 +163,8 @@ func (c *importCmd) measure(
 	}
 
 	const duplicateWait = 2 * time.Second // longer than the delay of a first retry
-	if err := poll.Sleep(ctx, duplicateWait); err != nil {
-		return nil, err
+	if !sleep.For(ctx, duplicateWait) {
+		return nil, ctx.Err()
 	}
 	start := time.UnixMicro(result.sent.StartUS)
 	result.orders = orders.result(start, start.Add(time.Duration(result.sent.Seconds*float64(time.Second))))

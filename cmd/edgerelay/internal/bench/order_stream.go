@@ -13,6 +13,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -107,7 +108,7 @@ func (s *orderStream) publishDuring(ctx context.Context, rate float64, work func
 	})
 
 	interval := time.Duration(float64(time.Second) / rate)
-	for due := time.Now(); poll.Sleep(working, time.Until(due)) == nil; due = due.Add(interval) {
+	for due := time.Now(); sleep.For(working, time.Until(due)); due = due.Add(interval) {
 		running.Go(func() {
 			if err := s.publish(ctx, due); err != nil {
 				fail(err)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -90,8 +90,8 @@ func (s *scaleCluster) grow(ctx context.Context, size int) error {
 		if done, err := s.hasGrown(ctx); done || err != nil {
 			return err
 		}
-		if err := poll.Sleep(ctx, time.Second); err != nil {
-			return err
+		if !sleep.For(ctx, time.Second) {
+			return ctx.Err()
 		}
 	}
 }

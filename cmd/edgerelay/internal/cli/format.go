@@ -3,9 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
-	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -135,7 +133,7 @@ func SignatureName(s *client.Signature) string {
 	case s.Preset != "":
 		return s.Preset
 	}
-	return strings.Join(slices.Sorted(maps.Keys(s.Headers)), ", ")
+	return headerNames(s.Headers)
 }
 
 // Wrap breaks text into lines of at most width characters.

@@ -20,8 +20,7 @@ func ReadJSONFlag(value string) (json.RawMessage, error) {
 		return ReadJSON(path)
 	}
 	b := userinput.Trim([]byte(value))
-	var e *userinput.SyntaxError
-	if errors.As(userinput.CheckJSON(b), &e) {
+	if e, ok := errors.AsType[*userinput.SyntaxError](userinput.CheckJSON(b)); ok {
 		return nil, userinput.Mistake(fmt.Sprintf("%.40q is not JSON: it %s. Put JSON in single quotes, or give it as @file, or as - for stdin", b, e.Message))
 	}
 	return b, nil

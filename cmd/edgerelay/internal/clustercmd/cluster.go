@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -115,8 +115,8 @@ func (clusterRebalanceCmd) Run(ctx context.Context, s *cli.Session) error {
 func waitForLeaders(ctx context.Context, s *cli.Session, now *client.Cluster, done string) (err error) {
 	moves := pendingTransfers(now)
 	for moved := time.Now(); len(moves) > 0; {
-		if err := poll.Sleep(ctx, rebalanceLook); err != nil {
-			return err
+		if !sleep.For(ctx, rebalanceLook) {
+			return ctx.Err()
 		}
 		if now, err = s.GetCluster(ctx); err != nil {
 			return errLostNode(ctx, "leaders continue to move", err)

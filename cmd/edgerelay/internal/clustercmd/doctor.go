@@ -13,8 +13,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -112,7 +112,7 @@ func settledCluster(ctx context.Context, s *cli.Session) (*client.Cluster, error
 		if err != nil || settled(c) || time.Now().After(deadline) {
 			return c, err
 		}
-		if poll.Sleep(ctx, settleTime/12) != nil {
+		if !sleep.For(ctx, settleTime/12) {
 			return c, nil
 		}
 	}

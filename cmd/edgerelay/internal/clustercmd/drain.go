@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -50,8 +50,8 @@ func (c *clusterDrainCmd) Run(ctx context.Context, s *cli.Session) error {
 			return fmt.Errorf("%s stays drained, but no other node has taken over %s yet: "+
 				"run edgerelay doctor to find nodes that are down or unable to lead", c.Node, strings.Join(left, ", "))
 		}
-		if err := poll.Sleep(ctx, drainLook); err != nil {
-			return err
+		if !sleep.For(ctx, drainLook) {
+			return ctx.Err()
 		}
 
 		if now, err = s.GetCluster(ctx); err != nil {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -61,8 +61,8 @@ func (c *clusterRemoveCmd) waitRemoved(
 		last = now
 		printed = c.printRemaining(s, now, printed)
 		emptied = !slices.ContainsFunc(now.Partitions, needsNode)
-		if err := poll.Sleep(ctx, removalLook); err != nil {
-			return nil, err
+		if !sleep.For(ctx, removalLook) {
+			return nil, ctx.Err()
 		}
 	}
 }

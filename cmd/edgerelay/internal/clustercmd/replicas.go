@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -62,8 +62,8 @@ func waitReplicated(ctx context.Context, s *cli.Session) (*client.Cluster, error
 			told = left
 			fmt.Fprintf(s.Err, "waiting for the replicas of %d of %d partitions\n", left, len(now.Partitions))
 		}
-		if err := poll.Sleep(ctx, removalLook); err != nil {
-			return nil, err
+		if !sleep.For(ctx, removalLook) {
+			return nil, ctx.Err()
 		}
 	}
 }

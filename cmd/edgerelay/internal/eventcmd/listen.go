@@ -126,12 +126,7 @@ func (f *forwarder) forward(ctx context.Context, e *client.Event) (out forwarded
 	out.EventID, out.Event = e.ID, e.Event
 	started := time.Now()
 	defer func() { out.DurationMS = float64(time.Since(started).Microseconds()) / 1000 }()
-	req, err := f.request(ctx, e, started.Unix())
-	if err != nil {
-		out.Error = err.Error()
-		return out
-	}
-	resp, err := f.http.Do(req)
+	resp, err := f.send(ctx, e, started.Unix())
 	if err != nil {
 		out.Error = err.Error()
 		return out
@@ -143,8 +138,8 @@ func (f *forwarder) forward(ctx context.Context, e *client.Event) (out forwarded
 	return out
 }
 
-// request returns the request of a delivery. It sets header names directly, because net/http would change their case.
-func (f *forwarder) request(ctx context.Context, e *client.Event, at int64) (*http.Request, error) {
+// send sends the request of a delivery. It sets header names directly, because net/http would change their case.
+func (f *forwarder) send(ctx context.Context, e *client.Event, at int64) (*http.Response, error) {
 	event := relay.Event{ID: e.ID, Type: e.Event, CreatedAt: e.CreatedAt.Unix(), Data: e.Data}
 	body := event.AppendBody(nil)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, f.url, bytes.NewReader(body))
@@ -163,7 +158,7 @@ func (f *forwarder) request(ctx context.Context, e *client.Event, at int64) (*ht
 	if e.TraceParent != "" {
 		req.Header["traceparent"] = []string{e.TraceParent}
 	}
-	return req, nil
+	return f.http.Do(req)
 }
 
 func (f *forwarded) print(s *cli.Session) error {

@@ -100,13 +100,8 @@ func (p *Publish) publishOne(ctx context.Context, s *cli.Session) error {
 
 // matchedText returns how many webhooks get an event of a customer, or of none, as text.
 func matchedText(n int, customer string) string {
-	switch {
-	case n == 0 && customer != "":
+	if n == 0 && customer != "" {
 		return "matched 0 webhooks for customer " + customer
-	case n == 0:
-		return "matched 0 webhooks"
-	case n == 1:
-		return "matched 1 webhook"
 	}
-	return fmt.Sprintf("matched %d webhooks", n)
+	return fmt.Sprintf("matched %d %s", n, cli.Plural(n, "webhook", "webhooks"))
 }

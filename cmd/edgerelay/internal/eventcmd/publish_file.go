@@ -109,8 +109,7 @@ func (p *Publish) publishFile(ctx context.Context, s *cli.Session) error {
 	if p.File == "" && err == nil && sum.events() == 0 {
 		return errNothing
 	}
-	var syntax *userinput.SyntaxError
-	isSyntax := errors.As(err, &syntax)
+	syntax, isSyntax := errors.AsType[*userinput.SyntaxError](err)
 	err = p.resultError(ctx, &sum, err)
 	if s.JSON {
 		if isSyntax {

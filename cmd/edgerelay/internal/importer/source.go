@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/retry"
 )
 
@@ -111,8 +111,8 @@ func (s *Source) get(ctx context.Context, path string, query url.Values, to any)
 			return fmt.Errorf("%w; it asks to wait for %s: run the command again then", err, retryAfter)
 		}
 		s.trouble.Store(new(err.Error()))
-		if err := poll.Sleep(ctx, max(pause, retryAfter)); err != nil {
-			return err
+		if !sleep.For(ctx, max(pause, retryAfter)) {
+			return ctx.Err()
 		}
 		pause = min(2*pause, longestPause)
 	}

@@ -15,14 +15,8 @@ func Until(ctx context.Context, ready func() (bool, error)) error {
 		if ok, err := ready(); ok || err != nil {
 			return err
 		}
-		if err := Sleep(ctx, 20*time.Millisecond); err != nil {
-			return errors.Join(errors.New("timed out"), err)
+		if !sleep.For(ctx, 20*time.Millisecond) {
+			return errors.Join(errors.New("timed out"), ctx.Err())
 		}
 	}
-}
-
-// Sleep waits for that long. It returns an error if ctx ends before.
-func Sleep(ctx context.Context, long time.Duration) error {
-	sleep.For(ctx, long)
-	return ctx.Err()
 }

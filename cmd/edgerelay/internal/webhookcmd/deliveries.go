@@ -176,7 +176,8 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 
 		state, reason := cli.StateOf(webhook)
 		cli.PrintPairs(w,
-			"status", state, "reason", reason, "next attempt", optionalTime(n.NextAttemptAt),
+			"status", state, "reason", reason,
+			"next attempt", cli.Unless(n.NextAttemptAt.IsZero(), cli.LocalTime(n.NextAttemptAt)),
 			"window", n.Window, "since", cli.LocalTime(n.Since), "until", cli.LocalTime(n.Until),
 			"deliveries", fmt.Sprint(n.Deliveries), "delivered", fmt.Sprint(n.Succeeded),
 			"waiting", fmt.Sprint(n.Pending), "failed", fmt.Sprint(n.Failed),
@@ -198,14 +199,6 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 				event, e.Deliveries, e.Succeeded, e.Failed, replaced)
 		}
 	})
-}
-
-// optionalTime returns a time as text, or "" if there is none.
-func optionalTime(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return cli.LocalTime(t)
 }
 
 func number(v *float64, times float64, unit string) string {

@@ -16,7 +16,7 @@ import (
 )
 
 type webhookFailuresCmd struct {
-	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
+	ID           string   `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the failed deliveries by HTTP status and error."`
 	Status       string   `enum:"failed,waiting,delivered,dismissed,,replaying,replayed,dead" default:"" placeholder:"STATUS" help:"Only those that are still failed, were dismissed, or are waiting or delivered after a resend."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
@@ -36,7 +36,7 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 		Status: cmp.Or(failureStatuses[c.Status], c.Status), Event: c.Event, ResponseCode: c.ResponseCode,
 		Error: c.Error, Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
 	}
-	id, err := optionalWebhook(ctx, s, c.ID)
+	id, err := s.OptionalWebhookID(ctx, c.ID)
 	if err != nil {
 		return err
 	}
@@ -56,15 +56,6 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 		}
 		return cells
 	})
-}
-
-// optionalWebhook returns the id of the webhook in an optional argument, or "" if there is none. An empty argument is
-// an error.
-func optionalWebhook(ctx context.Context, s *cli.Session, given *string) (string, error) {
-	if given == nil {
-		return "", nil
-	}
-	return s.WebhookID(ctx, *given)
 }
 
 // dataLine returns the references of a failure's event, or else the start of its data.
@@ -104,7 +95,7 @@ func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.
 
 // failureFlags select the failed deliveries to replay or to dismiss.
 type failureFlags struct {
-	ID           *string  `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Required without --all-webhooks."`
+	ID           string   `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Required without --all-webhooks."`
 	Failures     []string `arg:"" optional:"" name:"failure" help:"Ids of failed deliveries (fail_…), as webhooks failures lists them."`
 	AllWebhooks  bool     `help:"For all webhooks."`
 	All          bool     `help:"All failed deliveries."`
@@ -120,14 +111,14 @@ func (c *failureFlags) request(
 ) (id string, r client.ReplayRequest, err error) {
 	span := !c.Since.IsZero() || !c.Until.IsZero()
 	switch {
-	case c.AllWebhooks == (c.ID != nil):
+	case c.AllWebhooks == (c.ID != ""):
 		err = userinput.Mistake("give either the name or id of a webhook, or --all-webhooks")
 	case count(len(c.Failures) > 0, span, c.All) != 1:
 		err = userinput.Mistake("choose what to " + verb + ": ids of failed deliveries, --since and --until, or --all")
 	case len(c.Failures) > 0 && (c.ResponseCode != 0 || c.Error != ""):
 		err = userinput.Mistake("--response-code and --error need --all, or --since and --until")
 	default:
-		id, err = optionalWebhook(ctx, s, c.ID)
+		id, err = s.OptionalWebhookID(ctx, c.ID)
 	}
 
 	if e := relay.ParseAttemptError(c.Error); e.Code == relay.AttemptRule && e.Quote != nil {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -121,8 +121,8 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 			}
 			return fmt.Sprintf("%s of %s processed, %d resent", strconv.Itoa(j.Done), counted(j), j.Replayed)
 		})
-		if err := poll.Sleep(ctx, watchEvery); err != nil {
-			return err
+		if !sleep.For(ctx, watchEvery) {
+			return ctx.Err()
 		}
 	}
 }
@@ -179,13 +179,13 @@ type Jobs struct {
 }
 
 type jobListCmd struct {
-	ID    *string `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: the jobs for all webhooks."`
-	Limit int     `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
+	ID    string `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: the jobs for all webhooks."`
+	Limit int    `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 }
 
 // Run lists the jobs.
 func (c *jobListCmd) Run(ctx context.Context, s *cli.Session) error {
-	id, err := optionalWebhook(ctx, s, c.ID)
+	id, err := s.OptionalWebhookID(ctx, c.ID)
 	if err != nil {
 		return err
 	}

@@ -37,9 +37,7 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	f.Name, f.URL, f.Events, f.Secret, f.Customer = c.Name, c.URL, c.Events, c.Secret, c.Customer
-	if f.Name == "" {
-		f.Name = nameFromURL(c.URL)
-	}
+	f.Name = cmp.Or(f.Name, nameFromURL(c.URL))
 	return s.ShowWebhook(s.CreateWebhook(ctx, f))
 }
 
