@@ -59,14 +59,7 @@ type Concern struct {
 
 // ListConcerns lists the tenant's concerns, the most severe first.
 func (c *Client) ListConcerns(ctx context.Context) iter.Seq2[*Concern, error] {
-	return func(yield func(*Concern, error) bool) {
-		p, err := c.do(ctx, call{method: http.MethodGet, path: "/api/attention", fits: isList})
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-		rows(p, yield)
-	}
+	return unpaged[Concern](ctx, c, "/api/attention")
 }
 
 // DismissConcern dismisses a silence, until its flow has returned and stops again.

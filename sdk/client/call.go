@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -76,11 +77,14 @@ func (c *Client) json(ctx context.Context, k call, in any) (*page, error) {
 	return c.do(ctx, k)
 }
 
-// one calls a route whose response has a single value.
-func one[T any, P interface {
+// keeper is a pointer to a type that embeds Answer.
+type keeper[T any] interface {
 	*T
 	keep(Answer)
-}](ctx context.Context, c *Client, k call, in any) (*T, error) {
+}
+
+// one calls a route whose response has a single value.
+func one[T any, P keeper[T]](ctx context.Context, c *Client, k call, in any) (*T, error) {
 	k.fits = isObject
 	p, err := c.json(ctx, k, in)
 	if err != nil {
@@ -171,11 +175,7 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 		k.collector = nil
 		return co.try(ctx, k)
 	}
-	timeout := k.timeout
-	if timeout == 0 {
-		timeout = c.timeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(k.timeout, c.timeout))
 	defer cancel()
 	req, err := c.request(ctx, k)
 	if err != nil {

@@ -241,3 +241,9 @@ func TestOptionsThatNameTwoTenantsAreRefused(t *testing.T) {
 		t.Error("they are accepted")
 	}
 }
+
+// asError returns the *Error in err, or nil.
+func asError(err error) *Error {
+	e, _ := errors.AsType[*Error](err)
+	return e
+}

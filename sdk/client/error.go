@@ -106,13 +106,6 @@ func invalid(cause error) *Error {
 	return e
 }
 
-// asError returns err as an *Error, and nil if err is nil.
-func asError(err error) *Error {
-	var e *Error
-	errors.As(err, &e)
-	return e
-}
-
 func unreachable(cause error) *Error {
 	return &Error{Code: CodeUnreachable, Message: cause.Error(), cause: cause}
 }

@@ -124,12 +124,5 @@ func (c *Client) DeleteInbound(ctx context.Context, id string) error {
 // ListInboundRequests lists the last requests to the inbound endpoint with an id or name, newest first. A node forgets
 // its requests when it restarts.
 func (c *Client) ListInboundRequests(ctx context.Context, id string) iter.Seq2[*InboundRequest, error] {
-	return func(yield func(*InboundRequest, error) bool) {
-		p, err := c.do(ctx, call{method: http.MethodGet, path: inboundPath(id) + "/requests", fits: isList})
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-		rows(p, yield)
-	}
+	return unpaged[InboundRequest](ctx, c, inboundPath(id)+"/requests")
 }

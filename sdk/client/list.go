@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -15,25 +16,21 @@ const pageSize = 100 // the API allows 200, but log entries contain whole bodies
 
 // list fetches a list, one page at a time, while the caller iterates. most limits the number of results; 0 means no
 // limit. An error ends the iteration.
-func list[T any, P interface {
-	*T
-	keep(Answer)
-}](ctx context.Context, c *Client, path string, query url.Values, most int) iter.Seq2[*T, error] {
+func list[T any, P keeper[T]](
+	ctx context.Context, c *Client, path string, query url.Values, most int,
+) iter.Seq2[*T, error] {
 	return listWithWarnings[T, P](ctx, c, path, query, most, nil)
 }
 
 // listWithWarnings is like list. If warn is not nil, it gets each warning once. Otherwise the first row of a page has
 // the page's warnings.
-func listWithWarnings[T any, P interface {
-	*T
-	keep(Answer)
-}](ctx context.Context, c *Client, path string, query url.Values, most int, warn func(Warning)) iter.Seq2[*T, error] {
+func listWithWarnings[T any, P keeper[T]](
+	ctx context.Context, c *Client, path string, query url.Values, most int, warn func(Warning),
+) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		warned := map[Warning]bool{}
 		q := url.Values{}
-		for name, values := range query {
-			q[name] = values
-		}
+		maps.Copy(q, query)
 		for left := most; ; {
 			size := pageSize
 			if most > 0 {
@@ -76,10 +73,7 @@ func listWithWarnings[T any, P interface {
 // missing. The warnings of other pages are in the Answer of their first row.
 func (c *Client) OnEmptyPageWarning(warn func(Warning)) { c.onEmptyPage.Store(&warn) }
 
-func rows[T any, P interface {
-	*T
-	keep(Answer)
-}](p *page, yield func(*T, error) bool) (n int, more bool) {
+func rows[T any, P keeper[T]](p *page, yield func(*T, error) bool) (n int, more bool) {
 	var raws []json.RawMessage
 	if err := decode(p.Raw, &raws); err != nil {
 		yield(nil, err)
@@ -133,4 +127,16 @@ func segment(s string) string {
 		return strings.Repeat("%2E", len(s))
 	}
 	return url.PathEscape(s)
+}
+
+// unpaged yields the rows of a list that has only one page.
+func unpaged[T any, P keeper[T]](ctx context.Context, c *Client, path string) iter.Seq2[*T, error] {
+	return func(yield func(*T, error) bool) {
+		p, err := c.do(ctx, call{method: http.MethodGet, path: path, fits: isList})
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		rows[T, P](p, yield)
+	}
 }

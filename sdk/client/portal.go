@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -56,11 +55,7 @@ func (c *Client) CreatePortalLink(ctx context.Context, l NewPortalLink) (*Portal
 
 // ListPortalLinks lists the valid links of a customer, or of all customers if customer is "".
 func (c *Client) ListPortalLinks(ctx context.Context, customer string) iter.Seq2[*PortalLink, error] {
-	query := url.Values{}
-	if customer != "" {
-		query.Set("customer", customer)
-	}
-	return list[PortalLink](ctx, c, "/api/portal-links", query, 0)
+	return list[PortalLink](ctx, c, "/api/portal-links", filters("customer", customer), 0)
 }
 
 // RevokePortalLink makes a link invalid.
