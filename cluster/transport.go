@@ -179,6 +179,16 @@ func AlignedTick(every time.Duration) <-chan time.Time {
 	return time.After(mux.UntilAlignedTick(every))
 }
 
+// WaitAlignedTick waits for an AlignedTick. It reports false if ctx ends first.
+func WaitAlignedTick(ctx context.Context, every time.Duration) bool {
+	select {
+	case <-AlignedTick(every):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
 // waitConnected waits until the server's node is connected. Each failed message doubles raft's pause before the next
 // one, up to 10 s. A server that reconnects meanwhile would receive no entries until the pause is over, and would not
 // start an election, because heartbeats do arrive. A message that is delayed here until the leadership is lost does no

@@ -9,11 +9,8 @@ import (
 // receiver that hangs.
 var requestLimit = share.Limit{Total: 4096, Rule: share.Half}
 
-var errTooManyRequests = &relay.Error{
-	Code:       relay.CodeOverloaded,
-	Message:    "too many of your requests are in progress; wait for their responses, then try again",
-	RetryAfter: 1,
-}
+var errTooManyRequests = relay.Overloaded(1,
+	"too many of your requests are in progress; wait for their responses, then try again")
 
 // enter counts the request as in progress until leave is called. Publishes don't count, because they have the shares of
 // the publish queue. Requests of admins don't count either, because they must get through to find the cause.

@@ -68,11 +68,7 @@ func (r Results[R]) Values(yield func(R) bool) {
 }
 
 // ErrIncomplete means that the newest data of a partition can't be read.
-var ErrIncomplete = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "this node reaches no leader for a partition of the data at the moment",
-	RetryAfter: 1,
-}
+var ErrIncomplete = relay.TryAgain(1, "this node reaches no leader for a partition of the data at the moment")
 
 // Query is a function of a partition with the arguments A and the result R. Define creates it.
 type Query[A, R any] struct {

@@ -41,11 +41,8 @@ func (s *Service) openBackup(ctx context.Context, noEvents bool) (*backup.Header
 	}
 
 	if !running.CompareAndSwap(false, true) {
-		return nil, nil, &relay.Error{
-			Code:       relay.CodeOverloaded,
-			Message:    "a backup is already running on this node; wait for it, or use another node",
-			RetryAfter: 60,
-		}
+		return nil, nil, relay.Overloaded(60,
+			"a backup is already running on this node; wait for it, or use another node")
 	}
 
 	var h *backup.Header
@@ -174,11 +171,7 @@ func (s *Service) export(ctx context.Context) ([]*cluster.Export, error) {
 			return nil, err
 		}
 	}
-	return nil, &relay.Error{
-		Code:       relay.CodeUnavailable,
-		Message:    "webhooks, plugins or jobs changed too often during the backup",
-		RetryAfter: 5,
-	}
+	return nil, relay.TryAgain(5, "webhooks, plugins or jobs changed too often during the backup")
 }
 
 // exportMetadata opens a copy of the metadata group alone, with every change that was acknowledged before.
@@ -224,11 +217,8 @@ func (s *Service) exportPartition(ctx context.Context, p *partition.Partition) (
 		}
 		s.opt.Logger.Warn("backup failed to read a partition from one of its nodes", "partition", p.ID, "node", node, "error", err)
 	}
-	return nil, &relay.Error{
-		Code:       relay.CodeUnavailable,
-		Message:    "the backup would be incomplete, because some nodes are down or cannot be reached; start them first",
-		RetryAfter: 5,
-	}
+	return nil, relay.TryAgain(5,
+		"the backup would be incomplete, because some nodes are down or cannot be reached; start them first")
 }
 
 func closeExports(exports []*cluster.Export) {

@@ -32,11 +32,8 @@ const (
 var previewLimit = share.Limit{Total: 8, Rule: share.Half}
 
 // ErrTooManyPreviews is the error for a preview or plan that has to wait.
-var ErrTooManyPreviews = &relay.Error{
-	Code:       relay.CodeOverloaded,
-	Message:    "too many previews are in progress; wait for their responses, then try again",
-	RetryAfter: 2,
-}
+var ErrTooManyPreviews = relay.Overloaded(2,
+	"too many previews are in progress; wait for their responses, then try again")
 
 // EnterPreview counts the request as a preview in progress until leave is called.
 func (h Runner) EnterPreview() (leave func(), err error) {

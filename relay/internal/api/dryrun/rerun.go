@@ -25,11 +25,8 @@ const pluginTimeShare = 20
 // pluginRunLimit limits the plugin runs of customers that wait. It leaves a tenant room in its queue for such runs.
 var pluginRunLimit = share.Limit{Total: 24, Rule: share.Half}
 
-var errPluginTime = &relay.Error{
-	Code:       relay.CodeOverloaded,
-	Message:    "you have asked for too many request bodies in a short time; wait a moment, then try again",
-	RetryAfter: 1,
-}
+var errPluginTime = relay.Overloaded(1,
+	"you have asked for too many request bodies in a short time; wait a moment, then try again")
 
 // Rerun runs the plugin chain of an attempt again. For a customer, that counts against its shares. It implements
 // attempts.Chains.

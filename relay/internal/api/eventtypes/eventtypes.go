@@ -401,11 +401,9 @@ func (h Handler) Delete() error {
 		return err
 	}
 	if !t.Custom {
-		return &relay.Error{
-			Code: relay.CodeConflict, Field: "name",
-			Message: h.name() + " is a built-in event type and can't be deleted; hide it from customers, " +
-				"or remove all built-in types with the setting built_in_event_types",
-		}
+		return relay.FieldConflict("name",
+			h.name()+" is a built-in event type and can't be deleted; hide it from customers, "+
+				"or remove all built-in types with the setting built_in_event_types")
 	}
 
 	if err := h.CheckIfMatch(web.TypeTag(t)); err != nil {
@@ -447,11 +445,9 @@ func CheckBuiltInUnused(r *web.Request, webhooks iter.Seq[*relay.Webhook]) error
 				continue
 			}
 			if _, own := r.Node.Types.FindFirst(r.Tenant, func(t *catalogue.Type) bool { return t.Custom && covers(t) }); !own {
-				return &relay.Error{
-					Code: relay.CodeConflict, Field: "built_in_event_types",
-					Message: fmt.Sprintf("the webhook %q (%s) subscribes to %s and would get no more of these events; "+
-						"change its events first, or save the built-in type as your own to keep it", w.Name, w.ID, pattern),
-				}
+				return relay.FieldConflict("built_in_event_types",
+					fmt.Sprintf("the webhook %q (%s) subscribes to %s and would get no more of these events; "+
+						"change its events first, or save the built-in type as your own to keep it", w.Name, w.ID, pattern))
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 	case err != nil || !leftOut:
 		return h.Result(counted, err)
 	case n == 0:
-		return &relay.Error{Code: relay.CodeConflict, Message: message}
+		return relay.Conflict(message)
 	}
 	return h.Succeed(200, counted, relay.Warning{Code: "failed_at_sender", Message: message})
 }

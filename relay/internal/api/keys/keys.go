@@ -155,10 +155,7 @@ func (h Handler) Delete() error {
 	lastAdmin := k.Role == relay.RoleAdmin && !k.Expired(now) && !h.Node.KeyStore.HasAdminExcept(k.ID, now)
 	keepsAccess := h.Principal.Actor == access.ActorFile || h.Principal.IsPerson()
 	if lastAdmin && !keepsAccess {
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "this is the last admin key; create another one before you revoke it",
-		}
+		return relay.Conflict("this is the last admin key; create another one before you revoke it")
 	}
 	ctx := h.AuditedIn(k.Store, h.PathID, audit.ChangesOf(audit.RecordOf(h.newJSON(k)), audit.Record{}))
 	if err := h.Keys.DeleteKey(ctx, h.PathID); err != nil {

@@ -49,7 +49,7 @@ func (h Handler) Subscribe() error {
 		return err
 	}
 	if err := h.Health.Ready(); err != nil { // an outdated node would repeat messages
-		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
+		return relay.TryAgain(1, err.Error())
 	}
 	var serve func(net.Conn, []byte)
 	if !h.IsHead() {

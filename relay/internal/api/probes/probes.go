@@ -40,7 +40,7 @@ func (h Handler) Healthy() error {
 // Ready serves GET /readyz.
 func (h Handler) Ready() error {
 	if err := h.Health.FullyReplicated(); err != nil {
-		return &relay.Error{Code: relay.CodeUnavailable, Message: err.Error(), RetryAfter: 1}
+		return relay.TryAgain(1, err.Error())
 	}
 	return h.Succeed(200, map[string]string{"status": "ready"})
 }

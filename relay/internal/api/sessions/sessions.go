@@ -114,7 +114,7 @@ var signInRate = relay.RateLimit{PerSecond: 1, Burst: 100}
 func (h Handler) begin(session, origin string, details ...relay.Change) error {
 	wait := h.signIns.Take(relay.Owner{Customer: h.Principal.Actor}, signInRate, h.Node.Now())
 	if wait > 0 {
-		return &relay.Error{Code: relay.CodeOverloaded, Message: "you have signed in too often", RetryAfter: 1}
+		return relay.Overloaded(1, "you have signed in too often")
 	}
 
 	h.record("session.sign_in", details...)

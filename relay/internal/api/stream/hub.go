@@ -147,12 +147,9 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 		limit.Rule = share.Most // a new tenant finds room too
 	}
 	if !h.streams.Enter(owner, limit) {
-		return nil, &relay.Error{
-			Code: relay.CodeUnavailable,
-			Message: fmt.Sprintf("this tenant already has its share of the node's %d streams; close one, "+
-				"or connect to another node", h.opt.MaxStreams),
-			RetryAfter: 5,
-		}
+		return nil, relay.TryAgain(5,
+			fmt.Sprintf("this tenant already has its share of the node's %d streams; close one, "+
+				"or connect to another node", h.opt.MaxStreams))
 	}
 	return func(conn net.Conn, head []byte) {
 		defer h.streams.Leave(owner)

@@ -92,10 +92,7 @@ func (h Handler) Delete() error {
 	case !ok:
 		return relay.NotFound("no such tenant; GET /api/tenants lists them")
 	case t.Ordinal == relay.DefaultTenant.Ordinal:
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "the tenant default can't be deleted, because every cluster has it",
-		}
+		return relay.Conflict("the tenant default can't be deleted, because every cluster has it")
 	}
 	if err := h.claimTag(t.Ordinal); err != nil {
 		return err

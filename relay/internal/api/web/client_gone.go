@@ -46,8 +46,4 @@ func (r *Request) WhileConnected(do func(ctx context.Context) error) error {
 }
 
 // ErrClientGone ends a request whose client has disconnected. It is not logged as an error, and nobody receives it.
-var ErrClientGone = &relay.Error{
-	Code:       relay.CodeOverloaded,
-	Message:    "the client closed the connection before the plugin could run",
-	RetryAfter: 1,
-}
+var ErrClientGone = relay.Overloaded(1, "the client closed the connection before the plugin could run")

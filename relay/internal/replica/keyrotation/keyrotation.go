@@ -130,7 +130,7 @@ func (r *Rotator) finish(ctx context.Context) (webhooks int, err error) {
 		current := r.Keyring.Keys()[0]
 		for _, key := range old {
 			if key != current {
-				return &relay.Error{Code: relay.CodeConflict, Message: "the old key can't be removed yet: " + reasons[access.KeyID(key)]}
+				return relay.Conflict("the old key can't be removed yet: " + reasons[access.KeyID(key)])
 			}
 		}
 		if err := c.record(ctx, keys{current}); err != nil {

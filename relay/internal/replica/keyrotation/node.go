@@ -60,10 +60,8 @@ func (r *Rotator) handle(ctx context.Context, body []byte) ([]byte, error) {
 	now := time.Now()
 	free := r.rotation == "" || !now.Before(r.reservedUntil)
 	if r.rotation != q.Rotation && !(free && q.Reserve) {
-		return nil, &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "the secret key is being replaced by another request; wait a minute, then repeat yours",
-		}
+		return nil, relay.Conflict(
+			"the secret key is being replaced by another request; wait a minute, then repeat yours")
 	}
 	if r.rotation, r.reservedUntil = q.Rotation, now.Add(reservation); q.End {
 		r.rotation = ""

@@ -103,7 +103,7 @@ func (c *change) replace(ctx context.Context, want func(has keys) keys) error {
 			return nil
 		}
 	}
-	return &relay.Error{Code: relay.CodeUnavailable, Message: "nodes joined all the time; repeat the request when they are up", RetryAfter: 5}
+	return relay.TryAgain(5, "nodes joined all the time; repeat the request when they are up")
 }
 
 // record stores which keys belong to the cluster: those of the given ones that every node has.
@@ -171,11 +171,9 @@ func (c *change) ask(ctx context.Context, node string, replace keys) (has nodeKe
 		return has, err
 	}
 	c.Logger.Warn("failed to replace the secret key, because a node did not take part", "node", node, "error", err)
-	return has, &relay.Error{
-		Code: relay.CodeConflict,
-		Message: "node " + node + " can't be reached, or its log says why it can't change its secret.key; " +
-			"repeat the request when all nodes are up, or remove the node first",
-	}
+	return has, relay.Conflict(
+		"node " + node + " can't be reached, or its log says why it can't change its secret.key; " +
+			"repeat the request when all nodes are up, or remove the node first")
 }
 
 func (r *Rotator) call(ctx context.Context, node string, q request) (*response, error) {

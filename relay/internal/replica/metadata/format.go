@@ -79,11 +79,8 @@ func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byt
 	checked, needs, err := check(command, format)
 	if err != nil {
 		g.opt.Logger.Error("rejected a command that cannot be decoded", "error", err)
-		return nil, &relay.Error{
-			Code:       relay.CodeUnavailable,
-			Message:    "the leader may run an older version of edgerelay than this node; upgrade all nodes first",
-			RetryAfter: 30,
-		}
+		return nil, relay.TryAgain(30,
+			"the leader may run an older version of edgerelay than this node; upgrade all nodes first")
 	}
 	if err := g.RequireFormat(ctx, needs); err != nil {
 		return nil, err

@@ -98,11 +98,7 @@ func (l *Lease) CheckReplayed() error {
 	if err := l.Refusal(); err != nil {
 		return err
 	}
-	return &relay.Error{
-		Code:       relay.CodeUnavailable,
-		Message:    "this node has just started and is waiting for the majority of the cluster",
-		RetryAfter: 1,
-	}
+	return relay.TryAgain(1, "this node has just started and is waiting for the majority of the cluster")
 }
 
 type leaseRequest struct {

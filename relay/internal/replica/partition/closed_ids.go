@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -45,7 +46,7 @@ func (p *Partition) mayHold(e *relay.Event) bool {
 
 // keepIDFilters gets the filters that are missing, until the node stops.
 func (p *Partitions) keepIDFilters() {
-	for waitTick(p.ctx, time.Second) {
+	for cluster.WaitAlignedTick(p.ctx, time.Second) {
 		used := 0
 		for _, partition := range slices.Backward(p.All()) {
 			if partition.inClosedSet() && used < filterBudget && partition.currentIDs() == nil {

@@ -47,7 +47,7 @@ const (
 // Watch checks the disk every second until ctx ends. It needs a goroutine of its own, because deleting data may take
 // minutes.
 func (d *Disk) Watch(ctx context.Context) {
-	for waitTick(ctx, diskEvery) {
+	for cluster.WaitAlignedTick(ctx, diskEvery) {
 		d.check()
 	}
 }

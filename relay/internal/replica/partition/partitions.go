@@ -250,13 +250,3 @@ func (p *Partitions) KeptSince() (at int64, ok bool) {
 	now, ok := p.opt.Clock.Expiry()
 	return p.meta.Pauses().Back(now, p.Retention()).UnixMilli(), ok
 }
-
-// waitTick waits for the next multiple of a period. It reports false if ctx ends first.
-func waitTick(ctx context.Context, every time.Duration) bool {
-	select {
-	case <-cluster.AlignedTick(every):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

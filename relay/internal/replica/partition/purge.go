@@ -72,7 +72,7 @@ func (p *Partition) waitPurged(ctx context.Context) (purging bool, err error) {
 
 // resumePurges completes the purges for which no request waits any more, until the node stops.
 func (p *Partitions) resumePurges() {
-	for waitTick(p.ctx, resumePurgeEvery) {
+	for cluster.WaitAlignedTick(p.ctx, resumePurgeEvery) {
 		for _, partition := range p.Started() {
 			if partition.Leads() {
 				partition.resumePurge()

@@ -195,7 +195,7 @@ const (
 )
 
 func (p *Partitions) pollRemote() {
-	for waitTick(p.ctx, remotePollEvery) {
+	for cluster.WaitAlignedTick(p.ctx, remotePollEvery) {
 		if slices.ContainsFunc(p.Started(), func(partition *Partition) bool { return !partition.IsCurrent() }) {
 			p.opt.Consumer.OnApplied()
 		}
@@ -205,7 +205,7 @@ func (p *Partitions) pollRemote() {
 // refreshLeaderHints keeps the leader hints of remote partitions current. Other calls would do so too, but there may be
 // none, and the owners of webhook quotas are found by these hints.
 func (p *Partitions) refreshLeaderHints() {
-	for waitTick(p.ctx, leaderHintEvery) {
+	for cluster.WaitAlignedTick(p.ctx, leaderHintEvery) {
 		scope := query.Scope{Wait: peer.LeaderWait}
 		for _, partition := range p.Started() {
 			if !partition.IsLocal() {

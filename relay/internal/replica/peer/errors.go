@@ -10,11 +10,7 @@ import (
 
 // ErrNoLeader means that nothing was proposed, because the group has no leader or the node that was asked does not lead
 // it.
-var ErrNoLeader = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "this node reaches no leader of the cluster at the moment",
-	RetryAfter: 1,
-}
+var ErrNoLeader = relay.TryAgain(1, "this node reaches no leader of the cluster at the moment")
 
 // ErrOutcomeUnknown returns the error for a change that may have been made or not.
 func ErrOutcomeUnknown() error {
@@ -42,11 +38,7 @@ func APIError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, cluster.ErrOverloaded):
-		return &relay.Error{
-			Code:       relay.CodeOverloaded,
-			Message:    "this node is overloaded",
-			RetryAfter: 1,
-		}
+		return relay.Overloaded(1, "this node is overloaded")
 	case errors.Is(err, cluster.ErrNotLeader):
 		return ErrNoLeader
 	}

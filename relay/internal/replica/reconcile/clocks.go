@@ -120,18 +120,13 @@ func (c *Clocks) compare(ctx context.Context) error {
 // ConfirmClock makes all nodes trust their current time after clocks have jumped.
 func (c *Cluster) ConfirmClock(ctx context.Context) error {
 	if !c.Clock.Confirm() {
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "the clocks of the nodes differ; synchronize them with NTP first. GET /api/cluster shows the offset of each node",
-		}
+		return relay.Conflict(
+			"the clocks of the nodes differ; synchronize them with NTP first. GET /api/cluster shows the offset of each node")
 	}
 	for _, node := range c.Metadata.OtherNodes() {
 		if _, err := c.Metadata.Peers.Call(ctx, node, peer.MethodConfirmClock, nil); err != nil {
-			return &relay.Error{
-				Code:       relay.CodeUnavailable,
-				Message:    "node " + node + " can't be reached; it may be down or run an older version. Confirm the time again when it is up",
-				RetryAfter: 5,
-			}
+			return relay.TryAgain(5,
+				"node "+node+" can't be reached; it may be down or run an older version. Confirm the time again when it is up")
 		}
 	}
 	return nil
@@ -144,12 +139,7 @@ func (c *Clocks) serveConfirm(context.Context, string, []byte) ([]byte, error) {
 
 // correctTimes sets back the time of the partitions that this node leads if a wrong clock has moved them ahead.
 func (c *Clocks) correctTimes() {
-	for {
-		select {
-		case <-cluster.AlignedTick(correctEvery):
-		case <-c.ctx.Done():
-			return
-		}
+	for cluster.WaitAlignedTick(c.ctx, correctEvery) {
 		ahead := false
 		for _, p := range c.Partitions.All() {
 			if !p.Leads() {

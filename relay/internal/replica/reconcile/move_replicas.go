@@ -181,11 +181,7 @@ func (k stepKind) String() string {
 }
 
 // errReplicaNeeded means that the group still depends on the replica.
-var errReplicaNeeded = &relay.Error{
-	Code:       relay.CodeUnavailable,
-	Message:    "this replica is needed until another one has caught up",
-	RetryAfter: 1,
-}
+var errReplicaNeeded = relay.TryAgain(1, "this replica is needed until another one has caught up")
 
 // serveReleaseReplica removes a server of another node from the partition. The leader removes it again even if it is no
 // longer a member, because an earlier removal without a response may not have been committed.

@@ -87,10 +87,8 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 			return relay.Invalid("to", "must be a node that holds a replica of the partition; GET /api/cluster lists them")
 		}
 		if c.isAbroad(to) && slices.ContainsFunc(replicas, func(id string) bool { return !c.isAbroad(id) }) {
-			return &relay.Error{
-				Code:    relay.CodeConflict,
-				Message: to + " is outside the leader zones; change them first with edgerelay cluster leader-zones",
-			}
+			return relay.Conflict(
+				to + " is outside the leader zones; change them first with edgerelay cluster leader-zones")
 		}
 
 		rest := slices.DeleteFunc(slices.Clone(replicas), func(node string) bool { return node == to })
@@ -111,11 +109,8 @@ func (c *Cluster) Transfer(ctx context.Context, group uint32, to string) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return &relay.Error{
-				Code:       relay.CodeUnavailable,
-				Message:    "the node doesn't lead the partition yet; it takes over once it is up and has caught up",
-				RetryAfter: 5,
-			}
+			return relay.TryAgain(5,
+				"the node doesn't lead the partition yet; it takes over once it is up and has caught up")
 		}
 	}
 }
@@ -126,7 +121,7 @@ func setAsideError(n *relay.NodeStatus) error {
 	if problem, found := firstUnfit(n.Problems); found {
 		message += ": " + problem.Message + "; " + problem.Advice
 	}
-	return &relay.Error{Code: relay.CodeConflict, Message: message}
+	return relay.Conflict(message)
 }
 
 // SetReplicas sets how many replicas each partition has. It returns before they are added or removed.
@@ -139,10 +134,8 @@ func (c *Cluster) SetReplicas(ctx context.Context, n int) error {
 	}
 	staying := slices.DeleteFunc(c.Metadata.Members.All(), func(node *relay.Node) bool { return node.Leaving })
 	if n == relay.MaxReplicas && len(staying) < n {
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: fmt.Sprintf("%d replicas need %d nodes, but the cluster has %d; add nodes first", n, n, len(staying)),
-		}
+		return relay.Conflict(
+			fmt.Sprintf("%d replicas need %d nodes, but the cluster has %d; add nodes first", n, n, len(staying)))
 	}
 	return c.repeatOnConflict(ctx, func() error {
 		return c.updatePlacement(ctx, c.Metadata.Members.Placement(), func(p *relay.Placement) error { p.Replicas = n; return nil })

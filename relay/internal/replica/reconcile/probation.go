@@ -75,13 +75,7 @@ func (p *probation) problems() []relay.NodeProblem {
 // watchFitness checks the disk and the reach of receivers, and logs when this node becomes unfit or fit.
 func (s *Status) watchFitness() {
 	wasUnfit := false
-	for {
-		select {
-		case <-cluster.AlignedTick(watchEvery):
-		case <-s.ctx.Done():
-			return
-		}
-
+	for cluster.WaitAlignedTick(s.ctx, watchEvery) {
 		syncs := relay.SyncTimes(s.Node.SyncTimes())
 		s.diskProbation.observe(slowDisk(s.Self.ID, syncs, s.askOnce(s.ctx)), time.Now())
 		if s.Egress != nil {

@@ -68,13 +68,7 @@ const watchEvery = time.Second
 // only while something is wrong. The nodes notice a change at different times, so each result must be found twice.
 func (s *Status) watchLeaders() {
 	var wasCut, wasNeeded bool
-	for {
-		select {
-		case <-cluster.AlignedTick(watchEvery):
-		case <-s.ctx.Done():
-			return
-		}
-
+	for cluster.WaitAlignedTick(s.ctx, watchEvery) {
 		var lost []cluster.GroupID
 		var cut error
 		needed := false

@@ -37,16 +37,10 @@ func (c *Cluster) AddNode(ctx context.Context, m bootstrap.Member) error {
 			ask, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
 			if c.askStatus(ask, m.Node.ID) == nil { // the node that joins tries again
-				return &relay.Error{
-					Code:       relay.CodeUnavailable,
-					Message:    "the connection to the previous " + m.Node.ID + " has not timed out yet",
-					RetryAfter: 1,
-				}
+				return relay.TryAgain(1, "the connection to the previous "+m.Node.ID+" has not timed out yet")
 			}
-			return &relay.Error{
-				Code:    relay.CodeConflict,
-				Message: "another node with the name " + m.Node.ID + " is running; start this one with an empty data directory and a --node-id of its own",
-			}
+			return relay.Conflict("another node with the name " + m.Node.ID + " is running; " +
+				"start this one with an empty data directory and a --node-id of its own")
 		}
 	}
 	n := m.Node
@@ -88,11 +82,11 @@ func (c *Cluster) RemoveNode(ctx context.Context, id string, force bool) error {
 	}
 	for _, l := range placement.FindLost(nodes, placed) {
 		if slices.Contains(placeOf(placed, l.Group).Replicas, id) {
-			return &relay.Error{Code: relay.CodeConflict, Message: fmt.Sprintf(lostMajority, l.Group)}
+			return relay.Conflict(fmt.Sprintf(lostMajority, l.Group))
 		}
 	}
 	if why := refuseRemoval(placed, id, up, rest, ready, force); why != "" {
-		return &relay.Error{Code: relay.CodeConflict, Message: why}
+		return relay.Conflict(why)
 	}
 	leaving.Leaving = true
 	_, err = c.Metadata.Propose(ctx, &metastate.PutNode{Node: leaving})

@@ -74,11 +74,8 @@ func (c *Cluster) clearStatus(ctx context.Context) ([]relay.NodeStatus, *relay.P
 		case <-ctx.Done():
 		case <-c.ctx.Done():
 		}
-		return nil, nil, &relay.Error{
-			Code:       relay.CodeUnavailable,
-			Message:    "node " + unclear + " runs, but doesn't tell which replicas it has; wait until it is ready, or stop it",
-			RetryAfter: 5,
-		}
+		return nil, nil, relay.TryAgain(5,
+			"node "+unclear+" runs, but doesn't tell which replicas it has; wait until it is ready, or stop it")
 	}
 }
 

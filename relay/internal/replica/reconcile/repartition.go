@@ -61,11 +61,7 @@ func (c *Cluster) Repartition(ctx context.Context, n int) error {
 		select {
 		case <-time.After(reconcileEvery / 4):
 		case <-ctx.Done():
-			return &relay.Error{
-				Code:       relay.CodeUnavailable,
-				Message:    "the new partitions are not ready yet; they open once each has a leader",
-				RetryAfter: 5,
-			}
+			return relay.TryAgain(5, "the new partitions are not ready yet; they open once each has a leader")
 		}
 	}
 	return nil
@@ -88,11 +84,8 @@ func (c *Cluster) choosePartitions(ctx context.Context, n int) (set uint32, err 
 		case next == 0:
 			return c.placeNextSet(p, candidates, n)
 		case next != n:
-			return &relay.Error{
-				Code: relay.CodeConflict,
-				Message: "the number of partitions is already being changed; " +
-					"wait until GET /api/cluster shows no partition with the state coming",
-			}
+			return relay.Conflict("the number of partitions is already being changed; " +
+				"wait until GET /api/cluster shows no partition with the state coming")
 		}
 		return nil
 	})
@@ -117,17 +110,11 @@ func countStaying(candidates []placement.Node) (staying, ready int) {
 func checkNextSet(placed *relay.Placement, candidates []placement.Node, n int) error {
 	staying, ready := countStaying(candidates)
 	if replicas := min(staying, placed.WantedReplicas()); ready < replicas {
-		return &relay.Error{
-			Code: relay.CodeConflict,
-			Message: fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; "+
-				"wait for the other nodes, or remove them", ready, staying, replicas),
-		}
+		return relay.Conflict(fmt.Sprintf("only %d of %d nodes are ready, but each event needs %d replicas; "+
+			"wait for the other nodes, or remove them", ready, staying, replicas))
 	}
 	if len(placed.Partitions)+n > maxAllPartitions {
-		return &relay.Error{
-			Code:    relay.CodeConflict,
-			Message: "too many old partitions still hold events; wait until these are past their retention",
-		}
+		return relay.Conflict("too many old partitions still hold events; wait until these are past their retention")
 	}
 	return nil
 }

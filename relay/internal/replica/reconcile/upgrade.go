@@ -71,10 +71,8 @@ func (h *host) checkNeighbour(n *relay.Node) error {
 		return nil
 	}
 
-	return &relay.Error{
-		Code: relay.CodeConflict,
-		Message: fmt.Sprintf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the "+
+	return relay.Conflict(
+		fmt.Sprintf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the "+
 			"version of node %s; upgrade one release at a time, or stop all older nodes and upgrade them together",
-			n.ID, h.Self.ID),
-	}
+			n.ID, h.Self.ID))
 }
