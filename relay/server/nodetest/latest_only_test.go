@@ -83,10 +83,10 @@ type marketplace struct {
 func newMarketplace(t *testing.T, api servertest.API, settings string) *marketplace {
 	t.Helper()
 	m := &marketplace{status: 200, got: map[string][]update{}}
-	url := servertest.NewServer(t, m).URL
+	webhook := `{"name":"Market","url":"` + servertest.NewServer(t, m).URL + `","events":["*"]` + settings + `}`
 
 	var created servertest.Created
-	api.Must(t, 201, "POST", "/api/webhooks", `{"name":"Market","url":"`+url+`","events":["*"]`+settings+`}`).Into(t, &created)
+	api.Must(t, 201, "POST", "/api/webhooks", webhook).Into(t, &created)
 	m.path = "/api/webhooks/" + created.ID
 	<-time.After(time.Second) // all nodes know the webhook
 	return m

@@ -221,7 +221,6 @@ func (l *typedLine) webhooks(c *client.Client, add func(name, help string)) {
 }
 
 func (l *typedLine) inboundEndpoints(c *client.Client, add func(name, help string)) {
-
 	for in, err := range c.ListInbound(l.ctx) {
 		if err == nil {
 			add(in.Name, in.Provider)
