@@ -465,6 +465,7 @@ func TestAlternatingTypesAreBothSentDuringASteadyStream(t *testing.T) {
 
 func TestKeyWithManyCustomersDelaysNoOtherKey(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
+		servertest.OnOneNode(t, servertest.OrderPerPartition) // between partitions, the oldest event goes first
 		api := servertest.Start(t).API
 		m := newMarketplace(t, api, latestOnly("")+`,"rate_limit":{"per_second":2,"burst":1}`)
 		var updates []update

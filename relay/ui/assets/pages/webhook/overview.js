@@ -126,7 +126,7 @@ function Tables({s, id}) {
   const event = ([name, n]) => html`<tr>
     <td><code><${Text}>${name}</></code></td><td class="num">${count(n.deliveries)}</td>
     <td class="num">${count(n.succeeded)}</td><td class="num">${count(n.failed)}</td>
-    ${s.superseded > 0 && html`<td class="num">${count(n.superseded)}</td>`}</tr>`;
+    ${s.superseded > 0 && html`<td class="num hide">${count(n.superseded)}</td>`}</tr>`;
   const code = ([code, n]) => {
     const href = `/webhooks/${id}/attempts?response_code=${code}`;
     return html`<tr class="go" onClick=${() => navigate(href)}>
@@ -135,7 +135,7 @@ function Tables({s, id}) {
   return html`<div class="two">
     <${Panel} title="By event" flush><table>
       <thead><tr><th>Event</th><th class="num">Deliveries</th><th class="num">Delivered</th>
-        <th class="num">Failed</th>${s.superseded > 0 && html`<th class="num">Replaced</th>`}</tr></thead>
+        <th class="num">Failed</th>${s.superseded > 0 && html`<th class="num hide">Replaced</th>`}</tr></thead>
       <tbody>${events.map(event)}</tbody></table></>
     <${Panel} title="Response codes" flush><table>
       <thead><tr><th>Code</th><th class="num">Attempts</th></tr></thead>
