@@ -233,12 +233,32 @@ func (s *sim) fault() {
 // forget restarts n1 with an older copy of its disk, or without the end of its write-ahead log.
 func (s *sim) forget() {
 	s.crashIfAlive("n1", 100)
-	if harm := []Harm{nil, Cut, Lose}[s.rng.IntN(3)]; harm != nil {
-		s.HarmLog("n1", harm)
-	} else {
+	harm := []Harm{nil, Cut, Lose}[s.rng.IntN(3)]
+	if harm == nil {
 		s.SetDisk("n1", s.older)
+		s.Restart("n1")
+		return
 	}
+
+	s.HarmLog("n1", harm)
 	s.Restart("n1")
+	s.removeLeftovers("n1")
+}
+
+// removeLeftovers removes the replicas again that a node doesn't run. If it has lost the writes of a removal, it has
+// their log without their state, and rightly refuses that as damaged.
+func (s *sim) removeLeftovers(name string) {
+	defer s.lockStarting()()
+
+	l := s.Process(name)
+	for id := range cluster.GroupID(simGroups) {
+		if !l.Alive() || l.Group(id) != nil {
+			continue
+		}
+		if err := l.RemoveGroup(id); err != nil {
+			s.T.Errorf("remove group %d from %s: %v", id, name, err)
+		}
+	}
 }
 
 // addOrEraseNode adds a node, or replaces one by a node with an empty disk. Only one node at a time may have lost its
