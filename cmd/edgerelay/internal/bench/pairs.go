@@ -102,11 +102,15 @@ func (r *Runner) measurePair(ctx context.Context, name string) (result pairResul
 		}
 		defer forget()
 	}
-	if base.nodes, err = startNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1)); err != nil {
+
+	base.nodes, err = startNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1))
+	if err != nil {
 		return result, err
 	}
 	defer remove(base.nodes)
-	if load.nodes, err = r.start(ctx); err != nil { // only this side gets --debug-addr
+
+	load.nodes, err = r.start(ctx) // only this side gets --debug-addr
+	if err != nil {
 		return result, err
 	}
 	defer remove(load.nodes)

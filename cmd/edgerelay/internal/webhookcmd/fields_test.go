@@ -32,7 +32,8 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fields.LatestOnly, err = flags.latestOnly(nil); err != nil {
+	fields.LatestOnly, err = flags.latestOnly(nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 

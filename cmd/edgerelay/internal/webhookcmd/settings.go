@@ -33,11 +33,16 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	if f.LatestOnly, err = c.latestOnly(nil); err != nil {
+	f.LatestOnly, err = c.latestOnly(nil)
+	if err != nil {
 		return err
 	}
-	f.Name, f.URL, f.Events, f.Secret, f.Customer = c.Name, c.URL, c.Events, c.Secret, c.Customer
-	f.Name = cmp.Or(f.Name, nameFromURL(c.URL))
+
+	f.Name = cmp.Or(c.Name, nameFromURL(c.URL))
+	f.URL = c.URL
+	f.Events = c.Events
+	f.Secret = c.Secret
+	f.Customer = c.Customer
 	return s.ShowWebhook(s.CreateWebhook(ctx, f))
 }
 
@@ -122,7 +127,8 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 		f.Batch = c.changeBatch(current.Batch)
 	}
 	if c.changesLatest() {
-		if f.LatestOnly, err = c.latestOnly(current.LatestOnly); err != nil {
+		f.LatestOnly, err = c.latestOnly(current.LatestOnly)
+		if err != nil {
 			return err
 		}
 	}

@@ -46,14 +46,18 @@ func Ahead(r state.Reader, stamp int64, most int) (c *CorrectTime, left uint64, 
 	if err != nil {
 		return nil, 0, err
 	}
+
 	c = &CorrectTime{Stamp: stamp, Most: most}
-	if c.Events, err = FirstAcceptedSince(r, stamp+1, status.Sequence); err != nil {
+	c.Events, err = FirstAcceptedSince(r, stamp+1, status.Sequence)
+	if err != nil {
 		return nil, 0, err
 	}
-	if _, c.Attempts, err = searchByTime(r, tableFeed, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
+
+	_, c.Attempts, err = searchByTime(r, tableFeed, 0, status.LastAttempt+1, func(_ uint64, v []byte) (bool, error) {
 		row, err := decodeFeedRow(v)
 		return row.day > dayOf(stamp), err
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, 0, err
 	}
 	return c, max(status.Sequence+1-c.Events, status.LastAttempt+1-c.Attempts), nil
