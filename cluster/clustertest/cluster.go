@@ -1,5 +1,5 @@
 // Package clustertest runs several nodes in one process, with a network and disks in memory, in virtual time: inside a
-// testing/synctest bubble. A seed determines the faults. No goroutine outprocesses Close.
+// testing/synctest bubble. A seed determines the faults. No goroutine outlives Close.
 package clustertest
 
 import (

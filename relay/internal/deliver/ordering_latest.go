@@ -12,8 +12,8 @@ import (
 // This file decides when the waiting deliveries of an ordering key are combined (relay.LatestOnly), and
 // ordering_combine.go does it. Callers hold Engine.mu.
 
-// Like headUnknown, these mark a queue without an active delivery that must not start one yet. Its first delivery is
-// among the waiting ones, so it can be erased, expire or get a row as they can.
+// Like headUnknown, these mark a queue that must not start a delivery yet. Its first delivery stays among the waiting
+// ones, so erasure, expiry and spilling need no special case for it.
 const (
 	headGathering = math.MaxUint64 - 1 // it waits for relay.LatestOnly.WaitMs
 	headCombining = math.MaxUint64 - 2 // see keyTurn
@@ -92,8 +92,8 @@ func (o *orderQueues) stopGathering(q *orderQueue) {
 	}
 }
 
-// hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. That about
-// doubles the cost of a burst, so a lane that will soon have sent them does without.
+// hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. Rows about
+// double the cost of a burst, so none are written if the lane will soon have sent the events.
 func (l *lane) hurryToNewest() {
 	const soon = 10 // seconds
 

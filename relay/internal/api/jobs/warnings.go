@@ -11,8 +11,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
-// WarnOrder returns the warning for sending old events to webhooks, if any of them is ordered. The events are not left
-// out, because only the receiver knows whether a newer event replaces an older one.
+// WarnOrder returns the warning for sending old events to webhooks, if any of them is ordered. That includes those with
+// relay.LatestOnly, which skips only listed types, and only within one partition.
 func WarnOrder(webhooks ...*relay.Webhook) []relay.Warning {
 	const maxNames = 5
 
