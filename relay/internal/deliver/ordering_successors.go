@@ -22,6 +22,8 @@ type successors struct {
 	usedAt   time.Time
 	skips    []*relay.Outcome // the next step returns them
 	queued   bool             // it is in Dispatcher.steps
+
+	newerSets newerSets
 }
 
 // keepSuccessors is how long successors stay after their last use.
@@ -42,6 +44,7 @@ func (l *lane) awaitsSuccessors(dl *delivery) bool {
 	if o.successors == nil {
 		next := l.d.newest + 1
 		o.successors = &successors{queues: o, latest: o.latest, newest: map[subject]version{}, readFrom: next, wanted: next}
+		o.successors.newerSets.readThrough = map[int]uint64{}
 		o.successors.dropLater()
 	}
 
@@ -49,7 +52,7 @@ func (l *lane) awaitsSuccessors(dl *delivery) bool {
 	s.usedAt = time.Now()
 	s.wanted = min(s.wanted, dl.sequence)
 	s.requestStep()
-	return dl.sequence < s.readFrom
+	return s.awaitsNewerSets() || dl.sequence < s.readFrom
 }
 
 // skipIfReplaced removes the first delivery of the queue and has it recorded as superseded, if it has a successor.
@@ -70,14 +73,23 @@ func (l *lane) skipIfReplaced() bool {
 	return true
 }
 
-// note adds an event that the webhook has got or will get.
-func (s *successors) note(e *windowEvent) {
-	if e.orderingKey == "" || !isListed(s.latest, e.eventType) {
+// note adds an event that the webhook has got or will get. partition is version.partition.
+func (s *successors) note(e *windowEvent, partition int) {
+	if !isListed(s.latest, e.eventType) {
 		return
 	}
-	if known, found := s.newest[e.subject()]; !found || e.version().replaces(known, s.latest) {
-		s.newest[e.subject()] = e.version()
+
+	v := e.version()
+	v.partition = partition
+	if known, found := s.newest[e.subject()]; !found || v.replaces(known, s.latest) {
+		s.newest[e.subject()] = v
 	}
+}
+
+// inUse reports whether deliveries may still wait for s.
+func (s *successors) inUse() bool {
+	o := s.queues
+	return o.successors == s && o.lane.ordering == o && !o.lane.d.stopped
 }
 
 func (s *successors) requestStep() {
@@ -90,8 +102,8 @@ func (s *successors) requestStep() {
 // step implements latestStep. It reads the next older events.
 func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
 	l := s.queues.lane
-	if l.ordering != s.queues || s.queues.successors != s {
-		s.wanted = s.readFrom // nobody waits for it any more
+	if !s.inUse() {
+		s.wanted = s.readFrom
 	}
 
 	if end := s.readFrom; s.wanted < end {
@@ -99,12 +111,14 @@ func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
 		work = int(end - from)
 
 		l.d.engine.mu.Unlock()
-		var found []partitionstate.Candidate
-		found, err = partitionstate.DeliveriesBetween(l.d.partition.Reader(), l.webhook, from, end)
+		var found []*relay.Event
+		found, err = partitionstate.Successors(l.d.partition.Reader(), l.webhook, from, end)
 		l.d.engine.mu.Lock()
 
 		if err == nil {
-			s.noteRead(found)
+			for _, e := range found {
+				s.note(newWindowEvent(e), 0)
+			}
 			s.readFrom = from
 			l.d.engine.schedule(l)
 		}
@@ -116,17 +130,6 @@ func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
 	return skips, work, err
 }
 
-// noteRead notes the events that have arrived or will be sent. Resent events don't count, because they keep their order.
-func (s *successors) noteRead(found []partitionstate.Candidate) {
-	for _, c := range found {
-		state := c.Delivery.State
-		waits := !state.Terminal() && state != relay.Replaying
-		if state == relay.Succeeded || waits && c.ErasedAt == 0 && !c.FilterFailed(s.queues.lane.webhook) {
-			s.note(newWindowEvent(c.Event))
-		}
-	}
-}
-
 // dropLater frees the memory when no job uses it any more.
 func (s *successors) dropLater() {
 	o := s.queues
@@ -135,7 +138,7 @@ func (s *successors) dropLater() {
 		defer o.lane.d.engine.mu.Unlock()
 
 		switch {
-		case o.successors != s || o.lane.d.stopped:
+		case !s.inUse():
 		case s.queued || time.Since(s.usedAt) < keepSuccessors:
 			s.dropLater()
 		default:

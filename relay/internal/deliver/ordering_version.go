@@ -16,19 +16,23 @@ func (e *windowEvent) subject() subject { return subject{e.orderingKey, e.eventT
 
 // version is one of the events of a subject.
 type version struct {
-	id       string
-	sequence uint64
-	created  int64 // unix µs
+	id        string
+	partition int // its index if it belongs to a newer partition set, otherwise 0
+	sequence  uint64
+	created   int64 // unix µs
 }
 
 func (e *windowEvent) version() version {
-	return version{e.id, e.sequence, e.createdAt*1e6 + int64(e.createdMicros)}
+	return version{id: e.id, sequence: e.sequence, created: e.createdAt*1e6 + int64(e.createdMicros)}
 }
 
 // replaces reports whether v is newer than other.
 func (v version) replaces(other version, latest *relay.LatestOnly) bool {
 	if latest.By == relay.LatestByCreatedAt && v.created != other.created {
 		return v.created > other.created
+	}
+	if v.partition != other.partition {
+		return v.partition > other.partition
 	}
 	return v.sequence > other.sequence
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // WarnOrder returns the warning for sending old events to webhooks, if any of them is ordered. That includes those with
-// relay.LatestOnly, which skips only listed types, and only within one partition.
+// relay.LatestOnly, which skips only listed types.
 func WarnOrder(webhooks ...*relay.Webhook) []relay.Warning {
 	const maxNames = 5
 

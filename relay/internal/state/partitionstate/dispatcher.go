@@ -17,6 +17,9 @@ type Leader interface {
 	// PendingInPredecessors takes ordering groups by webhook, and returns those that may have such deliveries. A webhook
 	// without an entry has none in any group. The call may take long.
 	PendingInPredecessors(groups map[uint32][]uint64) (map[uint32][]uint64, error)
+	// NewerSuccessors continues to read the Successors of this partition's ordering keys in newer partition sets. Both
+	// maps are by partition index, and readThrough has the last SuccessorPage.Through. The call may take long.
+	NewerSuccessors(webhook uint32, readThrough map[int]uint64) (map[int]SuccessorPage, error)
 	// RecordOutcome queues an outcome and takes it over from the caller. It blocks while the queue is full.
 	RecordOutcome(o *relay.Outcome)
 	// RecordLateOutcome records the outcome of an attempt that was in flight when this node transferred the partition

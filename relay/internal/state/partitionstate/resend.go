@@ -200,19 +200,6 @@ func FindToResend(
 	return found, last, addDeliveries(r, w.Ordinal, found)
 }
 
-// DeliveriesBetween returns the events with from <= sequence < end that have a delivery to a webhook, ascending.
-func DeliveriesBetween(r state.Reader, webhook uint32, from, end uint64) (found []Candidate, err error) {
-	for e := range eventsBetween(r, from, end, &err) {
-		if e.HasTarget(webhook) {
-			found = append(found, Candidate{Event: e})
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-	return found, addDeliveries(r, webhook, found)
-}
-
 // maxScannedEvents bounds the events that one call of FindToResend reads.
 const maxScannedEvents = 500
 
