@@ -197,7 +197,7 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	dl.waitsSince = min(ev.acceptedAt, now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
 	if o := l.ordering; o != nil && o.successors != nil && !erased && isReplaceable(o.latest, dl) {
-		o.successors.note(ev, 0)
+		o.successors.note(ev.subject(), ev.version())
 	}
 
 	switch {

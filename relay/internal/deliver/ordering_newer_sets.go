@@ -2,8 +2,8 @@ package deliver
 
 import "time"
 
-// newerSets is how far a closed partition has read the successors in newer partition sets. Their events don't pass its
-// dispatcher, so it reads them again and again while deliveries of a job wait.
+// newerSets is how far a closed partition has read the successors in newer partition sets. The dispatcher isn't told
+// of events in other partitions, so the read is repeated while deliveries of a job wait.
 type newerSets struct {
 	status      newerSetsStatus // Engine.mu guards it
 	readThrough map[int]uint64  // by partition; only the goroutine of refreshNewerSets uses it
@@ -17,9 +17,13 @@ const (
 	newerSetsCurrent // only then do deliveries of jobs start
 )
 
-// newerSetsValidFor is how long a read counts as current. An event that is accepted within this time races with the
-// resent one, as it would with a request in flight.
-const newerSetsValidFor = 100 * time.Millisecond
+const (
+	// newerSetsValidFor is how long a read counts as current. An event that is accepted during the read or within this
+	// time races with the resent one, as it would with a request in flight.
+	newerSetsValidFor = 100 * time.Millisecond
+	// newerSetsRetry is the pause after a read has failed.
+	newerSetsRetry = time.Second
+)
 
 // awaitsNewerSets reports whether deliveries must wait until the newer partition sets are read, and has them read.
 func (s *successors) awaitsNewerSets() bool {
@@ -41,21 +45,21 @@ func (s *successors) refreshNewerSets() {
 
 	pause := newerSetsValidFor
 	if err := s.readNewerSets(); err != nil {
-		d.engine.opt.Logger.Debug("failed to ask later partitions", "error", err)
-		pause = maxPredecessorPause
+		d.engine.opt.Logger.Debug("failed to ask newer partitions", "error", err)
+		pause = newerSetsRetry
 	} else {
-		s.setNewerSets(newerSetsCurrent)
+		s.setNewerSetsStatus(newerSetsCurrent)
 	}
 
 	select {
 	case <-time.After(pause):
-		s.setNewerSets(newerSetsOutdated)
+		s.setNewerSetsStatus(newerSetsOutdated)
 	case <-d.ctx.Done():
 	}
 }
 
-// setNewerSets changes the status, and has the lane look at its deliveries again. It takes Engine.mu.
-func (s *successors) setNewerSets(status newerSetsStatus) {
+// setNewerSetsStatus changes the status, and has the lane look at its deliveries again. It takes Engine.mu.
+func (s *successors) setNewerSetsStatus(status newerSetsStatus) {
 	l := s.queues.lane
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
@@ -69,27 +73,31 @@ func (s *successors) setNewerSets(status newerSetsStatus) {
 // readNewerSets notes the successors up to the newest events. It takes Engine.mu.
 func (s *successors) readNewerSets() error {
 	l := s.queues.lane
-	mu := &l.d.engine.mu
-	mu.Lock()
-	defer mu.Unlock()
 
-	for more := true; more && s.inUse(); {
-		mu.Unlock()
+	for repeated := false; ; {
+		began := time.Now()
 		pages, err := l.d.partition.NewerSuccessors(l.webhook, s.newerSets.readThrough)
-		mu.Lock()
 		if err != nil {
 			return err
 		}
 
-		more = false
-		s.usedAt = time.Now()
+		more := false
 		for partition, page := range pages {
-			for _, e := range page.Events {
-				s.note(newWindowEvent(e), partition)
-			}
+			s.notePage(page)
 			s.newerSets.readThrough[partition] = page.Through
 			more = more || page.More
 		}
+
+		l.d.engine.mu.Lock()
+		inUse := s.inUse()
+		l.d.engine.mu.Unlock()
+
+		// While one partition elects a leader, the answers of the others become outdated. Such a read is repeated only
+		// once, because every read between distant nodes is slow.
+		outdated := time.Since(began) > newerSetsValidFor && !repeated
+		if !inUse || !more && !outdated {
+			return nil
+		}
+		repeated = !more
 	}
-	return nil
 }

@@ -73,16 +73,31 @@ func (l *lane) skipIfReplaced() bool {
 	return true
 }
 
-// note adds an event that the webhook has got or will get. partition is version.partition.
-func (s *successors) note(e *windowEvent, partition int) {
-	if !isListed(s.latest, e.eventType) {
-		return
+// note adds an event that the webhook has got or will get.
+func (s *successors) note(of subject, v version) {
+	if known, found := s.newest[of]; !found || v.replaces(known, s.latest) {
+		s.newest[of] = v
+	}
+}
+
+// notePage notes the listed events of a page. It takes Engine.mu.
+func (s *successors) notePage(page partitionstate.SuccessorPage) {
+	var listed []*windowEvent
+	for _, e := range page.Events {
+		if isListed(s.latest, e.Type) {
+			listed = append(listed, newWindowEvent(e))
+		}
 	}
 
-	v := e.version()
-	v.partition = partition
-	if known, found := s.newest[e.subject()]; !found || v.replaces(known, s.latest) {
-		s.newest[e.subject()] = v
+	engine := s.queues.lane.d.engine
+	engine.mu.Lock()
+	defer engine.mu.Unlock()
+
+	s.usedAt = time.Now()
+	for _, e := range listed {
+		v := e.version()
+		v.setsAhead = page.SetsAhead
+		s.note(e.subject(), v)
 	}
 }
 
@@ -113,12 +128,10 @@ func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
 		l.d.engine.mu.Unlock()
 		var found []*relay.Event
 		found, err = partitionstate.Successors(l.d.partition.Reader(), l.webhook, from, end)
+		s.notePage(partitionstate.SuccessorPage{Events: found})
 		l.d.engine.mu.Lock()
 
 		if err == nil {
-			for _, e := range found {
-				s.note(newWindowEvent(e), 0)
-			}
 			s.readFrom = from
 			l.d.engine.schedule(l)
 		}

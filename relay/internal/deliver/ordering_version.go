@@ -17,7 +17,7 @@ func (e *windowEvent) subject() subject { return subject{e.orderingKey, e.eventT
 // version is one of the events of a subject.
 type version struct {
 	id        string
-	partition int // its index if it belongs to a newer partition set, otherwise 0
+	setsAhead uint32 // by how many sets its partition is newer than the lane's
 	sequence  uint64
 	created   int64 // unix µs
 }
@@ -31,8 +31,8 @@ func (v version) replaces(other version, latest *relay.LatestOnly) bool {
 	if latest.By == relay.LatestByCreatedAt && v.created != other.created {
 		return v.created > other.created
 	}
-	if v.partition != other.partition {
-		return v.partition > other.partition
+	if v.setsAhead != other.setsAhead {
+		return v.setsAhead > other.setsAhead
 	}
 	return v.sequence > other.sequence
 }

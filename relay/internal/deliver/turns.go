@@ -42,6 +42,10 @@ func (l *lane) arrange() {
 		}
 	}
 
+	if l.queue.LenOf(turn.FromHold) > 0 { // it passes the breaker, but may still be a replaced delivery of a job
+		l.queue.Hold(turn.FromHold, l.awaitsSuccessors(l.queue.FirstOf(turn.FromHold)))
+	}
+
 	l.queue.Arrange(&l.endpoint.order, l.rankOf)
 }
 

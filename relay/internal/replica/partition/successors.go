@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -13,12 +12,19 @@ import (
 type successorsArgs struct {
 	Webhook           uint32
 	ReadThrough       map[int]uint64 // by partition
-	SetIndex, SetSize int            // of the older partition
+	Set               uint32         // of the older partition
+	SetIndex, SetSize int
 }
 
 var successorsQuery = query.Define("deliveries.successors",
 	func(s query.Source, args successorsArgs) (partitionstate.SuccessorPage, error) {
+		set := Of(s).Set
+		if set <= args.Set {
+			return partitionstate.SuccessorPage{}, nil
+		}
+
 		page, err := partitionstate.SuccessorsAfter(s, args.Webhook, args.ReadThrough[s.Index()])
+		page.SetsAhead = set - args.Set
 		page.Events = slices.DeleteFunc(page.Events, func(e *relay.Event) bool {
 			return relay.Partition(e.Store, e.OrderingKey, e.ID, args.SetSize) != args.SetIndex
 		})
@@ -32,17 +38,11 @@ var successorsQuery = query.Define("deliveries.successors",
 func (w *outcomeWriter) NewerSuccessors(
 	webhook uint32, readThrough map[int]uint64,
 ) (map[int]partitionstate.SuccessorPage, error) {
-	scope := query.Scope{Partitions: []int{}, Wait: query.FullWait}
-	for _, p := range w.p.partitions.Started() {
-		if p.Set > w.p.Set {
-			scope.Partitions = append(scope.Partitions, p.Index)
-		}
-	}
-
-	args := successorsArgs{webhook, readThrough, w.p.setIndex, w.p.setSize}
-	results, err := successorsQuery.In(w.p.ctx, w.p.partitions, args, scope)
-	if err != nil || len(results.Warnings) > 0 {
-		return nil, cmp.Or[error](err, query.ErrIncomplete)
+	// All partitions are asked, because only then does a query notice a set that this node doesn't know yet.
+	args := successorsArgs{webhook, readThrough, w.p.Set, w.p.setIndex, w.p.setSize}
+	results, err := successorsQuery.Complete(w.p.ctx, w.p.partitions, args)
+	if err != nil {
+		return nil, err
 	}
 
 	pages := map[int]partitionstate.SuccessorPage{}

@@ -5,8 +5,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// Successors returns the events with from <= sequence < end that may replace older ones (relay.LatestOnly): they have an
-// ordering key, and a webhook has got them or will get them. Resent events that still wait don't count, because they
+// Successors returns the events with from <= sequence < end that may replace older ones (relay.LatestOnly). They have
+// an ordering key, and a webhook has got them or will get them. Resent events that still wait don't count, because they
 // keep their order. The events have no data.
 func Successors(r state.Reader, webhook uint32, from, end uint64) (found []*relay.Event, err error) {
 	var candidates []Candidate
@@ -37,6 +37,8 @@ type SuccessorPage struct {
 	Events  []*relay.Event
 	Through uint64 // the last sequence that was read
 	More    bool   // the partition has later events
+	// SetsAhead is by how many sets the partition is newer than the one that has asked.
+	SetsAhead uint32
 }
 
 // SuccessorsAfter returns the page that follows a sequence.
