@@ -20,6 +20,10 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		main()
 	}
+
+	// As in clitest.Main, the tests must not talk to the user's node.
+	os.Unsetenv("EDGERELAY_SERVER")
+	os.Unsetenv("EDGERELAY_CONFIG")
 	os.Exit(servertest.MainWithTCP(m))
 }
 
