@@ -31,6 +31,10 @@ func (s *Server) newCall(ctx *fasthttp.RequestCtx) *call {
 	return &call{Server: s, Request: &web.Request{RequestCtx: ctx, Node: s.node}}
 }
 
+// maxKeptBody is the largest buffer that a connection keeps for its next request. Ordinary batches fit, but idle
+// connections don't hold on to large events.
+const maxKeptBody = 512 << 10
+
 // handle takes a request through all its steps: its body is read, then come begin, dispatch and finish.
 func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	if isInbound(&ctx.Request.Header) {
@@ -43,6 +47,7 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	}
 
 	r := s.begin(ctx)
+	defer ctx.Request.ReleaseBody(maxKeptBody)
 	defer r.finish()
 	defer r.failOnPanic()
 	if err := r.dispatch(); err != nil {
