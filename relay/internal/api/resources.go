@@ -111,6 +111,7 @@ func newResources(opt *Options) *resources {
 		Meta:          opt.Meta,
 		Intake:        opt.Intake,
 		Kept:          opt.Partitions,
+		Events:        opt.Partitions,
 		Publishes:     opt.Publishes,
 		Lease:         opt.Lease,
 		Now:           opt.Now,

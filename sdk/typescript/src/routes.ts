@@ -986,6 +986,13 @@ export interface InboundTest {
   request?: InboundSample;
   /** Uses the oldest kept request in place of `request`. */
   kept?: boolean;
+  /**
+   * Uses the data of one of the endpoint's events as the body, in place of `request`. The headers are those of a
+   * sample.
+   */
+  event_id?: string;
+  /** With `event_id`: selects one of several events with this id. */
+  ordering_key?: string;
   /** An uploaded plugin, such as `split` or `split@3`. */
   plugin?: string;
   /** A script in JavaScript. */

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
@@ -42,6 +43,7 @@ type Service struct {
 	Meta          Writer
 	Intake        Intake
 	Kept          Releaser
+	Events        events.Finder
 	Publishes     publishing.PublishMetrics // nil: publishes are not measured
 	Lease         Lease
 	Now           func() time.Time

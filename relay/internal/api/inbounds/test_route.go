@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/events"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
@@ -18,6 +20,7 @@ type testInput struct {
 	sample     sample
 	hasRequest bool
 	kept       bool
+	event      events.Ref
 	plugin     string
 	code       dryrun.CodeInput
 	hasCode    bool
@@ -32,6 +35,8 @@ func (in *testInput) read(key string, raw []byte) (err error) {
 		return decode.Members(raw, key, in.sample.read)
 	case "kept":
 		return decode.Bool(raw, key, &in.kept)
+	case "event_id", "ordering_key":
+		return in.event.Read(key, raw)
 	case "plugin":
 		return decode.String(raw, key, &in.plugin, maxPluginRef)
 	case "source", "module":
@@ -41,7 +46,7 @@ func (in *testInput) read(key string, raw []byte) (err error) {
 		in.config, err = secrets.ReadConfig(raw, key)
 		return err
 	}
-	return decode.UnknownField(key, "request", "kept", "plugin", "source", "module", "config")
+	return decode.UnknownField(key, "request", "kept", "event_id", "ordering_key", "plugin", "source", "module", "config")
 }
 
 // Test serves POST /api/inbound/{id}/test.
@@ -78,6 +83,9 @@ func (h Handler) Test(e *inbound.Endpoint) error {
 }
 
 func (h Handler) callOfTest(ctx context.Context, e *inbound.Endpoint, in *testInput) (*inbound.Call, error) {
+	if in.event.Single {
+		return h.callOfEvent(e, &in.event)
+	}
 	if !in.kept {
 		return in.sample.call(e, h.Node.Now())
 	}
@@ -89,10 +97,30 @@ func (h Handler) callOfTest(ctx context.Context, e *inbound.Endpoint, in *testIn
 	return call, err
 }
 
+// callOfEvent returns a request that would become a stored event. Headers are not stored, so it has those of a sample.
+func (h Handler) callOfEvent(e *inbound.Endpoint, ref *events.Ref) (*inbound.Call, error) {
+	found, err := ref.Find(h.Events, h.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.HasPrefix(found.Event.Type, e.Name+".") {
+		return nil, relay.InvalidBecause("event_id", "the event is not of this endpoint; choose one of "+e.Name+".*")
+	}
+	if err := events.CheckHasData(found.Event); err != nil {
+		return nil, err
+	}
+
+	s := sample{headers: e.SampleHeaders(found.Event.Type), body: bodyOf(found.Event.Data)}
+	return s.call(e, h.Node.Now())
+}
+
 // readTest reads the body, and takes what it leaves out from the endpoint.
 func (h Handler) readTest(e *inbound.Endpoint) (_ *testInput, err error) {
 	in := &testInput{sample: sampleOf(e), config: secrets.MaskedConfig}
 	if err := h.ReadOptionalFields(in.read); err != nil {
+		return nil, err
+	}
+	if err := in.event.Check(); err != nil {
 		return nil, err
 	}
 
@@ -101,6 +129,8 @@ func (h Handler) readTest(e *inbound.Endpoint) (_ *testInput, err error) {
 		return nil, relay.InvalidBecause("plugin", "send only one of plugin, source and module")
 	case in.kept && in.hasRequest:
 		return nil, relay.InvalidBecause("kept", "send only one of kept and request")
+	case in.event.Single && (in.kept || in.hasRequest):
+		return nil, relay.InvalidBecause("event_id", "send only one of event_id, kept and request")
 	case len(in.sample.body) > h.maxBody():
 		return nil, relay.Invalid("request.body", "is larger than an inbound endpoint accepts; shorten it")
 	}
@@ -160,9 +190,9 @@ func (h Handler) newTestJSON(run *testRun) testJSON {
 		outcome = &inbound.Outcome{Result: inbound.TooLarge, Events: slices.DeleteFunc(outcome.Events, h.isTooLarge)}
 	}
 
-	events := []testEventJSON{}
+	shown := []testEventJSON{}
 	for _, e := range outcome.Events {
-		events = append(events, testEventJSON{
+		shown = append(shown, testEventJSON{
 			Event:       e.Type,
 			ID:          web.OrNull(e.ID),
 			OrderingKey: web.OrNull(e.OrderingKey),
@@ -186,7 +216,7 @@ func (h Handler) newTestJSON(run *testRun) testJSON {
 		Result:     outcome.Result,
 		Error:      failure,
 		Input:      run.call.Input(),
-		Events:     events,
+		Events:     shown,
 		Response:   outcome.Response,
 		Warnings:   web.OrEmpty(run.call.Warnings),
 		Logs:       web.OrEmpty(run.step.Logs),

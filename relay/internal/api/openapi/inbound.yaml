@@ -261,6 +261,8 @@ components:
       properties:
         request: {$ref: '#/components/schemas/InboundSample'}
         kept: {type: boolean, description: Uses the oldest kept request in place of `request`.}
+        event_id: {type: string, description: "Uses the data of one of the endpoint's events as the body, in place of `request`. The headers are those of a sample."}
+        ordering_key: {type: string, description: "With `event_id`: selects one of several events with this id."}
         plugin: {type: string, description: "An uploaded plugin, such as `split` or `split@3`."}
         source: {type: string, description: A script in JavaScript.}
         module: {type: string, contentEncoding: base64, description: A WebAssembly module.}

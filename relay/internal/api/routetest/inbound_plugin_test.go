@@ -192,6 +192,27 @@ func TestInboundPluginIsTriedWithoutStoringAnything(t *testing.T) {
 	})
 }
 
+func TestInboundPluginIsTriedOnAPastEvent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		addShopWithScript(t, n, `export default ({headers, body}) => { body.was = headers['x-shopify-topic'] }`)
+		n.Must(t, 202, "POST", "/api/events", `{"id":"paid","event":"shop.orders.paid","data":{"id":4711}}`)
+		n.Must(t, 202, "POST", "/api/events", `{"id":"other","event":"order.created","data":{}}`)
+		test := func(status int, body string) string {
+			return n.Must(t, status, "POST", "/api/inbound/shop/test", body).Raw
+		}
+
+		wantParts(t, test(200, `{"event_id":"paid"}`), `"event":"shop.orders.paid"`, `{"id":4711,"was":"orders/paid"}`)
+		wantParts(t, test(400, `{"event_id":"other"}`), "shop.*")
+		wantParts(t, test(404, `{"event_id":"none"}`), `"field":"event_id"`)
+		wantParts(t, test(400, `{"event_id":"paid","kept":true}`), "only one")
+		wantParts(t, test(400, `{"ordering_key":"1"}`), "only allowed with event_id")
+
+		n.Must(t, 200, "DELETE", "/api/events/paid/data", "")
+		wantParts(t, test(409, `{"event_id":"paid"}`), "erased")
+	})
+}
+
 func TestInboundPluginHasOtherRandomIDsForEachRequest(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		shop := addShopWithScript(t, servertest.Start(t), `export default () => ({events: [{id: Math.random()}]})`)

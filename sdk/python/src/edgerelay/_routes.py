@@ -1010,6 +1010,12 @@ class InboundTest(TypedDict):
     request: NotRequired[InboundSample]
     kept: NotRequired[bool]
     """Uses the oldest kept request in place of `request`."""
+    event_id: NotRequired[str]
+    """Uses the data of one of the endpoint's events as the body, in place of `request`. The headers are those of a
+    sample.
+    """
+    ordering_key: NotRequired[str]
+    """With `event_id`: selects one of several events with this id."""
     plugin: NotRequired[str]
     """An uploaded plugin, such as `split` or `split@3`."""
     source: NotRequired[str]
