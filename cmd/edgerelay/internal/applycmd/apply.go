@@ -15,6 +15,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
@@ -65,7 +66,7 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 			return err
 		}
 
-		s.OfferResends(ctx, r.correctedWebhooks(ctx))
+		s.OfferResends(ctx, r.correctedWebhooks(ctx), time.Time{})
 		return nil
 	}
 

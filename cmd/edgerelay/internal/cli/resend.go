@@ -15,9 +15,13 @@ const (
 	offerCountTime = 2 * time.Second
 )
 
-// OfferResend prints the command that sends a webhook the events that have not arrived, unless there are none.
-func (s *Session) OfferResend(ctx context.Context, w *client.Webhook) {
-	since := w.CreatedAt.Truncate(time.Second)
+// OfferResend prints the command that sends a webhook the events that have not arrived, unless there are none. It
+// leaves out events from before since, and from before the webhook was created.
+func (s *Session) OfferResend(ctx context.Context, w *client.Webhook, since time.Time) {
+	if since.Before(w.CreatedAt) {
+		since = w.CreatedAt
+	}
+	since = since.Truncate(time.Second)
 
 	ctx, cancel := context.WithTimeout(ctx, offerCountTime)
 	defer cancel()
@@ -39,10 +43,10 @@ func (s *Session) OfferResend(ctx context.Context, w *client.Webhook) {
 }
 
 // OfferResends is OfferResend for the webhooks whose filter or plugins have changed.
-func (s *Session) OfferResends(ctx context.Context, webhookIDs []string) {
+func (s *Session) OfferResends(ctx context.Context, webhookIDs []string, since time.Time) {
 	for _, id := range webhookIDs[:min(len(webhookIDs), maxOffers)] {
 		if w, err := s.GetWebhook(ctx, id); err == nil { // the change itself has succeeded
-			s.OfferResend(ctx, w)
+			s.OfferResend(ctx, w, since)
 		}
 	}
 

@@ -20,15 +20,16 @@ import (
 type Plugins struct {
 	Remote cli.Connection `embed:""`
 
-	Push    pluginPushCmd    `cmd:"" help:"Upload a script or a WebAssembly module as the newest version of a plugin."`
-	List    pluginListCmd    `cmd:"" help:"List plugins, or the versions of one."`
-	Get     pluginGetCmd     `cmd:"" help:"Show a plugin."`
-	Pull    pluginPullCmd    `cmd:"" help:"Download the script or module of a plugin."`
-	Delete  pluginDeleteCmd  `cmd:"" help:"Delete a plugin or one version of it. No webhook or inbound endpoint may use it."`
-	Test    pluginTestCmd    `cmd:"" help:"Run a plugin on an event without sending anything. Exit code 1 if the plugin fails."`
-	New     pluginNewCmd     `cmd:"" help:"Create a plugin project with an example and a test."`
-	Release pluginReleaseCmd `cmd:"" help:"Use a plugin again that was stopped for a webhook because it kept failing."`
-	License pluginLicenseCmd `cmd:"" help:"Print the licenses of the JavaScript engine that is part of this program."`
+	Push     pluginPushCmd     `cmd:"" help:"Upload a script or a WebAssembly module as the newest version of a plugin."`
+	Rollback pluginRollbackCmd `cmd:"" help:"Upload the previous version of a plugin again, as its newest version."`
+	List     pluginListCmd     `cmd:"" help:"List plugins, or the versions of one."`
+	Get      pluginGetCmd      `cmd:"" help:"Show a plugin."`
+	Pull     pluginPullCmd     `cmd:"" help:"Download the script or module of a plugin."`
+	Delete   pluginDeleteCmd   `cmd:"" help:"Delete a plugin or one version of it. No webhook or inbound endpoint may use it."`
+	Test     pluginTestCmd     `cmd:"" help:"Run a plugin on an event without sending anything. Exit code 1 if the plugin fails."`
+	New      pluginNewCmd      `cmd:"" help:"Create a plugin project with an example and a test."`
+	Release  pluginReleaseCmd  `cmd:"" help:"Use a plugin again that was stopped for a webhook because it kept failing."`
+	License  pluginLicenseCmd  `cmd:"" help:"Print the licenses of the JavaScript engine that is part of this program."`
 }
 
 func ref(p *client.Plugin) string { return p.Name + "@" + strconv.Itoa(p.Version) }

@@ -14,14 +14,14 @@ import (
 
 // preview returns what the upload would change. Without --strict and --dry-run, nothing depends on it, so the result is
 // nil if no webhook uses the plugin or the node has no preview for it.
-func (c *pluginPushCmd) preview(ctx context.Context, s *cli.Session, file *cli.PluginFile) (*client.PluginPreview, error) {
+func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.PluginFile) (*client.PluginPreview, error) {
 	if !c.Strict && !c.DryRun {
-		if newest, err := s.GetPlugin(ctx, c.Name); err != nil || len(newest.UsedBy) == 0 {
+		if newest, err := s.GetPlugin(ctx, file.Name); err != nil || len(newest.UsedBy) == 0 {
 			return nil, nil // if the error matters, the upload has it too
 		}
 	}
 	options, end := c.sending(s, file)
-	p, err := s.PreviewPlugin(ctx, c.Name, file.Content, options)
+	p, err := s.PreviewPlugin(ctx, file.Name, file.Content, options)
 	end()
 	var e *client.Error
 	switch {
@@ -69,7 +69,7 @@ func warnNotCompared(s *cli.Session, p *client.PluginPreview, ref string) {
 }
 
 // showWithoutUpload ends a push that uploads nothing. refusal is the reason of --strict, or "".
-func (c *pluginPushCmd) showWithoutUpload(s *cli.Session, p *client.PluginPreview, refusal string) error {
+func showWithoutUpload(s *cli.Session, name string, p *client.PluginPreview, refusal string) error {
 	err := s.Print(client.Answer{Raw: fmt.Appendf(nil, `{"preview":%s}`, p.Raw)}, func(w io.Writer) {
 		if refusal == "" {
 			cli.PrintPairs(w, "test", p.Trial.Event+": "+p.Trial.Decision, "reason", p.Trial.Reason)
@@ -79,7 +79,7 @@ func (c *pluginPushCmd) showWithoutUpload(s *cli.Session, p *client.PluginPrevie
 	if refusal != "" {
 		return errors.New("nothing was uploaded, because " + refusal)
 	}
-	warnNotCompared(s, p, c.Name+"@VERSION")
+	warnNotCompared(s, p, name+"@VERSION")
 	return err
 }
 

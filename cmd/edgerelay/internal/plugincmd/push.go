@@ -15,20 +15,41 @@ import (
 )
 
 type pluginPushCmd struct {
-	File   string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
-	Name   string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
+	File string `arg:"" type:"existingfile" help:"Script or WebAssembly module, such as cents.js or redact.wasm."`
+	Name string `placeholder:"NAME" help:"Name of the plugin. Default: the file's name without its ending."`
+	PushFlags
+}
+
+// PushFlags are the flags of the commands that create a version.
+type PushFlags struct {
 	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the test."`
 	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test or newly fails in the preview."`
 	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its test, newly fails in the preview, or is too slow for the preview."`
 	DryRun bool   `help:"Upload nothing, and show the test and the preview."`
 }
 
-// Run uploads the module. At a terminal, it asks before a version that fails takes effect.
+// Run uploads the file.
 func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.Yes || c.Strict {
-		return c.push(ctx, s, nil)
+	file, err := cli.ReadPluginFile(c.File)
+	if err != nil {
+		return err
 	}
-	return c.push(ctx, s, s.Asker(ctx))
+	file.Name = cmp.Or(c.Name, file.Name)
+	if !relay.ValidPluginName(file.Name) {
+		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s",
+			file.Name, relay.MaxPluginName, suggestName(file.Name))
+	}
+
+	p, preview, err := c.push(ctx, s, file)
+	if p == nil {
+		return err
+	}
+	if err := showPushed(s, p, preview); err != nil {
+		return err
+	}
+
+	s.OfferResends(ctx, correctedWebhooks(p, preview), time.Time{})
+	return nil
 }
 
 const (
@@ -38,32 +59,32 @@ const (
 
 var errDeclined = errors.New("nothing was uploaded")
 
-// push uploads the module. ask is nil if there is nobody to ask.
-func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
-	file, err := cli.ReadPluginFile(c.File)
-	if err != nil {
-		return err
+// push previews and uploads a module. At a terminal, it asks before a version that fails takes effect. The version is
+// nil after an error or a dry run.
+func (c *PushFlags) push(
+	ctx context.Context, s *cli.Session, file *cli.PluginFile,
+) (*client.Plugin, *client.PluginPreview, error) {
+	var ask func(question string) bool // nil: there is nobody to ask
+	if !c.Yes && !c.Strict {
+		ask = s.Asker(ctx)
 	}
-	c.Name = cmp.Or(c.Name, file.Name)
-	if !relay.ValidPluginName(c.Name) {
-		return fmt.Errorf("%q is not a valid plugin name, which has 1 to %d of a-z 0-9 _ -: use --name %s", c.Name, relay.MaxPluginName, suggestName(c.Name))
-	}
+
 	preview, err := c.preview(ctx, s, file)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	if preview != nil {
 		if !s.JSON {
 			printPreview(s.Out, preview)
 		}
 		if refusal := cli.Unless(!c.Strict, strictReason(preview)); refusal != "" || c.DryRun {
-			return c.showWithoutUpload(s, preview, refusal)
+			return nil, nil, showWithoutUpload(s, file.Name, preview, refusal)
 		}
 		// After a failed trial, the question follows the upload.
 		if text := cli.NewFailures(preview.Webhooks...); ask != nil && text != "" && preview.Trial.Decision != "error" {
 			s.Warn(text + strictHint)
 			if !ask(question) {
-				return errDeclined
+				return nil, nil, errDeclined
 			}
 		}
 	}
@@ -75,7 +96,7 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 		case e.Code == client.CodeTrialFailed && ask != nil:
 			fmt.Fprintln(s.Err, cli.StripControl(e.Message))
 			if !ask(question) {
-				return errDeclined
+				return nil, nil, errDeclined
 			}
 			p, err = c.upload(ctx, s, file, false)
 			if err == nil { // the user has just read about the failed test
@@ -85,27 +106,19 @@ func (c *pluginPushCmd) push(ctx context.Context, s *cli.Session, ask func(quest
 			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
 		}
 	}
-	if err != nil {
-		return err
-	}
-	if err := showPushed(s, p, preview); err != nil {
-		return err
-	}
-
-	s.OfferResends(ctx, correctedWebhooks(p, preview))
-	return nil
+	return p, preview, err
 }
 
 // upload sends the module and shows the progress.
-func (c *pluginPushCmd) upload(ctx context.Context, s *cli.Session, file *cli.PluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
+func (c *PushFlags) upload(ctx context.Context, s *cli.Session, file *cli.PluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
 	options, end := c.sending(s, file)
 	defer end()
 	options.RejectFailedTrial = rejectFailedTrial
-	return s.PushPlugin(ctx, c.Name, file.Content, options)
+	return s.PushPlugin(ctx, file.Name, file.Content, options)
 }
 
 // sending returns the options of a request with the module, and shows the progress until end is called.
-func (c *pluginPushCmd) sending(s *cli.Session, file *cli.PluginFile) (_ client.PushOptions, end func()) {
+func (c *PushFlags) sending(s *cli.Session, file *cli.PluginFile) (_ client.PushOptions, end func()) {
 	bar := cli.NewProgress(s.Err, int64(len(file.Content)))
 	end = bar.Follow(func() string {
 		if sent := int(bar.Done.Load()); sent < len(file.Content) {

@@ -188,7 +188,7 @@ func (c *webhookUpdateCmd) update(ctx context.Context, s *cli.Session, id string
 
 	switch {
 	case w.Filter != current.Filter || !reflect.DeepEqual(w.Plugins, current.Plugins):
-		s.OfferResend(ctx, w)
+		s.OfferResend(ctx, w, w.CreatedAt)
 	case w.IsActive && f.IsActive != nil && !w.SwitchedOnAt.IsZero():
 		offerSkippedWhileOff(ctx, s, id)
 	}
