@@ -1,5 +1,6 @@
 // The plugin of an inbound endpoint. This is one test, because each node compiles the JavaScript engine.
 import {expectAccessible} from './fixtures/axe.js';
+import {editorOf, resultOf, write} from './fixtures/editor.js';
 import {sendOrder} from './fixtures/inbound.js';
 import {saveSettings, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -14,6 +15,7 @@ test('a script for requests is written, tried, attached and removed', async ({pa
   const {url} = (await node.must(201, 'POST', '/api/inbound', shop)).data;
   const button = name => page.getByRole('button', {name, exact: true}).last();
   const editor = page.getByRole('textbox', {name: 'Script'});
+  const input = editorOf(page, 'Input');
   const choice = page.getByLabel('Plugin', {exact: true});
   const events = page.locator('[data-event]');
   const pluginOf = async name => (await node.get('/api/inbound/' + name)).plugin;
@@ -28,18 +30,17 @@ test('a script for requests is written, tried, attached and removed', async ({pa
 
   await test.step('a new script follows the choice of requests', async () => {
     await page.goto('/webhooks/editor');
-    await page.getByLabel('Runs on').selectOption('Inbound requests to shop');
+    await page.getByLabel('Runs on').selectOption('Requests to shop');
     await expect(editor).toContainText('Receive');
     await button('Discard changes').click();
-    await expect(page.getByLabel('Sample event')).toBeVisible();
+    await expect(page.getByLabel('Sample')).toHaveValue('shop.orders.create');
   });
 
   await test.step('the placeholders of an example are not attached', async () => {
     await page.goto('/webhooks/editor?inbound=shop');
     await page.getByLabel('Start from').selectOption('Shopware');
     await page.getByLabel('Name').fill('shopware');
-    await button('Save').click();
-    await button('Attach').click();
+    await button('Save and attach to shop').click();
     await expect(page.getByText('replace the example’s secret and url').first()).toBeVisible();
     expect(await pluginOf('shop')).toBeNull();
   });
@@ -48,44 +49,52 @@ test('a script for requests is written, tried, attached and removed', async ({pa
     await page.goto('/webhooks/inbound/shop');
     await page.getByRole('link', {name: 'Write a script'}).click();
     await page.getByLabel('Start from').selectOption('Meta');
-    await page.getByLabel('Query').fill('hub.challenge=<b>42');
-    await button('Run').click();
+    await expect(page.locator('[data-response]')).toContainText('4711');
+    await write(page, 'Input', '{"method": "GET", "query": {"hub.challenge": "<b>42"}}');
     await expect(page.locator('[data-response]')).toContainText('<b>42');
 
+    await page.getByLabel('Start from').selectOption('Twilio');
+    await expect(input).toContainText('MessageSid');
+    const form = {headers: {'content-type': 'application/x-www-form-urlencoded'}, body: {MessageSid: 'SM&2'}};
+    await write(page, 'Input', JSON.stringify(form));
+    await expect(events).toContainText('"MessageSid": "SM&2"');
+
     await page.getByLabel('Start from').selectOption('Change the event');
-    await expect(page.getByLabel('Body')).toHaveValue(/line_items/);
-    await button('Run').click();
+    await expect(input).toContainText('x-shopify-topic');
     await expect(events).toHaveText([/shop.orders.create/]);
   });
 
   await test.step('a script that fails is not attached without a question', async () => {
-    await editor.click();
-    await page.keyboard.press('Control+a');
-    await page.keyboard.press('Delete');
-    await page.keyboard.insertText(split);
+    await write(page, 'Script', split);
     await page.getByLabel('Name').fill('split');
-    await button('Save').click();
-    await button('Attach').click();
+    await button('Save and attach to shop').click();
     await button('Don’t use it').click();
-    await expect(button('Error in line 2')).toBeVisible();
+    await expect(button('Go to line 2')).toBeVisible();
     expect(await pluginOf('shop')).toBeNull();
   });
 
   await test.step('it is attached with the config of the test', async () => {
-    await page.getByLabel('Config').fill('{"topics": ["a", "b"]}');
-    await button('Attach').click();
+    await write(page, 'Config', '{"topics": ["a", "b"]}');
+    await expect(events).toHaveText([/shop\.a/, /shop\.b/]);
+    await page.getByRole('tab', {name: 'Input'}).click();
+    await button('Attach to shop').click();
     await expect(page.getByText('Each new version takes effect')).toBeVisible();
     await expect(page.locator('.note.warn')).toHaveCount(0);
     await expectUsable('inbound-editor');
     expect(await sendOrder(url, shop.secret)).toBe(200);
   });
 
-  await test.step('the plugin’s page tries a request, and leads to the endpoint', async () => {
+  await test.step('a past event becomes the request', async () => {
+    await node.must(202, 'POST', '/api/events', {event: 'shop.orders.paid', data: {id: 4711}});
+    await page.getByLabel('Find a past event').fill('4711');
+    await page.keyboard.press('Enter');
+    await expect(events.first()).toContainText(/4711[^]*orders\/paid/);
+  });
+
+  await test.step('the plugin’s page has the code, and leads to the endpoint', async () => {
     await page.goto('/webhooks/plugins');
     await page.getByRole('row', {name: /split Active/}).click();
-    await expect(page.getByLabel('Body')).toBeVisible();
-    await button('Run').click();
-    await expect(events).toHaveText([/shop\.a/, /shop\.b/]);
+    await expect(page.getByRole('textbox', {name: 'Code of split@1'})).toContainText('config.topics');
     await expectUsable('inbound-plugin');
     await page.getByRole('link', {name: 'inbound endpoint shop'}).click();
     await expect(page.getByRole('row', {name: /Accepted.*and 1 more/})).toBeVisible();
@@ -94,8 +103,7 @@ test('a script for requests is written, tried, attached and removed', async ({pa
   await test.step('a config is tried before it is saved', async () => {
     await page.getByLabel('Config').fill('{"topics": 1}');
     await choice.selectOption('split@1');
-    await button('Run').click();
-    await expect(page.getByRole('status').getByText('Plugin failed', {exact: true})).toBeVisible();
+    await expect(resultOf(page).getByText('Plugin failed', {exact: true})).toBeVisible();
     await page.getByRole('button', {name: /^Save/}).click();
     await expect(page.getByRole('dialog')).toContainText('at the inbound endpoint shop');
     await button('Attach anyway').click();
@@ -106,7 +114,11 @@ test('a script for requests is written, tried, attached and removed', async ({pa
 
   await test.step('a kept request is retried with the corrected config', async () => {
     for (let i = 0; i < 2; i++) expect(await sendOrder(url, shop.secret)).toBe(200);
-    await page.reload();
+    await page.goto('/webhooks/plugins/split');
+    await expect(page.locator('#errors li').first()).toContainText(
+      /split@1 · inbound endpoint shop[^]*line 2/,
+    );
+    await page.goBack();
     await expect(page.getByRole('row', {name: /Kept for a retry/})).toHaveCount(2);
     await button('Retry kept requests').click();
     await expect(page.getByText('1 request failed again')).toBeVisible();

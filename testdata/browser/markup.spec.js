@@ -1,4 +1,5 @@
 // No page interprets text from users as HTML. Characters that reverse text are shown by their names.
+import {write} from './fixtures/editor.js';
 import {expectLoaded, signIn} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -109,10 +110,9 @@ test('the search and the pages of events show markup as text', async ({page}) =>
 test('plugins, the cluster, keys and the audit log show markup as text', async ({page, node}) => {
   await node.addPlugin('redact');
   await page.goto('/webhooks/plugins/redact?event_id=' + event);
-  await page.getByLabel('Config', {exact: true}).fill(JSON.stringify({fields: [markup + '\u202e']}));
-  await page.getByRole('button', {name: 'Run'}).click();
-  await expect(page.locator('[data-decision]')).toBeVisible();
-  await page.getByText('Input event').click();
+  await write(page, 'Config', JSON.stringify({fields: [markup + '\u202e']}));
+  await expect(page.locator('[data-request]')).toContainText(markup);
+  expect((await page.locator('.cm-content').allTextContents()).join()).not.toContain('\u202e');
   await expectShownAsText(page);
   for (const path of ['cluster', 'keys']) {
     await page.goto('/webhooks/' + path);

@@ -1,4 +1,5 @@
 // Resend repairs an outage, a wrong filter and a wrong script, in few clicks after the correction.
+import {write} from './fixtures/editor.js';
 import {saveSettings, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -66,10 +67,7 @@ test('a wrong script takes one click after saving', async ({page, node, receiver
   await node.waitForAttempts(hook, 3);
 
   await page.goto('/webhooks/editor/erp');
-  await page.getByRole('textbox', {name: 'Script'}).click();
-  await page.keyboard.press('Control+a');
-  await page.keyboard.press('Delete');
-  await page.keyboard.insertText(scriptFor('order'));
+  await write(page, 'Script', scriptFor('order'));
   await page.getByRole('button', {name: 'Save'}).click();
   await page.getByRole('button', {name: 'Use this version'}).click();
 

@@ -1,6 +1,8 @@
 // Plugins are uploaded, tested and restarted, and their changes are shown.
+import {readFileSync} from 'node:fs';
 import {expectAccessible} from './fixtures/axe.js';
 import {addQuarantinedWebhook, addRedactingWebhook} from './fixtures/data.js';
+import {resultOf, showView, write} from './fixtures/editor.js';
 import {pluginFile} from './fixtures/node.js';
 import {recordChanges} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -31,16 +33,35 @@ test('a test with a past event shows what the plugin changes', async ({page, nod
   const event = await node.publish('order.created', {email: 'ada@shop.example'});
   await page.goto('/webhooks/plugins/redact');
   await expect(page.getByText('Usage of the latest version')).toBeVisible();
-  await expect(page.getByRole('link', {name: 'Order fulfilment'})).toBeVisible();
-  await page.getByLabel('or a past event').fill('evt_none');
-  await page.getByRole('button', {name: 'Run'}).click();
-  await expect(page.getByRole('alert')).toBeVisible();
-  await page.getByLabel('or a past event').fill(event);
-  await page.getByLabel('Config').fill('{"fields": ["email"]}');
-  await page.getByRole('button', {name: 'Run'}).click();
+  await expect(page.getByRole('listitem').getByRole('link', {name: 'Order fulfilment'})).toBeVisible();
+  await page.goto('/webhooks/plugins/redact?event_id=evt_none');
+  await expect(resultOf(page)).toContainText('no such event');
+  await page.getByLabel('Find a past event').fill(event);
+  await page.keyboard.press('Enter');
+  await expect(page.getByLabel('Sample')).toContainText(event);
+  await write(page, 'Config', '{"fields": ["email"]}');
+  await showView(page, 'Changes');
   await expect(page.locator('[data-decision=output]')).toBeVisible();
   await expect(page.locator('.diff .del', {hasText: 'ada@shop.example'})).toBeVisible();
   await expectAccessible(page);
+});
+
+test('a compiled plugin is rolled back with its exact bytes', async ({page, node, expectMessage}) => {
+  const push = file =>
+    node.must(201, 'POST', '/api/plugins?name=shape', readFileSync(pluginFile(file)), {
+      'Content-Type': 'application/wasm',
+    });
+  const {data: first} = await push('redact');
+  await page.goto('/webhooks/plugins/shape');
+  await expect(page.getByRole('heading', {name: 'Try shape@1'})).toBeVisible();
+  await expect(page.getByRole('button', {name: 'Roll back'})).toHaveCount(0);
+
+  await push('large_orders');
+  await page.reload();
+  await page.getByRole('button', {name: 'Roll back'}).click();
+  await page.getByRole('dialog').getByRole('button', {name: 'Roll back'}).click();
+  await expectMessage(/shape@3 has the code of shape@1/);
+  expect(await node.get('/api/plugins/shape')).toMatchObject({version: 3, sha256: first.sha256});
 });
 
 test('a quarantined plugin can be restarted', async ({page, node, receiver, expectMessage}) => {

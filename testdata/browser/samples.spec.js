@@ -8,9 +8,8 @@ test.beforeEach(async ({node}) => {
 
 test('the editor starts with a sample of the shop, or of the webhook', async ({page, node, receiver}) => {
   await page.goto('/webhooks/editor');
-  await expect(page.getByLabel('Sample event')).toHaveValue('shopify.orders.create');
+  await expect(page.getByLabel('Sample')).toHaveValue('shopify.orders.create');
   await page.getByLabel('Start from').selectOption('XML for an ERP system');
-  await page.getByRole('button', {name: 'Run'}).click();
   await expect(page.locator('[data-request]')).toContainText('<Number>#990001</Number>');
   await page.getByLabel('Name').fill('erp');
   await page.getByRole('button', {name: 'Save'}).click();
@@ -19,7 +18,7 @@ test('the editor starts with a sample of the shop, or of the webhook', async ({p
   const webhook = {name: 'ERP', url: receiver.url, events: ['woocommerce.*'], plugins: [{name: 'erp'}]};
   await node.must(201, 'POST', '/api/webhooks', webhook);
   await page.reload();
-  await expect(page.getByLabel('Sample event')).toHaveValue('woocommerce.order.created');
+  await expect(page.getByLabel('Sample')).toHaveValue('woocommerce.order.created');
 });
 
 test('Send Test works with and without a sample', async ({page, node, receiver}) => {

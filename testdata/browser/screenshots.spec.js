@@ -1,6 +1,7 @@
 // Every page loads without errors in both themes, and on a phone. The pictures go to bin/screenshots.
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {addShop} from './fixtures/data.js';
+import {showView, write} from './fixtures/editor.js';
 import {addEndpoints} from './fixtures/inbound.js';
 import {fillNewWebhook, fullLoader, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -96,8 +97,8 @@ test('drawers, dialogs and results open', {tag: '@screenshots'}, async ({page, n
   await screenshots(page, 'jobs');
 
   await page.goto(pages.plugin + '?event_id=' + shop.event);
-  await page.getByLabel('Config').fill('{"fields": ["email"]}');
-  await page.getByRole('button', {name: 'Run'}).click();
+  await write(page, 'Config', '{"fields": ["email"]}');
+  await showView(page, 'Changes');
   await expect(page.locator('.diff')).toBeVisible();
   await expectAccessibleInBothThemes(page);
   await screenshots(page, 'dry-run', {fullPage: true});

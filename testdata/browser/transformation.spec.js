@@ -1,5 +1,6 @@
 // The editor for scripts in JavaScript. This is one test, because each node compiles the JavaScript engine.
 import {expectAccessible} from './fixtures/axe.js';
+import {editorOf, showView, write as writeInto} from './fixtures/editor.js';
 import {closeDialog, saveSettings, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -23,16 +24,11 @@ test('a script is written, tested, saved and attached', async ({
   receiver.respond = ({body}) => void received.push(body);
   const hook = await node.addWebhook({url: receiver.url});
   const editor = page.getByRole('textbox', {name: 'Script'});
-  const save = page.getByRole('button', {name: 'Save'});
-  const attach = page.getByRole('button', {name: 'Attach', exact: true});
-  const attached = page.getByRole('listitem').getByRole('link', {name: 'Orders'});
+  const save = page.getByRole('button', {name: 'Save', exact: true});
+  const attach = page.getByRole('button', {name: 'Attach to Orders', exact: true});
+  const attached = page.getByText('Orders uses this plugin');
   const added = hasText => page.locator('.diff .add', {hasText});
-  const write = async text => {
-    await editor.click();
-    await page.keyboard.press('Control+a');
-    await page.keyboard.press('Delete'); // otherwise the new text would get the style of the old one
-    await page.keyboard.insertText(text);
-  };
+  const write = text => writeInto(page, 'Script', text);
   const setChain = chain => node.must(200, 'PATCH', '/api/webhooks/' + hook, `{"plugins":[${chain}]}`);
   const expectChain = async chain =>
     expect((await node.must(200, 'GET', '/api/webhooks/' + hook)).text).toContain(`"plugins":[${chain}]`);
@@ -44,7 +40,7 @@ test('a script is written, tested, saved and attached', async ({
     await expectAccessible(page);
     await page.getByLabel('Start from').selectOption('Message for Slack');
     await expect(editor).toContainText('Posts orders to Slack');
-    await page.getByRole('button', {name: 'Run'}).click();
+    await showView(page, 'Changes');
     await expect(added('order.created')).toBeVisible();
     await expect(page.locator('.diff .del')).toHaveCount(0); // they would push the output out of the box
     await page.getByRole('button', {name: /^\d+ removed lines$/}).click();
@@ -52,18 +48,16 @@ test('a script is written, tested, saved and attached', async ({
   });
 
   await test.step('an error leads to its place in the script', async () => {
-    const error = page.getByRole('button', {name: 'Error in line 2'});
+    const error = page.getByRole('button', {name: 'Go to line 2'});
     await write(broken);
-    await page.keyboard.press('Control+Enter');
     await expect(page.locator('[data-decision=error]')).toBeVisible();
     await error.click();
     await expect(editor).toBeFocused();
-    await page.keyboard.type('fixed = ');
+    await page.keyboard.insertText('fixed = ');
     await expect(editor).toContainText('greeting = fixed = event');
     await expectAccessible(page);
     await write(greeting('hello'));
     await expect(error).toHaveCount(0);
-    await page.keyboard.press('Control+Enter');
     await expect(added('greeting')).toBeVisible();
   });
 
@@ -75,8 +69,7 @@ test('a script is written, tested, saved and attached', async ({
     await save.dblclick();
     await expectMessage(/Saved as greet@1/);
     await expect(page).toHaveURL('/webhooks/editor/greet');
-    await expect(page.locator('[data-decision]')).not.toContainText('not saved');
-    const select = page.getByRole('combobox', {name: 'Webhook'});
+    const select = page.getByLabel('Runs on');
     await select.selectOption('Orders');
     await attach.click();
     await expect(attached).toBeVisible();
@@ -112,6 +105,8 @@ test('a script is written, tested, saved and attached', async ({
     await page.goto('/webhooks/plugins/greet');
     await expect(page.getByRole('link', {name: 'Edit script'})).toBeVisible();
     await page.getByRole('link', {name: 'greet@1'}).click();
+    await page.getByRole('link', {name: 'Edit this version'}).click();
+    await expect(page.getByRole('heading', {name: 'Edit greet@1'})).toBeVisible();
     await expect(editor).toContainText("'hello'");
     const statuses = async () => (await node.get(`/api/webhooks/${hook}/logs`)).map(a => a.status);
     await expect.poll(statuses).toContain('succeeded');
@@ -123,16 +118,16 @@ test('a script is written, tested, saved and attached', async ({
     await page.goto('/webhooks/editor/greet');
     await expect(attached).toBeVisible();
     await write(scriptWith(`return '<a>text</a>'`));
-    await page.keyboard.press('Control+Enter');
     await expect(request).toContainText('"<a>text</a>"');
+    await showView(page, 'Changes');
     await expect(added('"<a>text</a>"')).toBeVisible();
+    await showView(page, 'Exact');
+    await expect(request).toContainText('X-Webhook-Attempt: 1');
     await write(
       scriptWith(`ctx.setMethod('PUT'); ctx.setPath('/1'); return ctx.raw('text/xml', '<a>text</a>')`),
     );
-    await page.keyboard.press('Control+Enter');
     await expect(request).toContainText(/PUT http:\/\/127\.0\.0\.1\S+\/1\n[^]*Content-Type: text\/xml/);
     await expect(request.getByText('<a>text</a>', {exact: true})).toBeVisible();
-    await expect(page.getByText('Input event')).toBeVisible();
     await expectAccessible(page);
   });
 
@@ -175,8 +170,10 @@ test('a script is written, tested, saved and attached', async ({
     const event = '{"id":"long","event":"order.created","data":{"n":12345678901234567890}}';
     await node.must(202, 'POST', '/api/events', event);
     await page.goto('/webhooks/editor/greet?event_id=long');
-    await page.getByLabel('Config').fill('{"ratio": 0.12345678901234567891}');
-    await page.getByRole('button', {name: 'Run'}).click();
+    await expect(editorOf(page, 'Input')).toContainText('12345678901234567890');
+    await writeInto(page, 'Config', '{"ratio": 0.12345678901234567891}');
+    await expect(page.getByText('It also runs other')).toBeVisible();
+    await showView(page, 'Changes');
     await expect(added('12345678901234567890')).toBeVisible();
     await attach.click();
     await expect(attached).toBeVisible();
@@ -193,15 +190,29 @@ test('a script is written, tested, saved and attached', async ({
     await page.goto('/webhooks/editor/greet');
     await expect(page.getByText('uses greet@2')).toBeVisible();
     await write(greeting('good day'));
-    await expect(page.getByText('Save your changes first')).toBeVisible();
-    await expect(attach).toBeDisabled();
-    await save.click();
-    const note = 'keeps its own config, and always uses the latest version, now greet@3';
-    await expect(page.getByText(note)).toBeVisible();
-    await expect(page.getByLabel('Config')).toHaveValue(/email/);
-    await page.getByLabel('Config').fill('{"only": "a test"}');
-    await attach.click();
+    await page.getByRole('tab', {name: 'Config (set)'}).click();
+    await expect(editorOf(page, 'Config')).toContainText('email');
+    await writeInto(page, 'Config', '{"only": "a test"}');
+    await page.getByRole('button', {name: 'Save and attach to Orders'}).click();
+    await expectMessage(/Saved as greet@3/);
     await expect(page.getByText('uses greet@2')).toHaveCount(0);
     await expectChain(chain('greet'));
+  });
+
+  await test.step('another webhook does not get that config, and is asked about its own events', async () => {
+    const third = await node.addWebhook({name: 'Third', url: receiver.url});
+    await page.goto('/webhooks/editor?webhook=' + third);
+    await write(scriptWith(`if (event.id === 'long') throw new Error('too long')`));
+    await page.getByRole('button', {name: 'Save and attach to Third'}).click();
+    await expect(page.getByRole('dialog')).toContainText('newly failing: long');
+    await page.getByRole('button', {name: 'Don’t use it'}).click();
+    await expect(page.getByRole('button', {name: 'Attach to Third', exact: true})).toBeVisible();
+
+    await page.goto('/webhooks/editor/greet');
+    await expect(page.getByRole('tab', {name: 'Config (set)'})).toBeVisible();
+    await page.getByLabel('Runs on').selectOption('Third');
+    await page.getByRole('button', {name: 'Attach to Third'}).click();
+    await expect(page.getByText('Third uses this plugin')).toBeVisible();
+    expect((await node.get('/api/webhooks/' + third)).plugins).toMatchObject([{name: 'greet', config: null}]);
   });
 });

@@ -30,8 +30,8 @@ test('the lines of each side are its text', () => {
   assert.deepEqual([of('removed'), of('added')], [before, after]);
 });
 
-test('very long texts are not compared', () => {
-  assert.equal(diffLines('\n'.repeat(3000), '\n'.repeat(3000)), null);
+test('very long texts that differ throughout are not compared', () => {
+  assert.equal(diffLines('a\n'.repeat(3000), 'b\n'.repeat(3000)), null);
 });
 
 test('unchanged lines are shown beside a change only', () => {
@@ -50,4 +50,15 @@ test('a text that replaces most of the old one is shown without the removed line
     foldLines(diffLines(before.join('\n'), after.join('\n'))).map(l => l.count || l.text);
   assert.deepEqual(folded(['a', 'new', 't']), [18, 'a', 'new', 't']);
   assert.deepEqual(folded(before.slice(9)), [...before.slice(0, 12), 8]);
+});
+
+test('a small change in a long script is found', () => {
+  const lines = Array.from({length: 5000}, (_, i) => 'line ' + i);
+  const changed = diffLines(lines.join('\n'), lines.with(2500, 'new').join('\n')).filter(
+    l => l.kind !== 'same',
+  );
+  assert.deepEqual(changed, [
+    {kind: 'removed', text: 'line 2500'},
+    {kind: 'added', text: 'new'},
+  ]);
 });

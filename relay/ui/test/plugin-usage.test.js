@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {durationBars, knownConfig} from '../assets/pages/plugins/plugin-usage.js';
+import {durationBars} from '../assets/pages/plugins/plugin-usage.js';
 
 test('a histogram begins and ends with calls', () => {
   const durations = [
@@ -17,16 +17,4 @@ test('a histogram begins and ends with calls', () => {
   ]);
   assert.equal(durationBars([durations[3], {up_to_us: null, calls: 2}])[1].label, '> 1 s');
   assert.deepEqual(durationBars([durations[0]]), []);
-});
-
-test('a config is taken from a webhook that shows it', () => {
-  const use = (name, config) => ({name: 'of ' + name, plugins: [{name, config}]});
-  const webhooks = [
-    null,
-    use('redact', null),
-    use('redact@2', {'***': '***'}),
-    use('redact@1', {fields: ['email']}),
-  ];
-  assert.deepEqual(knownConfig('redact', webhooks), {webhook: 'of redact@1', config: {fields: ['email']}});
-  assert.equal(knownConfig('slack', webhooks), undefined);
 });

@@ -85,7 +85,7 @@ export const etagOf = data => etags.get(data);
 /** @typedef {{ifMatch?: string, askFirst?: boolean, isRetry?: boolean}} RequestOptions */
 
 // apiRequest sends a value as JSON, or a Blob as it is. It returns {data, next_cursor?, warnings?}, where data is the
-// text if the response is a script, and throws an ApiError.
+// text if the response is a script, or a Blob if it is a module, and throws an ApiError.
 /** @type {(method: string, path: string, body?: any, options?: RequestOptions) => Promise<any>} */
 export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry} = {}) {
   // The browser would resolve these names, and send the request to another path.
@@ -106,9 +106,7 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
     resp = await fetch(basePath + path, {method, headers, body: payload});
-    const isScript = resp.ok && resp.headers.get('Content-Type')?.startsWith('text/javascript');
-    const text = await resp.text();
-    result = isScript ? {success: true, data: text} : parseJSON(text);
+    result = await readBody(resp);
   } catch {
     const message = 'Can’t reach the server. Nothing you entered was lost.';
     throw new ApiError(0, {code: 'unreachable', message});
@@ -126,6 +124,14 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
   if (status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
   throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
+}
+
+/** @param {globalThis.Response} resp */
+async function readBody(resp) {
+  const type = (resp.ok && resp.headers.get('Content-Type')) || '';
+  if (type.startsWith('text/javascript')) return {success: true, data: await resp.text()};
+  if (type.startsWith('application/wasm')) return {success: true, data: await resp.blob()};
+  return parseJSON(await resp.text());
 }
 
 // renewToken continues with a new session if somebody signed in again in another tab, with the same rights. It returns

@@ -46,7 +46,10 @@ const signs = {same: ['', '  '], removed: ['del', '− '], added: ['add', '+ ']}
 export function Diff({before, after}) {
   const [isFull, setIsFull] = useState(false);
   const lines = diffLines(indented(before), indented(after));
-  if (!lines) return html`<${Json} value=${after}/>`;
+  if (!lines)
+    return html`<p class="soft">The texts differ too much to compare them. This is the new one.</p>
+      <${Json} value=${after}/>`;
+
   const line = ({kind, text, count, areRemoved}) =>
     kind === 'folded'
       ? html`<button type="button" class="plain mini" onClick=${() => setIsFull(true)}>

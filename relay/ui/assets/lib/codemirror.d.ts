@@ -8,6 +8,7 @@ export type Diagnostic = {from: number; to: number; severity: 'error'; message: 
 export class EditorState {
   static create(config: {doc: string; extensions: Extension[]}): EditorState;
   static tabSize: {of(size: number): Extension};
+  static readOnly: {of(isReadOnly: boolean): Extension};
   doc: Document;
 }
 export class EditorView {
@@ -16,6 +17,8 @@ export class EditorView {
   static contentAttributes: {of(attributes: Record<string, string>): Extension};
   static updateListener: {of(listener: (update: Update) => void): Extension};
   static lineWrapping: Extension;
+  static inputHandler: object;
+  static domEventHandlers(handlers: Record<string, (event: any, view: any) => boolean>): Extension;
   state: EditorState;
   dispatch(change: object): void;
   focus(): void;
@@ -35,7 +38,12 @@ export class HighlightStyle {
   static define(styles: {tag: object | object[]; [property: string]: any}[]): HighlightStyle;
 }
 export function syntaxHighlighting(style: HighlightStyle): Extension;
-export const javascriptLanguage: Extension;
+export const javascriptLanguage: {configure(options: {top: string}): Extension};
+export function syntaxTree(state: EditorState): any;
+export function highlightSpecialChars(): Extension;
+export function autocompletion(config: {override: Function[]; icons: boolean}): Extension;
+export function acceptCompletion(view: EditorView): boolean;
+export function localCompletionSource(context: any): any;
 export function lintGutter(): Extension;
 export function setDiagnostics(state: EditorState, diagnostics: readonly Diagnostic[]): object;
 export const tags: Record<string, any>;

@@ -13,8 +13,24 @@ const maxCells = 4e6; // of the table below, which has a cell for each pair of l
  * @returns {DiffLine[] | null}
  */
 export function diffLines(before, after) {
-  const a = before.split('\n'),
-    b = after.split('\n');
+  const a = before.split('\n');
+  const b = after.split('\n');
+
+  // Long texts mostly share their start and their end, which need no table.
+  const shorter = Math.min(a.length, b.length);
+  let start = 0;
+  while (start < shorter && a[start] === b[start]) start++;
+  let end = 0;
+  while (start + end < shorter && a.at(-1 - end) === b.at(-1 - end)) end++;
+
+  /** @type {(text: string) => DiffLine} */
+  const same = text => ({kind: 'same', text});
+  const middle = diffByTable(a.slice(start, a.length - end), b.slice(start, b.length - end));
+  return middle && [...a.slice(0, start).map(same), ...middle, ...a.slice(a.length - end).map(same)];
+}
+
+/** @type {(a: string[], b: string[]) => DiffLine[] | null} */
+function diffByTable(a, b) {
   if (a.length * b.length > maxCells) return null;
   // common[i][j] is the length of the longest common subsequence of a[i:] and b[j:].
   const common = Array.from({length: a.length + 1}, () => new Uint32Array(b.length + 1));

@@ -1,4 +1,4 @@
-// The page that writes a script, which is a plugin in JavaScript: its code, a test, and the webhooks that use it.
+// The page that writes a script, which is a plugin in JavaScript: its code, and beside it a test that follows the code.
 import {
   html,
   useState,
@@ -6,16 +6,16 @@ import {
   useRef,
   useApi,
   useParams,
-  useWebhooks,
   apiRequest,
+  errorText,
   etagOf,
-  fetchAll,
   hasRole,
   setTitle,
   Link,
   Text,
 } from '../../kit.js';
 import {
+  ActionButton,
   Panel,
   Empty,
   Field,
@@ -27,17 +27,18 @@ import {
   requireFields,
   toast,
 } from '../../components/parts.js';
+import {CodeEditor} from '../../components/code-editor.js';
 import {useEditForm} from '../../components/edit-form.js';
-import {TestPanel, configText} from '../plugins/plugin-test.js';
-import {PreviewButton, usePush} from '../plugins/plugin-push.js';
-import {knownConfig} from '../plugins/plugin-usage.js';
-import {InboundTrial, TargetField, useTarget} from '../inbound/plugin-trial.js';
-import {ScriptEditor} from './script-editor.js';
-import {scriptError} from './script-error.js';
-import {TransformationUsers} from './transformation-users.js';
 import {examples as webhookExamples, inboundExamples} from '../../lib/examples.js';
 import {basePath} from '../../frame/base-path.js';
-import {CorrectionOffer} from '../resend/resend-offers.js';
+import {PreviewButton, usePush} from '../plugins/plugin-push.js';
+import {loadSource, takenNames, unusedName} from '../plugins/plugin-source.js';
+import {AfterChange, RollBackButton} from '../plugins/roll-back.js';
+import {useBench} from '../trial/bench.js';
+import {TargetField, TargetNote, isInboundChoice} from '../trial/target.js';
+import {completeFields} from './completion.js';
+import {contextOf} from './context.js';
+import {scriptError} from './script-error.js';
 
 /**
  * TransformationPage edits the latest version of a plugin, or the version in its reference, such as slack@2. Without a
@@ -73,40 +74,70 @@ async function loadLatest(name) {
     return {};
   });
 
-  const script =
-    plugin?.language && (await apiRequest('GET', `/api/plugins/${name}@${plugin.version}/module`));
-  return {values: formOf(name, script ? script.data.replaceAll('\r\n', '\n') : ''), etag: etagOf(plugin)};
+  return {values: formOf(name, plugin?.language ? await loadSource(plugin) : ''), etag: etagOf(plugin)};
+}
+
+// argumentsOf returns what a script gets in a test.
+function argumentsOf({value, config}, isInbound) {
+  const event = {id: 'evt_…', event: value?.event ?? '', created_at: '…', data: value?.data ?? {}};
+  return [isInbound ? value : event, contextOf(config, isInbound)];
+}
+
+function useUnloadQuestion(isChanged) {
+  useEffect(() => {
+    if (!isChanged) return;
+
+    const ask = e => e.preventDefault();
+    addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [isChanged]);
 }
 
 function Editor({reference, openedSource}) {
   const [params] = useParams();
   const [exampleIndex, setExampleIndex] = useState(firstExample(params.inbound));
-  const [name, setName] = useState(reference.split('@')[0]), // empty until the first version is saved
-    [draft, setDraft] = useState(reference || 'new ' + exampleIndex), // each version and kind has its own
-    [savedSource, setSavedSource] = useState(openedSource),
-    [config, setConfig] = useState(); // undefined until one is entered
-  const [error, setError] = useState(),
-    [selected, setSelected] = useState(),
-    [warnings, setWarnings] = useState([]);
-  const [affected, setAffected] = useState([]); // the webhooks that the last save has changed
-  const target = useTarget(name);
-  const runButton = useRef();
-  const [push, question] = usePush();
-  const versions = useApi(name ? `/api/plugins/${name}/versions` : null, {allPages: true});
-  const userIds = [...new Set(versions.data?.flatMap(v => v.used_by))];
-  const found = useWebhooks(userIds);
-  const users = userIds.map(id => found[id]).filter(Boolean);
-  const known = knownConfig(name, users);
+  const [name, setName] = useState(reference.split('@')[0]); // empty until the first version is saved
+  const [draft, setDraft] = useState(reference || 'new ' + exampleIndex); // each version and kind has its own
+  const [savedSource, setSavedSource] = useState(openedSource);
+  const [change, setChange] = useState(); // the last save or rollback
+  const [selected, setSelected] = useState();
+  const attachesToo = useRef(false);
 
-  const webhook_id = (users.find(w => w.name === known?.webhook) || users[0])?.id; // for the URL and the headers
-  const test = input =>
-    apiRequest('POST', '/api/plugins/test', {
-      source: form.values.source,
-      language: 'javascript',
-      webhook_id,
-      ...input,
-    });
-  const save = async (values, _, options) => {
+  const example = examples[exampleIndex];
+  const versions = useApi(name ? `/api/plugins/${name}/versions` : null, {allPages: true});
+  const plugins = useApi(name ? null : '/api/plugins', {allPages: true});
+  const bench = useBench(name, versions, reference ? undefined : example);
+  const {target} = bench;
+  const suggestedName = target.title ? unusedName(target.title, new Set(plugins.data?.map(p => p.name))) : '';
+  const [push, question] = usePush();
+
+  // The page stays as it is, with the result of the test and the history of the editor.
+  const showSaved = (saved, source) => {
+    setChange(saved);
+    setSavedSource(source);
+    setName(saved.data.name);
+    setDraft(saved.data.name);
+    history.replaceState(
+      history.state,
+      '',
+      basePath + '/webhooks/editor/' + saved.data.name + location.search,
+    );
+    versions.reload();
+  };
+  const upload = async ({name: newName, source}, options) => {
+    if (!name && (await takenNames()).has(newName))
+      throw {field: 'name', message: 'A plugin with this name exists. Choose another name.'};
+    const saved = await push(newName, new Blob([source], {type: 'text/javascript'}), options);
+
+    // The node tries an unused script on any sample, without a config. Attach has the check that counts.
+    const isUnused = saved.data.used_by.length + saved.data.used_by_inbound.length === 0;
+    const applies = ({code}) => !(isUnused && target.title && code === 'plugin_trial_failed');
+    showSaved({...saved, warnings: saved.warnings?.filter(applies)}, source);
+    toast(`Saved as ${newName}@${saved.data.version}`);
+  };
+  const attach = async saved => (await bench.attach(saved)) && toast('Attached to ' + target.title);
+  const save = async (entered, _, options) => {
+    const values = {...entered, name: entered.name.trim() || suggestedName};
     requireFields(values, {name: 'Enter a name.', source: 'Write a script.'});
     try {
       await upload(values, options);
@@ -114,123 +145,94 @@ function Editor({reference, openedSource}) {
       const isAboutScript = error.field === 'module' || error.code === 'trial_failed';
       throw isAboutScript ? {field: 'source', message: error.message} : error;
     }
-  };
-  const upload = async (values, options) => {
-    const newName = values.name.trim();
-    if (!name && (await fetchAll('/api/plugins')).some(p => p.name === newName))
-      throw {field: 'name', message: 'A plugin with this name exists. Choose another name.'};
-    const saved = await push(newName, new Blob([values.source], {type: 'text/javascript'}), options);
 
-    // The node may try an unattached script on an event. Attach tries it on the request and config of the test.
-    const wasTriedOnEvent = target.inbound && users.length === 0 && !saved.data.used_by_inbound?.length;
-    const applies = ({code}) => !wasTriedOnEvent || code !== 'plugin_trial_failed';
-    setWarnings(saved.warnings?.filter(applies));
-    setAffected(users.filter(w => w.plugins.some(p => p.name === newName)));
-    setSavedSource(values.source);
-    setName(newName);
-    setDraft(newName);
-    // The page stays as it is, with the result of the test and the history of the editor.
-    history.replaceState(history.state, '', basePath + '/webhooks/editor/' + newName + location.search);
-    toast(`Saved as ${newName}@${saved.data.version}`);
-    versions.reload();
+    // The script is saved, so the form must not fail.
+    if (attachesToo.current)
+      await attach(values.name).catch(error => toast(errorText(error), {isError: true}));
   };
+
   // An older version differs from the latest one without a conflict, as long as no other is saved meanwhile.
   const etag = etagOf(useApi(draft.includes('@') ? '/api/plugins/' + name : null).data);
   const load = name ? () => loadLatest(name) : undefined;
   const form = useEditForm({values: formOf(name, savedSource), etag, load}, save, {draft: 'script ' + draft});
-  const {values, change, input, errorOf} = form;
-  const title = name ? 'Edit ' + name : 'Create Script';
-  useEffect(() => {
-    setTitle(title);
-  }, [title]);
-  useEffect(() => {
-    if (!form.isChanged) return;
-    const ask = e => e.preventDefault();
-    addEventListener('beforeunload', ask);
-    return () => removeEventListener('beforeunload', ask);
-  }, [form.isChanged]);
+  const {source} = form.values;
+  const title = name ? 'Edit ' + draft : 'Create Script';
+  useEffect(() => setTitle(title), [title]);
+  useUnloadQuestion(form.isChanged);
 
-  const onInput = source => {
-    setError();
-    change({source});
-  };
   const startFrom = i => {
     setExampleIndex(i);
-    onInput(examples[i].source);
+    form.change({source: examples[i].source});
   };
   const discard = () => {
     form.reset();
     if (name) return;
 
-    target.choose(params.inbound);
+    target.reset();
     setExampleIndex(firstExample(params.inbound));
   };
-  const sourceError = errorOf('source');
-  const shownError = error || scriptError(sourceError, values.source);
-
-  const example = examples[exampleIndex];
-  const changeTarget = inbound => {
-    target.choose(inbound);
+  const changeTarget = choice => {
+    const inbound = isInboundChoice(choice);
+    target.choose(choice);
     if (fits(example, inbound)) return;
 
-    const isUntouched = !name && values.source === example.source;
+    const isUntouched = !name && source === example.source;
     if (isUntouched) startFrom(firstExample(inbound));
     else setExampleIndex(firstExample(inbound));
   };
-  const onError = message => setError(scriptError(message, values.source));
-  const isSaved = values.source === savedSource;
-  const withRequests = () => html`<${InboundTrial} key=${target.inbound.id + exampleIndex} target=${target}
-    name=${name} code=${{source: values.source}} isSaved=${isSaved}
-    sample=${'request' in example ? example.request : null} onError=${onError} button=${runButton}/>`;
-  const withDeliveries =
-    () => html`<${TestPanel} send=${test} known=${known} config=${config} onConfig=${setConfig}
-      button=${runButton} webhooks=${users} onError=${onError}/>
-    ${
-      name &&
-      html`<${TransformationUsers} name=${name} webhooks=${users} config=${configText(config, known)}
-        latest=${versions.data?.[0]?.version} isSaved=${isSaved} onAttach=${versions.reload}/>`
-    }`;
 
-  const manual = target.inbound ? '/docs/inbound-plugins' : '/docs/scripts#javascript';
+  const saveButton = (attaches, isMain, label) => html`<${SubmitButton} form=${form} formId="transformation"
+    class=${isMain ? 'main' : ''} onClick=${() => (attachesToo.current = attaches)}>${label}</>`;
+  const isSaved = name && source === savedSource;
+  const destination = html`<span class="cut"><${Text}>${target.title}</></span>`;
+  const attachButton = () =>
+    isSaved && !form.isBusy
+      ? html`<${ActionButton} class="main" action=${() => attach(name)}>Attach to ${destination}</>`
+      : saveButton(true, true, html`Save and attach to ${destination}`);
+
+  const saveError = form.errorOf('source');
+  const error = scriptError(bench.state.failure, source) ?? scriptError(saveError, source);
+  const toError = () => html`<div><button type="button" class="mini danger"
+    onClick=${() => setSelected({...error})}>Go to line ${error.line}</button></div>`;
+
+  const manual = target.isInbound ? '/docs/inbound-plugins' : '/docs/scripts#javascript';
   const pluginLink = name && html` <${Link} href=${'/webhooks/plugins/' + name}><${Text}>${name}</></> /`;
-  return html`<div class="page">
+  return html`<div class="page workbench">
     <div class="head">
       <div class="grow"><p class="crumbs"><${Link} href="/webhooks/plugins">Plugins</> /${pluginLink}</p>
         <h1>${title}</h1></div>
-      ${form.isChanged && html`<button type="button" onClick=${discard}>Discard changes</button>`}
-      ${name && !target.inbound && html`<${PreviewButton} name=${name} source=${values.source}/>`}
-      <${SubmitButton} form=${form} formId="transformation">Save</>
-    </div>
-    <${Warnings} all=${warnings?.filter(w => w.code !== 'older_plugins' || affected.length === 0)}/>
-    <${CorrectionOffer} webhooks=${affected}/>
-    ${form.error && html`<${ErrorNote} error=${form.error}/>`}
-    <div class="writing">
-      <form id="transformation" class="stack" novalidate onSubmit=${form.onSubmit}>
+      <div class="row">
         ${
-          !name &&
-          html`<div class="two">
-          <${Field} label="Name" error=${errorOf('name')}><input placeholder="slack" ...${input('name')}/></>
-          <${Field} label="Start from"><${Select} options=${exampleOptions(target.inbound)} value=${exampleIndex}
-            onChange=${startFrom}/></></div>`
+          form.isChanged
+            ? html`<button type="button" onClick=${discard}>Discard changes</button>`
+            : draft === name && html`<${RollBackButton} versions=${versions.data} onDone=${showSaved}/>`
         }
-        <div class="field"><${ScriptEditor} label="Script" value=${values.source} onInput=${onInput}
-            onRun=${() => runButton.current.click()} error=${shownError} selected=${selected}/>
-          ${sourceError && html`<span class="fault" role="alert"><${Text}>${sourceError}</></span>`}
-          <div class="row">
-            ${
-              shownError &&
-              html`<button type="button" class="mini danger" onClick=${() => setSelected({...shownError})}>
-              Error in line ${shownError.line}</button>`
-            }
-            <span class="hint">Ctrl+Enter runs the script. Tab indents; press Esc first to leave the editor.
-              ${' '}<a href=${basePath + manual}>What scripts can use</a></span>
-          </div></div>
-      </form>
-      <div class="stack">
-        <${TargetField} target=${target} onChange=${changeTarget}/>
-        ${target.inbound ? withRequests() : withDeliveries()}
-      </div>
+        ${name && !target.isInbound && html`<${PreviewButton} name=${name} source=${source}/>`}
+        ${saveButton(false, !bench.canAttach, 'Save')}${bench.canAttach && attachButton()}</div>
     </div>
-    ${question}${form.conflictDialog}
+    ${change && html`<${AfterChange} change=${change}/>`}
+    ${form.error && html`<${ErrorNote} error=${form.error}/>`}
+    <div class="bench">
+      <form id="transformation" class="writing" novalidate onSubmit=${form.onSubmit}>
+        <div class="options">
+          <${TargetField} target=${target} onChange=${changeTarget}/>
+          ${
+            !name &&
+            html`<${Field} label="Start from">
+              <${Select} options=${exampleOptions(target.isInbound)} value=${exampleIndex} onChange=${startFrom}/></>
+            <${Field} label="Name" error=${form.errorOf('name')}>
+              <input placeholder=${suggestedName} ...${form.input('name')}/></>`
+          }
+          <${TargetNote} target=${target} name=${name}/></div>
+        <div class="panel pane"><${CodeEditor} label="Script" value=${source} error=${error} selected=${selected}
+          onInput=${text => form.change({source: text})}
+          complete=${context => completeFields(context, argumentsOf(bench.state, target.isInbound))}/></div>
+        ${saveError && html`<p class="fault" role="alert"><${Text}>${saveError}</></p>`}
+        <p class="soft small">Type a dot for fields. Tab indents; press Esc first to leave the editor.
+          ${' '}<a href=${basePath + manual}>What scripts can use</a></p>
+      </form>
+      <div class="panes">${bench.drawTrial({source}, error && toError())}</div>
+    </div>
+    ${question}${bench.dialogs}${form.conflictDialog}
   </div>`;
 }

@@ -32,8 +32,11 @@ export function resultText({error, response_code: code, response_excerpt: excerp
   return [title, excerpt?.trim().slice(0, shownExcerpt)].filter(Boolean).join(' – ');
 }
 
-/** Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. */
-export function Delivery({d, e, webhook, onChange}) {
+/**
+ * Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. uploaded has the
+ * tenant's plugins, if a webhook needs them.
+ */
+export function Delivery({d, e, webhook, uploaded, onChange}) {
   const [params, setParams] = useParams();
   const isOpen = params.webhook === d.webhook_id;
   const name = webhook
@@ -61,7 +64,12 @@ export function Delivery({d, e, webhook, onChange}) {
           ${d.last_attempt_at && html` · <${Time} at=${d.last_attempt_at}/>`}</span>
       </span>
     </button>
-    ${webhook && hasRole('resend') && html`<${Resend} d=${d} e=${e} onChange=${onChange}/>`}
+    ${
+      webhook &&
+      hasRole('resend') &&
+      html`<${Resend} d=${d} e=${e} onChange=${onChange}>
+      ${hasRole('manage') && e.data && html`<${ScriptLink} e=${e} webhook=${webhook} uploaded=${uploaded}/>`}</>`
+    }
     ${
       d.superseded_by &&
       html`<p class="replaced">Replaced by <${Link} class="mono" href=${eventAddress(d.superseded_by, e.ordering_key)}>
@@ -69,6 +77,17 @@ export function Delivery({d, e, webhook, onChange}) {
     }
     ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
   </li>`;
+}
+
+/** ScriptLink opens the editor with the event, and with the webhook's last script or a new one. */
+function ScriptLink({e, webhook, uploaded}) {
+  const isScript = use => uploaded?.some(p => p.language && p.name === use.name.split('@')[0]);
+  if (webhook.plugins.length > 0 && !uploaded) return null;
+
+  const script = webhook.plugins.findLast(isScript);
+  const params = query({webhook: webhook.id, event_id: e.id, ordering_key: e.ordering_key});
+  return html`<${Link} class="button mini" href=${'/webhooks/editor' + (script ? '/' + script.name : '') + params}>
+    ${script ? 'Edit script' : 'Write a script'}</>`;
 }
 
 const pluginTexts = {
@@ -83,9 +102,9 @@ const checkEvery = 500; // milliseconds
 
 /**
  * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
- * attempted now if it waits for its retry or its receiver.
+ * attempted now if it waits for its retry or its receiver. The children are further buttons.
  */
-function Resend({d, e, onChange}) {
+function Resend({d, e, onChange, children}) {
   const [isSent, setSent] = useState(false);
   const [outcome, setOutcome] = useState(null);
   const isShown = useRef(true);
@@ -136,6 +155,7 @@ function Resend({d, e, onChange}) {
       hasRole('manage') &&
       html`<${ActionButton} class="mini" action=${giveUp} success="Moved to the failed deliveries">Give up</>`
     }
+    ${children}
     <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${
       outcome?.attempt >= d.attempts &&
       `${outcome.response_code || 'No response'} in ${duration(outcome.duration_ms)}`

@@ -8,6 +8,7 @@ import {
   useInterval,
   useParams,
   query,
+  hasRole,
   setTitle,
   tenantHint,
   Link,
@@ -56,6 +57,9 @@ const NotFound = ({id}) => html`<${Panel}><${Empty} title="Event not found">
 const worstFirst = ['dead', 'retrying', 'pending', 'succeeded', 'filtered', 'superseded', 'cancelled'];
 
 function Deliveries({e, webhooks, onChange}) {
+  const hasPlugins = Object.values(webhooks).some(w => w?.plugins.length > 0);
+  const {data: uploaded} = useApi(hasPlugins && hasRole('manage') ? '/api/plugins' : null, {allPages: true});
+
   // A delivery keeps its place when its status changes.
   const ranks = useRef(/** @type {Record<string, number>} */ ({})).current;
   for (const d of e.deliveries) ranks[d.id] ??= worstFirst.indexOf(d.status);
@@ -66,7 +70,8 @@ function Deliveries({e, webhooks, onChange}) {
       <p>None of the webhooks that exist today was subscribed to this type when the event arrived.</p></></>`;
   return html`<${Panel} title="Deliveries"><ul class="deliveries">${deliveries.map(
     d => html`
-    <${Delivery} key=${d.id} d=${d} e=${e} webhook=${webhooks[d.webhook_id]} onChange=${onChange}/>`,
+    <${Delivery} key=${d.id} d=${d} e=${e} webhook=${webhooks[d.webhook_id]} uploaded=${uploaded}
+      onChange=${onChange}/>`,
   )}</ul></>`;
 }
 

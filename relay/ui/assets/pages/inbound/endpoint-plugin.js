@@ -4,12 +4,10 @@ import {Panel, Field, Select} from '../../components/parts.js';
 import {indented} from '../../components/code.js';
 import {basePath} from '../../frame/base-path.js';
 import {useFailureQuestion} from '../plugins/plugin-push.js';
-import {parseConfig} from '../plugins/plugin-test.js';
+import {nameOf} from '../plugins/plugin-source.js';
+import {parseConfig} from '../trial/json-text.js';
 
 /** @typedef {{name: string, config: object | null, on_error?: string} | null} Plugin */
-
-/** nameOf returns a reference such as split@3 without its version. */
-export const nameOf = (reference = '') => reference.split('@')[0];
 
 /** pluginValues returns the values of PluginFields. A first plugin keeps requests. @param {Plugin} plugin */
 export const pluginValues = plugin => ({
@@ -33,7 +31,7 @@ const onErrorHints = {
 };
 
 /** @param {{value: string, onChange: (value: string) => void, error?: string}} props */
-export const OnErrorField = ({value, onChange, error}) => html`
+const OnErrorField = ({value, onChange, error}) => html`
   <${Field} label="If the plugin fails" hint=${onErrorHints[value]} error=${error}>
     <${Select} value=${value} options=${onErrors} onChange=${onChange}/></>`;
 

@@ -6,7 +6,7 @@ import {basePath} from '../../frame/base-path.js';
 import {SaveBar} from '../webhook-settings/settings-form.js';
 import {ProviderField} from './providers.js';
 import {PluginPanel, parsePlugin, pluginValues} from './endpoint-plugin.js';
-import {RequestTest, useRequestTest} from './request-test.js';
+import {RequestTrial} from './request-trial.js';
 
 const methods = [
   ['token', 'Sends the secret as a token'],
@@ -109,10 +109,8 @@ const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="s
   </div>${form.initial.compatibility && html`<${Compatibility} form=${form}/>`}</div></>`;
 
 // PluginTest tries the plugin and config in the form, also before they are saved.
-function PluginTest({endpoint, values}) {
-  const test = useRequestTest(endpoint, () => ({plugin: values.plugin, config: parsePlugin(values).config}));
-  return html`<${RequestTest} test=${test}/>`;
-}
+const PluginTest = ({endpoint, values}) => html`<div class="two panes">
+  <${RequestTrial} inbound=${endpoint} plugin=${values.plugin} config=${values.config}/></div>`;
 
 export function EndpointSettings({endpoint, save}) {
   const submit = async (values, stored, options) => {

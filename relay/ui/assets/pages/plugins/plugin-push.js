@@ -19,7 +19,7 @@ export function useFailureQuestion() {
   return [ask, question && html`<${Question} ...${question}/>`];
 }
 
-const failsNewly = preview => preview.data.webhooks.some(p => p.newly_failing > 0);
+export const failsNewly = preview => Boolean(preview?.data.webhooks.some(p => p.newly_failing > 0));
 
 function Question({reason, action, preview, answer}) {
   const fails = reason || failsNewly(preview);
@@ -33,7 +33,7 @@ function Question({reason, action, preview, answer}) {
     ${preview && html`<${Previews} ...${preview}/>`}</>`;
 }
 
-const Previews = ({data, warnings}) => html`<${Warnings} all=${warnings}/>
+export const Previews = ({data, warnings}) => html`<${Warnings} all=${warnings}/>
   ${
     data.left_out > 0 &&
     html`<p class="note warn">
@@ -42,7 +42,7 @@ const Previews = ({data, warnings}) => html`<${Warnings} all=${warnings}/>
   ${data.pinned > 0 && html`<p class="note">Not compared: ${plural(data.pinned, 'webhook')} with a fixed version.</p>`}
   ${data.webhooks.filter(hasResult).map(p => html`<${Preview} of=${p}/>`)}`;
 
-const requestPreview = (name, file) =>
+export const requestPreview = (name, file) =>
   apiRequest('POST', `/api/plugins/${encodeURIComponent(name)}/preview`, file);
 
 /** PreviewButton shows what a script would change as the next version of a plugin, without saving it. */
@@ -64,7 +64,7 @@ export function PreviewButton({name, source}) {
     }`;
 }
 
-const hasResult = p => p.events > 0 || p.timed_out;
+export const hasResult = p => p.events > 0 || p.timed_out;
 
 // loadPreview returns the preview of a version, or undefined if there is nothing to show.
 async function loadPreview(name, file) {

@@ -1,5 +1,5 @@
 // @ts-check
-// How webhooks use a plugin: the durations of its calls, and its config.
+// The durations of a plugin's calls.
 
 /** @param {number} us microseconds */
 const shortDuration = us =>
@@ -18,21 +18,4 @@ export function durationBars(durations) {
   return durations
     .map((d, i) => ({label: label(d.up_to_us, i), calls: d.calls}))
     .slice(Math.max(0, durations.findIndex(hasCalls)), durations.findLastIndex(hasCalls) + 1);
-}
-
-/** @typedef {{name: string, plugins: {name: string, config: object | null}[]}} Webhook */
-
-/**
- * knownConfig returns the config that a webhook gives a plugin, or undefined. Null stands for a deleted webhook, and
- * the key *** for a config that this key can't read.
- *
- * @param {string} name
- * @param {(Webhook | null)[]} webhooks
- * @returns {{webhook: string, config: object} | undefined}
- */
-export function knownConfig(name, webhooks) {
-  for (const webhook of webhooks) {
-    const config = webhook?.plugins.find(p => p.name.split('@')[0] === name)?.config;
-    if (webhook && config && !('***' in config)) return {webhook: webhook.name, config};
-  }
 }

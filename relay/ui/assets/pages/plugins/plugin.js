@@ -1,11 +1,14 @@
-// The page of a plugin: its usage, a test, and its versions.
+// The page of a plugin: its errors, the webhooks that use it, its versions with their code, and its usage.
 import {
   html,
   useInterval,
   useApi,
   useList,
+  useParams,
+  useState,
   useWebhooks,
   apiRequest,
+  query,
   Link,
   Text,
   Time,
@@ -17,86 +20,132 @@ import {
 } from '../../kit.js';
 import {Cards, ActionButton, Panel, Loaded} from '../../components/parts.js';
 import {Table} from '../../lists/table.js';
-import {InboundTrial, TargetField, useTarget} from '../inbound/plugin-trial.js';
-import {PluginTest} from './plugin-test.js';
-import {durationBars, knownConfig} from './plugin-usage.js';
+import {useBench} from '../trial/bench.js';
+import {TargetField, TargetNote} from '../trial/target.js';
+import {PluginCode} from './plugin-code.js';
+import {PluginErrors} from './plugin-errors.js';
+import {refOf} from './plugin-source.js';
+import {durationBars} from './plugin-usage.js';
+import {AfterChange, RollBackButton} from './roll-back.js';
 
-const heads = html`<th>Version</th><th>Used by</th><th class="num">Calls</th><th class="num">Errors</th>
-  <th class="num hide">Size</th><th class="hide">Uploaded</th>`;
-const maxUsers = 5; // webhooks that are named in a row
+const maxUsers = 20; // that are listed
 const editor = '/webhooks/editor/';
-const canEdit = plugin => plugin?.language && hasRole('manage');
-
-// VersionName links to the editor if the version is a script.
-function VersionName({of: version}) {
-  const reference = version.name + '@' + version.version;
-  const code = html`<code>${reference}</code>`;
-  return canEdit(version) ? html`<${Link} href=${editor + reference}>${code}</>` : code;
-}
+const canEdit = plugin => Boolean(plugin?.language) && hasRole('manage');
 
 export function PluginPage({name}) {
-  const plugin = useApi('/api/plugins/' + name),
-    versions = useList(`/api/plugins/${name}/versions`);
-  const users = versions.rows?.flatMap(v => [...v.used_by, ...v.quarantined.map(q => q.webhook_id)]);
-  const webhooks = useWebhooks([...new Set(users)]);
-  useInterval(10000, plugin.reload);
-  useInterval(10000, versions.reload);
-  const webhook = id => html`<${Link} href=${'/webhooks/' + id}><${Text}>${webhooks[id]?.name || id}</></>`;
-  const release = async q => {
-    await apiRequest('POST', `/api/webhooks/${q.webhook_id}/plugins/${name}/release`);
-    plugin.reload();
-    versions.reload();
-  };
-  const inbound = one => html`<${Link} href=${'/webhooks/inbound/' + one}>inbound endpoint ${one}</>`;
-  const usedBy = ({used_by, used_by_inbound = []}) => {
-    const links = [...used_by_inbound.map(inbound), ...used_by.map(webhook)];
-    if (links.length === 0) return html`<span class="soft">–</span>`;
+  const [params, setParams] = useParams();
+  const [change, setChange] = useState(); // the last rollback
+  const plugin = useApi('/api/plugins/' + name);
+  const list = useList(`/api/plugins/${name}/versions`);
+  const versions = list.rows ?? [];
+  const userIds = [
+    ...new Set(versions.flatMap(v => [...v.used_by, ...v.quarantined.map(q => q.webhook_id)])),
+  ];
+  const found = useWebhooks(userIds);
 
-    return html`${links.slice(0, maxUsers).map((link, i) => html`${i > 0 && ', '}${link}`)}
-      ${links.length > maxUsers && ` and ${links.length - maxUsers} more`}`;
+  const reload = () => Promise.all([plugin.reload(), list.reload()]);
+  useInterval(10000, plugin.reload);
+  useInterval(10000, list.reload);
+
+  const shown = versions.find(v => refOf(v) === params.version) ?? versions[0];
+  const show = version => setParams({version});
+  const onRolledBack = saved => {
+    setChange(saved);
+    show('');
+    reload();
+    scrollTo(0, 0);
   };
-  const row = v => html`<tr key=${v.version}>
-    <td><${VersionName} of=${v}/></td>
-    <td class="rest wrap">${usedBy(v)}</td>
-    <td class="num">${count(v.stats.calls)}</td>
-    <td class="num">${count(v.stats.errors)}</td>
-    <td class="num hide">${bytes(v.size)}</td>
-    <td class="hide"><${Time} at=${v.created_at}/></td></tr>`;
-  const stopped = q => html`<div class="note bad row spread">
-    <span>This plugin keeps failing and was stopped for ${webhook(q.webhook_id)} on <${Time} exact at=${q.since}/>. Deliveries
-      are waiting: <${Text}>${q.reason}</></span>
-    ${
-      hasRole('manage') &&
-      html`
-      <${ActionButton} action=${() => release(q)} success="Plugin restarted">Try plugin again</>`
-    }</div>`;
+  const editorOf = reference =>
+    canEdit(versions.find(v => refOf(v) === reference)) ? editor + reference : undefined;
+
+  const restore =
+    shown?.sha256 !== versions[0]?.sha256 &&
+    html`<${RollBackButton} versions=${versions} to=${shown} onDone=${onRolledBack}>Roll back to this version</>`;
+  const inspection = () =>
+    shown.language
+      ? html`<${PluginCode} scripts=${versions.filter(v => v.language)} shown=${shown} onShow=${show}>${restore}</>`
+      : html`<${CompiledTest} shown=${shown} versions=${{data: versions, reload}}>${restore}</>`;
+
   return html`<div class="page">
     <div class="head">
       <div class="grow"><p class="crumbs"><${Link} href="/webhooks/plugins">Plugins</> /</p>
         <h1><${Text}>${name}</></h1></div>
-      ${canEdit(plugin.data) && html`<${Link} class="button main" href=${editor + name}>Edit script</>`}
+      <div class="row">
+        ${hasRole('manage') && html`<${RollBackButton} versions=${versions} onDone=${onRolledBack}/>`}
+        ${canEdit(plugin.data) && html`<${Link} class="button main" href=${editor + name}>Edit script</>`}</div>
     </div>
-    <${Loaded} of=${plugin}>${p => html`
-      ${p.quarantined.map(stopped)}
+    ${change && html`<${AfterChange} change=${change}/>`}
+    <${Loaded} of=${{...plugin, data: list.rows && plugin.data, error: plugin.error ?? list.error}}>${p => html`
+      ${p.quarantined.map(q => html`<${Stopped} name=${name} q=${q} webhook=${found[q.webhook_id]} onChange=${reload}/>`)}
+      <div class="two">
+        <${PluginErrors} name=${name} webhooks=${userIds.map(id => found[id]).filter(Boolean)} editorOf=${editorOf}
+          hasEndpoints=${versions.some(v => v.used_by_inbound.length > 0)}
+          errorCount=${versions.reduce((sum, v) => sum + v.stats.errors, 0)}/>
+        <div class="stack top"><${Users} name=${name} versions=${versions} webhooks=${found}/>
+          <${Versions} list=${list} shown=${shown}/></div></div>
+      ${hasRole('manage') && shown && inspection()}
       <${Usage} stats=${p.stats}/>
-      ${
-        hasRole('manage') &&
-        versions.rows &&
-        html`<${Trial} name=${name} versions=${versions.rows} webhooks=${Object.values(webhooks)}/>`
-      }
-      <${LatestVersion} p=${p}/>`}</>
-    <${Loaded} of=${versions}>${() => html`<${Table} title="Versions" list=${versions} row=${row} heads=${heads}/>`}</>
+      <${Details} p=${shown ?? p}/>`}</>
   </div>`;
 }
 
-function Trial({name, versions, webhooks}) {
-  const target = useTarget(name);
-  const test = target.inbound
-    ? html`<${InboundTrial} key=${target.inbound.id} target=${target} name=${name} code=${{plugin: name}}/>`
-    : html`<${PluginTest} name=${name} versions=${versions} webhooks=${webhooks}
-        known=${knownConfig(name, webhooks)}/>`;
+function Stopped({name, q, webhook, onChange}) {
+  const release = () =>
+    apiRequest('POST', `/api/webhooks/${q.webhook_id}/plugins/${name}/release`).then(onChange);
+  const link = html`<${Link} href=${'/webhooks/' + q.webhook_id}><${Text}>${webhook?.name || q.webhook_id}</></>`;
 
-  return html`<${TargetField} target=${target}/>${test}`;
+  return html`<div class="note bad row spread">
+    <span>This plugin keeps failing and was stopped for ${link} on <${Time} exact at=${q.since}/>. Deliveries
+      ${' '}are waiting: <${Text}>${q.reason}</></span>
+    ${hasRole('manage') && html`<${ActionButton} action=${release} success="Plugin restarted">Try plugin again</>`}
+  </div>`;
+}
+
+// Users lists the webhooks and inbound endpoints, each with the version that it runs.
+function Users({name, versions, webhooks}) {
+  const ofEndpoint = (v, inbound) => html`<li class="row spread">
+    <${Link} href=${'/webhooks/inbound/' + inbound}>inbound endpoint ${inbound}</><code>${refOf(v)}</code></li>`;
+  const ofWebhook = (v, id) => {
+    const follows = v === versions[0] && webhooks[id]?.plugins.some(use => use.name === name);
+    return html`<li class="row spread"><${Link} href=${'/webhooks/' + id}><${Text}>${webhooks[id]?.name || id}</></>
+      <span>${follows && html`<span class="soft small">always the latest, </span>`}<code>${refOf(v)}</code></span></li>`;
+  };
+
+  const all = versions.flatMap(v => [
+    ...v.used_by_inbound.map(inbound => ofEndpoint(v, inbound)),
+    ...v.used_by.map(id => ofWebhook(v, id)),
+  ]);
+  return html`<${Panel} title="Used by">
+    ${all.length === 0 && html`<p class="soft">No webhook or inbound endpoint uses this plugin yet.</p>`}
+    <ul class="entries">${all.slice(0, maxUsers)}
+      ${all.length > maxUsers && html`<li class="soft">And ${count(all.length - maxUsers)} more</li>`}</ul></>`;
+}
+
+const heads = html`<th class="rest">Version</th><th class="num">Calls</th><th class="num">Errors</th><th>Uploaded</th>`;
+
+function Versions({list, shown}) {
+  const toCode = () => document.getElementById('code')?.scrollIntoView();
+  const row = v => html`<tr key=${v.version}>
+    <td><${Link} href=${'/webhooks/plugins/' + v.name + query({version: refOf(v)})} onClick=${toCode}
+      aria-current=${v === shown ? 'true' : undefined}><code>${refOf(v)}</code></></td>
+    <td class="num">${count(v.stats.calls)}</td>
+    <td class="num">${count(v.stats.errors)}</td>
+    <td><${Time} at=${v.created_at}/></td></tr>`;
+
+  return html`<div class="versions"><${Table} title="Versions" list=${list} row=${row} heads=${heads}/></div>`;
+}
+
+// CompiledTest takes the place of the editor for a WebAssembly module. The children are further buttons.
+function CompiledTest({shown, versions, children}) {
+  const {name} = shown;
+  const bench = useBench(name, versions);
+  const attach = () => html`<${ActionButton} action=${() => bench.attach(name)}
+    success=${isAttached => isAttached && 'Attached'}>Attach</>`;
+
+  return html`<${Panel} id="code" title=${'Try ' + refOf(shown)} actions=${html`${children}${bench.canAttach && attach()}`}>
+      <div class="options"><${TargetField} target=${bench.target}/><${TargetNote} target=${bench.target} name=${name}/>
+      </div></>
+    <div class="two panes">${bench.drawTrial({plugin: refOf(shown)})}</div>${bench.dialogs}`;
 }
 
 const trialTexts = {
@@ -107,8 +156,8 @@ const trialTexts = {
   skipped: 'Had no result',
 };
 
-const LatestVersion = ({p}) => html`<${Panel} title="Latest version"><dl>
-  <dt>Version</dt><dd>${p.version}, uploaded <${Time} exact at=${p.created_at}/></dd>
+const Details = ({p}) => html`<${Panel} title=${'Details of ' + refOf(p)}><dl>
+  <dt>Uploaded</dt><dd><${Time} exact at=${p.created_at}/></dd>
   <dt>SHA-256</dt><dd class="mono">${p.sha256}</dd>
   <dt>Size</dt><dd>${bytes(p.size)}</dd>
   <dt>Exports</dt><dd class="mono">${p.exports.join(', ')}</dd>

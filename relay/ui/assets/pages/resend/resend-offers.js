@@ -41,31 +41,37 @@ export function UnsentOffer({w}) {
 
 /**
  * CorrectionOffer follows a saved change that may let events pass which have failed, wait or were skipped.
- * @param {{webhooks: {id: string, name: string, created_at: string}[]}} props
+ * replaced is the version of a plugin that was rolled back.
+ * @param {{webhooks: {id: string, name: string, created_at: string}[],
+ *   replaced?: {name: string, version: number, created_at: string}}} props
  */
-export function CorrectionOffer({webhooks}) {
+export function CorrectionOffer({webhooks, replaced}) {
   const [chosen, setChosen] = useState('');
   const w = webhooks.find(({id}) => id === chosen) ?? webhooks[0];
   if (!w) return null;
 
   const choice = html`<${Select} aria-label="Resend to" value=${w.id} onChange=${setChosen}
     options=${webhooks.map(({id, name}) => [id, name])}/>`;
+  const name = html`<b><${Text}>${w.name}</></b>`;
+  const advice = replaced
+    ? html`Resend the events that ${name} didn’t get with ${replaced.name}@${replaced.version}.`
+    : html`If this corrects a mistake, resend the events that ${name} didn’t get.`;
   return html`<section class="note stack tight" aria-label="Earlier events">
     <div class="row spread">
-      <p>If this corrects a mistake, resend the events that <b><${Text}>${w.name}</></b> didn’t get.</p>
+      <p>${advice}</p>
       <div class="filters">${webhooks.length > 1 && choice}</div></div>
-    <${Repair} key=${w.id} w=${w}/></section>`;
+    <${Repair} key=${w.id} w=${w} start=${replaced?.created_at}/></section>`;
 }
 
 /**
  * Repair resends the recent events of a webhook with one click.
- * @param {{w: {id: string, created_at: string}}} props
+ * @param {{w: {id: string, created_at: string}, start?: string}} props
  */
-function Repair({w}) {
+function Repair({w, start}) {
   const [job, setJob] = useState();
   const problems = useApi(hasRole('read') ? '/api/problems' + query({webhook_id: w.id, limit: 1}) : null);
   const problem = problems.data?.[0];
-  const selection = lastDayOf(w, problem);
+  const selection = lastDayOf(w, problem, start);
   const dryRun = useDryRun(job || problems.loading ? null : requestOf(w.id, selection));
   if (job) return html`<${Started} job=${job} close=${() => setJob()}/>`;
 

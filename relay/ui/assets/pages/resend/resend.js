@@ -48,19 +48,20 @@ const leadTime = 60e3; // ms; an event is published a moment before it causes a 
 const fields = ['since', 'until', 'event', 'per_second'];
 
 /**
- * lastDayOf selects the last 24 hours, or more if the webhook's problem is older. It selects no time before the webhook
- * existed: those events would count as skipped.
+ * lastDayOf selects the last 24 hours or the time since start, or more if the webhook's problem is older. It selects no
+ * time before the webhook existed: those events would count as skipped.
  * @param {{created_at: string}} w
  * @param {import('../../text/words.js').Problem} [problem]
+ * @param {string} [start]
  */
-export function lastDayOf(w, problem) {
+export function lastDayOf(w, problem, start) {
   const lastDay = {range: defaultRange};
   const dayAgo = Date.parse(timeFilter(lastDay).since);
   const began = [problem?.oldest_pending_at, problem?.since]
     .filter(Boolean)
     .map(at => Date.parse(at) - leadTime);
 
-  const since = Math.max(Math.min(dayAgo, ...began), Date.parse(w.created_at));
+  const since = Math.max(Math.min(start ? Date.parse(start) : dayAgo, ...began), Date.parse(w.created_at));
   return since === dayAgo ? lastDay : {since: new Date(since).toISOString()};
 }
 

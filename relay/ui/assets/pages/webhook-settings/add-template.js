@@ -1,25 +1,14 @@
 // Saves a template as a new script, without leaving the form of a webhook.
-import {html, useState, apiRequest, fetchAll, query} from '../../kit.js';
+import {html, useState, apiRequest, query} from '../../kit.js';
 import {ActionButton, Modal} from '../../components/parts.js';
 import {examples} from '../../lib/examples.js';
-
-/**
- * unusedName returns a name that no plugin has. An upload to an existing one would change the webhooks that use it.
- * @param {string} wanted
- */
-async function unusedName(wanted) {
-  const taken = new Set((await fetchAll('/api/plugins')).map(plugin => plugin.name));
-
-  let name = wanted;
-  for (let number = 2; taken.has(name); number++) name = `${wanted}-${number}`;
-  return name;
-}
+import {takenNames, unusedName} from '../plugins/plugin-source.js';
 
 /** @param {{onSave: (name: string, warnings?: object[]) => void, onClose: () => void}} props */
 export function TemplateDialog({onSave, onClose}) {
   const [isSaving, setSaving] = useState(false);
   const save = async template => {
-    const name = await unusedName(template.name);
+    const name = unusedName(template.name, await takenNames());
     const script = new Blob([template.source], {type: 'text/javascript'});
     const {warnings} = await apiRequest('POST', '/api/plugins' + query({name}), script);
 

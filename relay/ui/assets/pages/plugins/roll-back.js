@@ -1,0 +1,84 @@
+// @ts-check
+// Uploads an earlier version of a plugin again, and offers to resend what the replaced one has failed.
+import {html, apiRequest, etagOf, query, useWebhooks, Link, Text} from '../../kit.js';
+import {ActionButton, Modal, Warnings, isRepeatedClick, showDialog, toast} from '../../components/parts.js';
+import {CorrectionOffer} from '../resend/resend-offers.js';
+import {Previews, failsNewly, hasResult, requestPreview} from './plugin-push.js';
+import {previousOf, refOf} from './plugin-source.js';
+
+/** @typedef {import('./plugin-source.js').Version} Version */
+
+function Question({replaced, target, preview, close, onClose}) {
+  const {trial, webhooks} = preview.data;
+  const fails = trial.decision === 'error' || failsNewly(preview);
+  const failure = () => html`<p class="note bad">
+    ${refOf(target)} fails in a test with ${trial.event}: <${Text}>${trial.reason}</></p>`;
+
+  return html`<${Modal} title=${'Roll back to ' + refOf(target)} drawer=${webhooks.some(hasResult)} onClose=${onClose}>
+    <p>The code of ${refOf(target)} becomes a new version, which replaces ${refOf(replaced)} at once.</p>
+    ${trial.decision === 'error' && failure()}
+    <div class="row">
+      <button type="button" class=${fails ? 'danger' : 'main'} onClick=${e => isRepeatedClick(e) || close('yes')}>
+        ${fails ? 'Roll back anyway' : 'Roll back'}</button>
+      <button type="button" onClick=${() => close('')}>Cancel</button></div>
+    <${Previews} ...${preview}/></>`;
+}
+
+/**
+ * RollBackButton goes back to the version to, or else to the previous one. onDone gets the change for AfterChange, and
+ * the new source if it is a script.
+ * @param {{versions?: Version[], to?: Version, onDone: (change: object, source?: string) => void, children?: any}} props
+ */
+export function RollBackButton({versions = [], to, onDone, children = 'Roll back'}) {
+  const target = to ?? previousOf(versions);
+  if (!target) return null;
+
+  const {name} = target;
+  const rollBack = async () => {
+    const {data: replaced} = await apiRequest('GET', '/api/plugins/' + name);
+    if (replaced.version !== versions[0].version)
+      throw {message: `${refOf(replaced)} was uploaded meanwhile. Load the page again.`};
+
+    const {data: code} = await apiRequest('GET', `/api/plugins/${refOf(target)}/module`);
+    const file = target.language ? new Blob([code], {type: 'text/javascript'}) : code;
+    const preview = await requestPreview(name, file);
+    const draw = props =>
+      html`<${Question} replaced=${replaced} target=${target} preview=${preview} ...${props}/>`;
+    if (!(await showDialog(draw))) return;
+
+    const saved = await apiRequest('POST', '/api/plugins' + query({name}), file, {ifMatch: etagOf(replaced)});
+    if (saved.data.version === replaced.version)
+      throw {message: `${refOf(target)} has the same code as ${refOf(replaced)}. Choose another version.`};
+
+    const {data: left} = await apiRequest('GET', '/api/plugins/' + refOf(replaced));
+    toast(`${refOf(saved.data)} has the code of ${refOf(target)}`);
+    onDone({...saved, replaced: left}, target.language && code.replaceAll('\r\n', '\n'));
+  };
+  return html`<${ActionButton} action=${rollBack}>${children}</>`;
+}
+
+/**
+ * AfterChange follows the upload of a version. replaced is the version that was rolled back.
+ * @param {{change: {data: any, warnings?: any[], replaced?: any}}} props
+ */
+export function AfterChange({change: {data: saved, warnings, replaced}}) {
+  const found = useWebhooks([...saved.used_by, ...(replaced?.used_by ?? [])]);
+  const webhooks = saved.used_by.map(id => found[id]).filter(Boolean);
+
+  const pinned = [
+    ...(replaced?.used_by ?? []).map(id => [`/webhooks/${id}/settings#plugins`, found[id]?.name ?? id]),
+    ...(replaced?.used_by_inbound ?? []).map(name => ['/webhooks/inbound/' + name, name]),
+  ];
+  const link = ([href, name], i) => html`${i > 0 && ', '}<${Link} href=${href}><${Text}>${name}</></>`;
+  const kept = () => html`<p class="note warn" role="status">
+    ${refOf(replaced)} is still used where it is named with its version: ${pinned.map(link)}</p>`;
+
+  const inbounds = replaced ? saved.used_by_inbound.map(name => ['/webhooks/inbound/' + name, name]) : [];
+  const retry = () => html`<p class="note" role="status">
+    Requests on which ${refOf(replaced)} failed may be kept for a retry at ${inbounds.map(link)}.</p>`;
+
+  // The offer says the same as this warning.
+  const shown = warnings?.filter(({code}) => code !== 'older_plugins' || saved.used_by.length === 0);
+  return html`<${Warnings} all=${shown}/>${pinned.length > 0 && kept()}${inbounds.length > 0 && retry()}
+    <${CorrectionOffer} key=${saved.version} webhooks=${webhooks} replaced=${replaced}/>`;
+}
