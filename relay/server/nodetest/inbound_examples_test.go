@@ -90,7 +90,7 @@ func senderHMAC(secret, text string) string {
 }
 
 func TestInboundExamplesOfTheManualAreTheTestedFiles(t *testing.T) {
-	for _, sender := range []string{"Shopify", "SendGrid", "Meta", "eBay"} {
+	for _, sender := range []string{"Shopify", "SendGrid", "Meta", "eBay", "Shopware"} {
 		shown := servertest.CodeBlock(t, "relay/docs/inbound-plugins.md", "### "+sender, "js", 0)
 		_, script, _ := strings.Cut(inboundExample(t, strings.ToLower(sender)), "{Receive} */")
 		same(t, sender, strings.TrimSpace(shown), strings.TrimSpace(script))
