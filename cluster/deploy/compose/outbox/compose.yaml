@@ -1,5 +1,15 @@
-# A shop's database with an outbox, a reader, a node and a receiver, to try the way from an order to a webhook. The
-# manual's page "Installing" shows how to use it, and creates admin.key and outbox.sql.
+# A shop's database with an outbox, a reader, a node and a receiver, to try the way from an order to a webhook. Build
+# the image as the manual's page "Installing" shows, then run in this directory:
+#
+#   head -c 32 /dev/urandom | base64 > admin.key
+#   edgerelay source postgres --print-schema > outbox.sql
+#   export EDGERELAY_SERVER=http://127.0.0.1:8084 EDGERELAY_API_KEY=$(cat admin.key)
+#   docker compose up --wait
+#   until curl -fs $EDGERELAY_SERVER/readyz; do sleep 1; done
+#   edgerelay webhooks create --url http://receiver/ --events 'order.*'
+#   docker compose exec database psql -c "INSERT INTO orders (total) VALUES (99.99)" \
+#     -c "UPDATE orders SET status = 'paid'"
+#   docker compose logs --follow receiver
 name: edgerelay-outbox
 
 services:
