@@ -85,7 +85,8 @@ data-dir: /var/lib/edgerelay
 
 # Retry schedule of webhooks that are created without one: guide (3 attempts over about 3 seconds), 1h (8 attempts over
 # about 1 hour), 1d (10 attempts over about 1 day), 3d (13 attempts over about 3 days); or your own, such as
-# max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. Must be the same on every node.
+# max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. The preset guide is the schedule of
+# the shop platform OmniSales. Must be the same on every node.
 #default-retry: guide
 
 # Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h.

@@ -16,7 +16,7 @@ type settingFlags struct {
 	Channels            []string     `name:"channels" placeholder:"NAME" help:"Only events on one of these channels."`
 	Filter              *string      `name:"filter" placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
 	Signing             []string     `name:"signing" placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
-	SignatureHeaders    string       `name:"signature-headers" placeholder:"WHICH" help:"Send both HMAC signatures, only the standard one, or only that of omnisales."`
+	SignatureHeaders    string       `name:"signature-headers" placeholder:"WHICH" help:"HMAC signatures to send: both, standard (webhook-signature) or omnisales (X-Webhook-Signature, as the shop platform OmniSales sends it)."`
 	Format              string       `name:"format" placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
 	TimeoutSeconds      cli.Seconds  `name:"timeout" placeholder:"DURATION" help:"Timeout of a request (${timeout_seconds})."`
 	Success             *string      `name:"success" placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`

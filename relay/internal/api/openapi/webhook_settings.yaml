@@ -156,7 +156,7 @@ components:
           x-customers: change
           x-generate:
             go: {fields: string}
-            flag: {placeholder: WHICH, help: "Send both HMAC signatures, only the standard one, or only that of omnisales."}
+            flag: {placeholder: WHICH, help: "HMAC signatures to send: both, standard (webhook-signature) or omnisales (X-Webhook-Signature, as the shop platform OmniSales sends it)."}
         format:
           enum: [json, slack, teams, text, null]
           default: json
