@@ -54,12 +54,15 @@ test('a script for requests is written, tried, attached and removed', async ({pa
     await expect(page.locator('[data-response]')).toContainText('<b>42');
 
     await page.getByLabel('Start from').selectOption('Twilio');
+    await expect(input).toContainText('<b>42'); // an edited input stays
+    await page.getByLabel('Sample').selectOption('Request for Twilio');
     await expect(input).toContainText('MessageSid');
     const form = {headers: {'content-type': 'application/x-www-form-urlencoded'}, body: {MessageSid: 'SM&2'}};
     await write(page, 'Input', JSON.stringify(form));
     await expect(events).toContainText('"MessageSid": "SM&2"');
 
     await page.getByLabel('Start from').selectOption('Change the event');
+    await page.getByLabel('Sample').selectOption('Sample request');
     await expect(input).toContainText('x-shopify-topic');
     await expect(events).toHaveText([/shop.orders.create/]);
   });

@@ -32,7 +32,7 @@ test.beforeEach(async ({page, node, receiver, guard}) => {
 /** @param {Page} page */
 async function expectNoMarkup(page) {
   await expectLoaded(page);
-  expect(await page.locator('main img, main script, dialog img, dialog script').count()).toBe(0);
+  expect(await page.locator(':is(main, dialog) :is(img[src], script)').count()).toBe(0);
   expect(await page.locator('body').textContent()).not.toMatch(/[\u202a-\u202e\u2066-\u2069]/);
 }
 

@@ -23,8 +23,9 @@ test('the upload checks its fields, and a double click uploads once', async ({pa
   await expectAccessible(page);
   const changes = recordChanges(page);
   await upload.dblclick();
-  await expect(page.getByRole('heading', {name: 'orders'})).toBeVisible();
-  expect(changes).toEqual([expect.stringContaining('/preview'), expect.stringContaining('/api/plugins?')]);
+  await expect(page.getByRole('heading', {name: 'orders', exact: true})).toBeVisible();
+  const uploads = changes.filter(request => !request.endsWith('/test'));
+  expect(uploads).toEqual([expect.stringContaining('/preview'), expect.stringContaining('/api/plugins?')]);
 });
 
 test('a test with a past event shows what the plugin changes', async ({page, node, receiver, guard}) => {

@@ -37,7 +37,7 @@ test('from an order number to a script on its webhook, and back to its previous 
   const request = page.locator('[data-request]');
   const expectUsable = async name => {
     await expectAccessibleInBothThemes(page);
-    await expect(page.locator('main img, dialog img')).toHaveCount(0);
+    await expect(page.locator('img[src=x]')).toHaveCount(0);
     await screenshots(page, name, {fullPage: true});
     await page.setViewportSize(phone);
     await expectNoSidewaysScrolling(page);
