@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // Cluster is a set of nodes with groups of CounterMachines. Its methods may be called from several goroutines.
@@ -144,9 +145,7 @@ func (c *Cluster) start(name string, m *machine) *Process {
 	if l.Node, err = cluster.Open(opt); err != nil {
 		c.T.Fatalf("open %s: %v", name, err)
 	}
-	if err := l.SetCluster("test"); err != nil {
-		c.T.Fatal(err)
-	}
+	testcheck.NoError(c.T, l.SetCluster("test"))
 	c.mu.Lock()
 	m.process, c.nodes[name] = l, m
 	c.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // Harm returns the new content of a file, or nil if the file is lost.
@@ -22,30 +24,24 @@ func Lose([]byte) []byte { return nil }
 // HarmNewest harms the newest file of a database whose name has the suffix.
 func HarmNewest(t testing.TB, fs vfs.FS, dir, suffix string, harm Harm) {
 	t.Helper()
-	must := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-
 	names, err := fs.List(dir)
-	must(err)
+	testcheck.NoError(t, err)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, suffix) })
 	path := fs.PathJoin(dir, slices.Max(names))
 
 	file, err := fs.Open(path)
-	must(err)
+	testcheck.NoError(t, err)
 	content, err := io.ReadAll(file)
-	must(errors.Join(err, file.Close(), fs.Remove(path)))
+	testcheck.NoError(t, errors.Join(err, file.Close(), fs.Remove(path)))
 
 	if content = harm(content); content != nil {
 		file, err = fs.Create(path, vfs.WriteCategoryUnspecified)
-		must(err)
+		testcheck.NoError(t, err)
 		_, err = file.Write(content)
-		must(errors.Join(err, file.Sync(), file.Close()))
+		testcheck.NoError(t, errors.Join(err, file.Sync(), file.Close()))
 	}
 
 	parent, err := fs.OpenDir(dir)
-	must(err)
-	must(errors.Join(parent.Sync(), parent.Close()))
+	testcheck.NoError(t, err)
+	testcheck.NoError(t, errors.Join(parent.Sync(), parent.Close()))
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 var addRelease = flag.Bool("add-release", false, "add what this checkout offers to the record of the releases")
@@ -17,9 +19,7 @@ var addRelease = flag.Bool("add-release", false, "add what this checkout offers 
 func Record(t testing.TB, path string, now map[string]bool) []string {
 	t.Helper()
 	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 
 	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 	if !*addRelease {
@@ -29,9 +29,7 @@ func Record(t testing.TB, path string, now map[string]bool) []string {
 	lines = slices.AppendSeq(lines, maps.Keys(now))
 	slices.Sort(lines)
 	lines = slices.Compact(lines)
-	if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
 	return lines
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
 )
@@ -93,9 +94,7 @@ func (a API) WaitReady(t testing.TB) {
 func (a API) Document(t testing.TB) *contract.Document {
 	t.Helper()
 	d, err := Contract.Document(a.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return d
 }
 
@@ -186,9 +185,7 @@ func (a API) Fetch(t testing.TB, method, path, body string, headers ...string) (
 func (a API) request(t testing.TB, method, path, body string, headers []string) *http.Request {
 	t.Helper()
 	req, err := http.NewRequestWithContext(contract.Context(t), method, a.URL+path, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	for _, h := range headers {
 		name, value, _ := strings.Cut(h, ": ")
 		if name == "Host" {
@@ -202,14 +199,10 @@ func (a API) request(t testing.TB, method, path, body string, headers []string) 
 func send(t testing.TB, client *http.Client, req *http.Request) (*http.Response, string) {
 	t.Helper()
 	resp, err := client.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return resp, string(text)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/backup"
 )
 
@@ -15,9 +16,7 @@ func (a API) BackupContent(t testing.TB, control string, headers ...string) stri
 	t.Helper()
 	_, file := a.Fetch(t, "GET", "/api/cluster/backup", "", headers...)
 	in, err := backup.NewReader(strings.NewReader(file))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 
 	var content strings.Builder
 	fmt.Fprintln(&content, in.Header)
@@ -25,9 +24,7 @@ func (a API) BackupContent(t testing.TB, control string, headers ...string) stri
 		_, err := io.Copy(&content, section)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 
 	if !strings.Contains(content.String(), control) {
 		t.Fatalf("the backup lacks %q", control)

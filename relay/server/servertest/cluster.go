@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -79,9 +80,7 @@ func (n *Node) nextRun() *Node {
 // RestartAlone starts a node again that can't become ready.
 func (n *Node) RestartAlone() {
 	n.t.Helper()
-	if err := n.nextRun().start(); err != nil {
-		n.t.Fatal(err)
-	}
+	testcheck.NoError(n.t, n.nextRun().start())
 }
 
 // SetDelay sets how long data takes from one node to another.
@@ -115,9 +114,7 @@ func (c *Cluster) RestartBehindLink(i, bytesPerSecond int) {
 	c.t.Helper()
 	n := c.Node(i).nextRun()
 	n.host.SetRate(bytesPerSecond)
-	if err := n.start(); err != nil {
-		c.t.Fatal(err)
-	}
+	testcheck.NoError(c.t, n.start())
 	c.nodes[i].Store(n)
 }
 
@@ -147,9 +144,7 @@ func (n *Node) Copy() *Cluster {
 	dir := n.t.TempDir()
 	disk := vfs.NewCrashableMem()
 	_, err := vfs.Clone(n.Disk(), disk, n.Dir, dir, vfs.CloneSync)
-	if err := errors.Join(err, os.CopyFS(dir, os.DirFS(n.Dir)), os.Chmod(dir+"/secret.key", 0o600)); err != nil {
-		n.t.Fatal(err)
-	}
+	testcheck.NoError(n.t, errors.Join(err, os.CopyFS(dir, os.DirFS(n.Dir)), os.Chmod(dir+"/secret.key", 0o600)))
 
 	flags := append(slices.Clip(n.flags), "--data-dir", dir, "--cluster-addr", FreeAddress())
 	c := &Cluster{t: n.t, nodes: make([]atomic.Pointer[Node], 1)}
@@ -168,9 +163,7 @@ func (n *Node) Recover(options ...func(*datadir.Survivor)) {
 		_, err = survivor.Recover()
 		err = errors.Join(err, survivor.Close())
 	}
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	testcheck.NoError(n.t, err)
 }
 
 // RestartToEnd starts a node again that must end by itself, and returns the reason.
@@ -198,9 +191,7 @@ func (c *Cluster) start(nodes []*Node) {
 		}
 	}
 	starting.Wait()
-	if err := errors.Join(errs...); err != nil {
-		c.t.Fatal(err)
-	}
+	testcheck.NoError(c.t, errors.Join(errs...))
 	for _, n := range nodes {
 		if n != nil {
 			n.WaitReady(c.t)

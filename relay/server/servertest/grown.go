@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -91,9 +92,7 @@ func (c *Cluster) adminHeaders() []string {
 	}
 
 	key, err := os.ReadFile(c.flags[i+1])
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	testcheck.NoError(c.t, err)
 	return []string{Key{Key: strings.TrimSpace(string(key))}.Header()}
 }
 

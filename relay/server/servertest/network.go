@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // network connects the nodes, receivers and clients of all tests. Each listener has an address of its own, so tests
@@ -36,9 +37,7 @@ func Listen(t testing.TB, address string) net.Listener {
 		listen = newHost().listen
 	}
 	l, err := listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	return l
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/server"
 )
 
@@ -80,9 +81,7 @@ func newNode(t testing.TB, dir string, disk *vfs.MemFS, flags []string) *Node {
 
 func (n *Node) mustStart() *Node {
 	n.t.Helper()
-	if err := n.start(); err != nil {
-		n.t.Fatal(err)
-	}
+	testcheck.NoError(n.t, n.start())
 	n.WaitReady(n.t)
 	return n
 }

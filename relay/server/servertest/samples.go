@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // ReadFile returns a file of the repository, by its path from the root.
@@ -17,9 +19,7 @@ func ReadFile(t testing.TB, path string) string {
 		}
 	}
 	text, err := os.ReadFile(filepath.Join(root, path))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return string(text)
 }
 

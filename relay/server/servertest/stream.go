@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // Message is a message of a stream.
@@ -68,9 +70,7 @@ func (s *Stream) Expect(want ...string) (messages []Message) {
 func (a API) OpenStream(t testing.TB, query string, headers ...string) *Stream {
 	t.Helper()
 	resp, err := http.DefaultClient.Do(a.request(t, "GET", "/api/events/stream"+query, "", headers))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	t.Cleanup(func() { resp.Body.Close() })
 	h := resp.Header
 	if resp.StatusCode != 200 || h.Get("Content-Type") != "text/event-stream" || h.Get("Cache-Control") != "no-store" || h.Get("X-Accel-Buffering") != "no" {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // AdminKey is the key in the file that AdminKeyFile returns.
@@ -22,9 +24,7 @@ func (k Key) Header() string { return "Authorization: Bearer " + k.Key }
 func AdminKeyFile(t testing.TB) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "admin.key")
-	if err := os.WriteFile(file, []byte(AdminKey), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, os.WriteFile(file, []byte(AdminKey), 0o600))
 	return file
 }
 

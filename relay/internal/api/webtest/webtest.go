@@ -10,6 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
@@ -22,9 +23,7 @@ import (
 // NewRequest returns a request to a node without data, whose clock stands still.
 func NewRequest(t testing.TB) *web.Request {
 	keyring, err := access.NewKeyring([32]byte{1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 
 	node := &web.Node{
 		Registry:   registry.New(),

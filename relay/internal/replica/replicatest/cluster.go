@@ -20,6 +20,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
@@ -159,12 +160,8 @@ func (c *Cluster) Open(name string) {
 		Dial:      n.Host.Dial,
 		Fatal:     func(err error) { c.Logf("%s: fatal: %v", name, err) },
 	})
-	if err != nil {
-		c.Fatal(err)
-	}
-	if err := n.Node.SetCluster("test"); err != nil {
-		c.Fatal(err)
-	}
+	testcheck.NoError(c, err)
+	testcheck.NoError(c, n.Node.SetCluster("test"))
 }
 
 // Join opens the service of a node that is open.
@@ -337,9 +334,7 @@ func (c *Cluster) Publish(n *Node, id string) partitionstate.Accepted {
 func (c *Cluster) Found(n *Node, id string) (times int) {
 	c.Helper()
 	readers, err := CurrentReaders(c.Context(), n.Service.Partitions)
-	if err != nil {
-		c.Fatal(err)
-	}
+	testcheck.NoError(c, err)
 	return Count(c, readers, id)
 }
 
@@ -348,9 +343,7 @@ func Count(r *Cluster, readers []state.Reader, id string) (times int) {
 	r.Helper()
 	for _, reader := range readers {
 		sequences, err := partitionstate.FindEvents(reader, 1, id)
-		if err != nil {
-			r.Fatal(err)
-		}
+		testcheck.NoError(r, err)
 		times += len(sequences)
 	}
 	return times

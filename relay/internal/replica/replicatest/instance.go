@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
@@ -62,9 +63,7 @@ func (i *Instance) Start(t testing.TB, fs vfs.FS, change func(*replica.Options, 
 	t.Helper()
 	node, err := cluster.Open(cluster.Options{Dir: "data", FS: fs, NodeID: "n", Merge: partitionstate.MergeCounters, Format: state.Format, FlushBytes: 64 << 10,
 		Layout: cluster.Layout(partitionstate.Layout), Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	i.Node, i.Registry = node, registry.New()
 	i.Open(t, func(opt *replica.Options, using *replica.Consumers) {
 		opt.Self, opt.Voters, opt.Partitions = relay.Node{ID: "n", CommandFormat: state.Format}, []string{node.ServerID()}, 1
@@ -97,9 +96,7 @@ func (i *Instance) Open(t testing.TB, change func(*replica.Options, *replica.Con
 	if i.Attach != nil {
 		i.detach = i.Attach(&opt, i.Service, &using)
 	}
-	if err := i.Service.Start(using); err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, i.Service.Start(using))
 }
 
 // Enqueue commits a tenant's events with the Targets that they have, whichever webhooks subscribe to them. This node
@@ -124,9 +121,7 @@ func (i *Instance) Accept(t testing.TB, events []partitionstate.NewEvent) {
 				return false
 			}
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		testcheck.NoError(t, err)
 		return true
 	})
 }
@@ -186,9 +181,7 @@ func (i *Instance) CloseService() {
 func (i *Instance) Close(t testing.TB) {
 	t.Helper()
 	i.CloseService()
-	if err := i.Node.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, i.Node.Close())
 	i.checkDispatchers(t)
 }
 

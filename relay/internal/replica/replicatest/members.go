@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
 )
@@ -89,9 +90,7 @@ func (c *Cluster) NodeWithoutReplica() *Node {
 	c.AddNode("n4")
 	c.Placed()
 	c.Publish(c.Nodes["n1"], "evt_0") // otherwise the old partitions are drained and dropped
-	if err := c.Nodes["n1"].Service.Cluster.Repartition(c.Context(), 1); err != nil {
-		c.Fatal(err)
-	}
+	testcheck.NoError(c, c.Nodes["n1"].Service.Cluster.Repartition(c.Context(), 1))
 	for _, n := range c.Nodes {
 		c.WaitActive(n, 1)
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -112,9 +113,7 @@ func Module(name string, size int) []byte {
 func (i *Instance) PushPlugin(t testing.TB, name string, module []byte) *relay.Plugin {
 	t.Helper()
 	p, err := i.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Store: 1, Name: name}, module)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return p
 }
 
@@ -131,9 +130,7 @@ func (i *Instance) SetChain(t testing.TB, id string, refs ...string) *relay.Webh
 		w.Plugins = append(w.Plugins, relay.ChainEntry{Name: ref, OnError: relay.OnErrorRetry})
 	}
 	w, err := i.Service.Changes.PutWebhook(t.Context(), w)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return w
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/omnisales/edgerelay/cluster"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // RowFault makes a replica differ from the others, in a way that the checksums of its files don't show.
@@ -54,12 +55,8 @@ func (c *Cluster) Falsify(name string, group cluster.GroupID, table byte, fault 
 		DisableAutomaticCompactions: true,
 		Merger:                      &pebble.Merger{Name: "edgerelay.counters.v1", Merge: pebble.DefaultMerger.Merge},
 	})
-	if err != nil {
-		c.Fatal(err)
-	}
-	if err := errors.Join(fault(db, key, value), db.Flush(), db.Close()); err != nil {
-		c.Fatal(err)
-	}
+	testcheck.NoError(c, err)
+	testcheck.NoError(c, errors.Join(fault(db, key, value), db.Flush(), db.Close()))
 
 	c.Restart(name)
 	c.Ready()

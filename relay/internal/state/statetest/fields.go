@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -23,9 +24,7 @@ func CheckFields(t *testing.T, stored []any) {
 		fieldsOf(reflect.TypeOf(s), all)
 	}
 	text, err := os.ReadFile("testdata/fields.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	first, structs := map[string]bool{}, map[string]bool{}
 	for line := range strings.Lines(string(text)) {
 		head, fields, _ := strings.Cut(line, ":")

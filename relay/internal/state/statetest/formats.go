@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -24,9 +25,7 @@ func CheckFormats(t *testing.T, got map[string][]byte) {
 		for _, name := range slices.Sorted(maps.Keys(got)) {
 			fmt.Fprintf(&b, "%s: %x\n", name, got[name])
 		}
-		if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testcheck.NoError(t, os.WriteFile(file, b.Bytes(), 0o644))
 	}
 
 	recorded := ReadFormats(t, file)
@@ -43,17 +42,13 @@ func CheckFormats(t *testing.T, got map[string][]byte) {
 // ReadFormats returns the samples in a file formats.txt by name.
 func ReadFormats(t *testing.T, file string) map[string][]byte {
 	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 
 	samples := map[string][]byte{}
 	for line := range strings.Lines(string(text)) {
 		name, digits, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		samples[name], err = hex.DecodeString(digits)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testcheck.NoError(t, err)
 	}
 	return samples
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
@@ -94,8 +95,6 @@ func cutFormat(t *testing.T, line string) (format int, rest string) {
 
 func readLines(t *testing.T, file string) []string {
 	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	return strings.Split(strings.TrimSpace(string(text)), "\n")
 }

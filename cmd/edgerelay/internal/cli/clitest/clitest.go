@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cluster/syncedfile"
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/resulttest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
@@ -63,9 +64,7 @@ func Local(t testing.TB, args ...string) Result {
 func RunWithInput(t testing.TB, server, input string, args ...string) Result {
 	t.Helper()
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, err)
 	go func() {
 		_, _ = w.WriteString(input) // fails if the command doesn't read everything
 		w.Close()
@@ -87,10 +86,6 @@ func Execute(ctx context.Context, server string, t *cli.Terminal, args ...string
 // WriteFile writes a file so that it is replaced at once, as tools do.
 func WriteFile(t testing.TB, path, text string) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := syncedfile.Write(path, []byte(text)); err != nil {
-		t.Fatal(err)
-	}
+	testcheck.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	testcheck.NoError(t, syncedfile.Write(path, []byte(text)))
 }

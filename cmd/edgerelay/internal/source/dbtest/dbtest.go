@@ -15,6 +15,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
+
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
 // The administrator of every server.
@@ -69,7 +71,7 @@ func (s *Server) NewDatabase(t testing.TB) (dsn string, db *sql.DB) {
 	t.Helper()
 	name := fmt.Sprint("shop", s.databases.Add(1))
 	_, err := s.admin.Exec("CREATE DATABASE " + name)
-	check(t, err)
+	testcheck.NoError(t, err)
 	return s.dsn(name), Open(t, s.dsn(name))
 }
 
@@ -77,18 +79,18 @@ func (s *Server) NewDatabase(t testing.TB) (dsn string, db *sql.DB) {
 func Open(t testing.TB, dsn string) *sql.DB {
 	t.Helper()
 	u, err := url.Parse(dsn)
-	check(t, err)
+	testcheck.NoError(t, err)
 	var db *sql.DB
 	if u.Scheme == "mysql" {
 		c := mysql.NewConfig()
 		c.User, c.Addr, c.DBName, c.MultiStatements, c.Logger = u.User.Username(), u.Host, u.Path[1:], true, &mysql.NopLogger{}
 		c.Passwd, _ = u.User.Password()
 		connector, err := mysql.NewConnector(c)
-		check(t, err)
+		testcheck.NoError(t, err)
 		db = sql.OpenDB(connector)
 	} else {
 		db, err = sql.Open("pgx", dsn)
-		check(t, err)
+		testcheck.NoError(t, err)
 	}
 	t.Cleanup(func() { db.Close() })
 	return db
@@ -99,7 +101,7 @@ func Open(t testing.TB, dsn string) *sql.DB {
 func PgBouncer(t testing.TB, dsn string) string {
 	t.Helper()
 	u, err := url.Parse(dsn)
-	check(t, err)
+	testcheck.NoError(t, err)
 	password, _ := u.User.Password()
 	p := newProcess(t, syscall.SIGKILL)
 	users := p.write(t, "users", fmt.Sprintf("%q %q\n", u.User.Username(), password))
@@ -119,11 +121,4 @@ server_login_retry = 1
 	p.admin = Open(t, u.String())
 	p.Start(t)
 	return u.String()
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
@@ -36,11 +37,11 @@ type process struct {
 func newProcess(t testing.TB, stop syscall.Signal) *process {
 	t.Helper()
 	address, err := child.FreeAddresses(1)
-	check(t, err)
+	testcheck.NoError(t, err)
 	p := &process{stop: stop}
 	p.host, p.port, _ = net.SplitHostPort(address[0])
 	p.dir, err = os.MkdirTemp("", "dbtest") // other users cannot enter t.TempDir
-	check(t, err)
+	testcheck.NoError(t, err)
 	t.Cleanup(func() {
 		if p.done != nil {
 			_ = p.cmd.Process.Signal(stop) // fails after Kill
@@ -48,10 +49,10 @@ func newProcess(t testing.TB, stop syscall.Signal) *process {
 				t.Logf("%s ended with %v, and its log with\n%s", p.args[0], p.cmd.ProcessState, p.log.Bytes()[max(0, p.log.Len()-4<<10):])
 			}
 		}
-		check(t, os.RemoveAll(p.dir))
+		testcheck.NoError(t, os.RemoveAll(p.dir))
 	})
 	if os.Geteuid() == 0 {
-		check(t, os.Chown(p.dir, nobody, nobody))
+		testcheck.NoError(t, os.Chown(p.dir, nobody, nobody))
 	}
 	return p
 }
@@ -60,7 +61,7 @@ func newProcess(t testing.TB, stop syscall.Signal) *process {
 func (p *process) write(t testing.TB, name, text string) string {
 	t.Helper()
 	path := filepath.Join(p.dir, name)
-	check(t, os.WriteFile(path, []byte(text), 0o644))
+	testcheck.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
 }
 
@@ -93,7 +94,7 @@ func (p *process) Start(t testing.TB) {
 	t.Helper()
 	cmd, done := p.command(t, p.args), make(chan struct{})
 	cmd.Stdout, cmd.Stderr = &p.log, &p.log
-	check(t, cmd.Start())
+	testcheck.NoError(t, cmd.Start())
 	p.cmd, p.done = cmd, done
 	go func() {
 		defer close(done)

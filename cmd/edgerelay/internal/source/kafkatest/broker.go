@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
@@ -94,7 +95,7 @@ func Start(t testing.TB) *Broker {
 func StartAdvertising(t testing.TB, address string) *Broker {
 	t.Helper()
 	at, err := child.FreeAddresses(7)
-	check(t, err)
+	testcheck.NoError(t, err)
 	at[6] = cmp.Or(address, at[6])
 
 	b := &Broker{Plain: at[1], SASL: at[2], TLSSASL: at[3], MutualTLS: at[4], Misnamed: at[5], dir: t.TempDir()}
@@ -124,7 +125,7 @@ log.index.size.max.bytes=65536
 func (b *Broker) AddBroker(t testing.TB) *Broker {
 	t.Helper()
 	at, err := child.FreeAddresses(1)
-	check(t, err)
+	testcheck.NoError(t, err)
 
 	second := &Broker{Plain: at[0], dir: t.TempDir()}
 	second.start(t, fmt.Sprintf(secondProperties, second.dir, b.controller, second.Plain))
@@ -149,7 +150,7 @@ func (b *Broker) start(t testing.TB, properties string) {
 func java(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	goMod, err := exec.Command("go", "env", "GOMOD").Output()
-	check(t, err)
+	testcheck.NoError(t, err)
 
 	libs := filepath.Join(filepath.Dir(string(goMod)), "testdata/kafka/libs/*")
 	return exec.Command("java", append([]string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
@@ -160,11 +161,11 @@ func java(t testing.TB, args ...string) *exec.Cmd {
 func (b *Broker) Restart(t testing.TB) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(b.dir, "log"))
-	check(t, err)
+	testcheck.NoError(t, err)
 	defer log.Close()
 	b.process = java(t, "kafka.Kafka", filepath.Join(b.dir, "server.properties"))
 	b.process.Stdout, b.process.Stderr = log, log
-	check(t, b.process.Start())
+	testcheck.NoError(t, b.process.Start())
 	b.await(t, b.Ping)
 }
 
@@ -192,14 +193,16 @@ func (b *Broker) Kill() {
 }
 
 // Signal sends a signal to the broker's process.
-func (b *Broker) Signal(t testing.TB, signal os.Signal) { check(t, b.process.Process.Signal(signal)) }
+func (b *Broker) Signal(t testing.TB, signal os.Signal) {
+	testcheck.NoError(t, b.process.Process.Signal(signal))
+}
 
 // Connect returns another client, whose records go to the partition of their key. It is closed when the test ends.
 func (b *Broker) Connect(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Plain), kgo.ProducerLinger(0), kgo.AlwaysRetryEOF(),
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.UnknownTopicRetries(-1)}, options...)...)
-	check(t, err)
+	testcheck.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c
 }
@@ -214,8 +217,8 @@ func (b *Broker) CreateTopic(t testing.TB, name string, partitions int32, settin
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(t.Context(), b)
-	check(t, err)
-	check(t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
+	testcheck.NoError(t, err)
+	testcheck.NoError(t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
 	b.await(t, func(ctx context.Context) error { // the broker learns it from the controller a moment later
 		resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &name}}}).RequestWith(ctx, b)
 		if err != nil {
@@ -231,8 +234,8 @@ func (b *Broker) DeleteTopic(t testing.TB, name string) {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}
 	resp, err := req.RequestWith(t.Context(), b)
-	check(t, err)
-	check(t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
+	testcheck.NoError(t, err)
+	testcheck.NoError(t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
 	b.PurgeTopicsFromClient(name)
 }
 
@@ -244,8 +247,8 @@ func (b *Broker) DeleteRecords(t testing.TB, name string, before int64) {
 		{Topic: name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: before}}},
 	}
 	resp, err := req.RequestWith(t.Context(), b)
-	check(t, err)
-	check(t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
+	testcheck.NoError(t, err)
+	testcheck.NoError(t, kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
 }
 
 // Allow gives the user guest a right.
@@ -256,15 +259,15 @@ func (b *Broker) Allow(t testing.TB, operation kmsg.ACLOperation, kind kmsg.ACLR
 		Principal: "User:guest", Host: "*", Operation: operation, PermissionType: kmsg.ACLPermissionTypeAllow,
 	}}}
 	resp, err := req.RequestWith(t.Context(), b)
-	check(t, err)
-	check(t, kerr.ErrorForCode(resp.Results[0].ErrorCode))
+	testcheck.NoError(t, err)
+	testcheck.NoError(t, kerr.ErrorForCode(resp.Results[0].ErrorCode))
 	b.CreateTopic(t, fmt.Sprintf("after-%v-%v-%s", operation, kind, name), 1) // the broker applies changes in order
 }
 
 // Write writes records, and waits until the broker has them.
 func (b *Broker) Write(t testing.TB, records ...*kgo.Record) {
 	t.Helper()
-	check(t, b.ProduceSync(t.Context(), records...).FirstErr())
+	testcheck.NoError(t, b.ProduceSync(t.Context(), records...).FirstErr())
 }
 
 // Read waits for the first n records of a topic.
@@ -275,7 +278,7 @@ func (b *Broker) Read(t testing.TB, topic string, n int) (records []*kgo.Record)
 	c := b.Connect(t, kgo.ConsumeTopics(topic))
 	for len(records) < n {
 		fetches := c.PollRecords(ctx, n-len(records))
-		check(t, fetches.Err())
+		testcheck.NoError(t, fetches.Err())
 		records = append(records, fetches.Records()...)
 	}
 	return records
@@ -302,13 +305,6 @@ func (b *Broker) Committed(t testing.TB, group string) (sum int64) {
 func write(t testing.TB, dir, name string, content []byte) (path string) {
 	t.Helper()
 	path = filepath.Join(dir, name)
-	check(t, os.WriteFile(path, content, 0o600))
+	testcheck.NoError(t, os.WriteFile(path, content, 0o600))
 	return path
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
