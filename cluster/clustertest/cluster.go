@@ -3,12 +3,12 @@
 package clustertest
 
 import (
-	"bytes"
 	"fmt"
 	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -30,7 +30,7 @@ type Cluster struct {
 	// a goroutine waits for a mutex.
 	starting chan struct{}
 	onStart  func(l *Process) (end func())
-	log      nodeLog
+	log      Log
 
 	mu     sync.Mutex
 	rng    *rand.Rand
@@ -82,7 +82,7 @@ func (l *Process) Alive() bool { return !l.dead.Load() }
 // New returns a cluster without nodes. opt may change the options of each node.
 func New(t testing.TB, seed uint64, opt func(*cluster.Options)) *Cluster {
 	c := &Cluster{T: t, Net: NewNetwork(seed), Checker: NewChecker(), nodes: map[string]*machine{}, starting: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(seed, 4)), opt: opt}
-	t.Cleanup(func() { t.Logf("the nodes logged:\n%s", &c.log.lines) }) // printed after the test's errors
+	t.Cleanup(func() { t.Logf("the nodes logged:\n%s", &c.log) }) // printed after the test's errors
 	return c
 }
 
@@ -262,16 +262,28 @@ func (c *Cluster) Logger(name string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(&c.log, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", name)
 }
 
-type nodeLog struct {
-	mu    sync.Mutex
-	lines bytes.Buffer
+// Log collects the log output of nodes. It is safe for concurrent use.
+type Log struct {
+	mu   sync.Mutex
+	text strings.Builder
 }
 
-func (l *nodeLog) Write(p []byte) (int, error) {
+// Write implements io.Writer.
+func (l *Log) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.lines.Write(p)
+	return l.text.Write(b)
 }
+
+// String returns everything that was logged.
+func (l *Log) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+// Times returns how often a text occurs in the log.
+func (l *Log) Times(what string) int { return strings.Count(l.String(), what) }
 
 // Names returns n1, n2, …
 func Names(n int) (names []string) {

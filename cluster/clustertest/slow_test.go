@@ -135,7 +135,7 @@ func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
 		}
 		c.log.mu.Lock()
 		defer c.log.mu.Unlock()
-		if strings.Contains(c.log.lines.String(), "snapshots already") {
+		if strings.Contains(c.log.String(), "snapshots already") {
 			t.Error("a refusal was logged")
 		}
 	})

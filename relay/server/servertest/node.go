@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/server"
 )
@@ -29,7 +29,7 @@ type Node struct {
 	diskSize atomic.Uint64
 	diskFree atomic.Uint64
 	flags    []string
-	log      logBuffer
+	log      clustertest.Log
 	stopOnce sync.Once
 
 	// With -grown, a Node may stand for a whole cluster.
@@ -176,18 +176,5 @@ func (n *Node) Log() (log string) {
 		log += member.Log()
 	}
 
-	n.log.mu.Lock()
-	defer n.log.mu.Unlock()
-	return log + n.log.text.String()
-}
-
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logBuffer) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
+	return log + n.log.String()
 }

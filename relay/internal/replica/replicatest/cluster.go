@@ -9,7 +9,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -58,28 +57,8 @@ type Node struct {
 	Removed    atomic.Bool  // it was told that it was removed
 	DiskFull   atomic.Bool  // its disk is full
 	ClockAhead atomic.Int64 // of this node only
-	Log        Log
+	Log        clustertest.Log
 	Applied    atomic.Pointer[func()] // called whenever a partition's state has grown
-}
-
-// Log is the log output of a node.
-type Log struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-// Write implements io.Writer.
-func (l *Log) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-// Times returns how often a text occurs in the log.
-func (l *Log) Times(what string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Count(l.text.String(), what)
 }
 
 // NodeNames are the names of the three nodes.
