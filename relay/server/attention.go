@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -36,15 +35,8 @@ func (n *Node) newJudge(context.Context) error {
 
 // announceAttention starts to publish system events about what needs attention, and to count it for the metrics.
 func (n *Node) announceAttention(context.Context) error {
-	ctx, cancel := context.WithCancel(n.ctx)
-	var running sync.WaitGroup
-	running.Go(func() { n.replicas.Outages.Announce(ctx, n.judge) })
-	running.Go(func() { n.refreshConcerns(ctx) })
-
-	n.onStop(func() {
-		cancel()
-		running.Wait()
-	})
+	announce := func(ctx context.Context) { n.replicas.Outages.Announce(ctx, n.judge) }
+	n.runUntilStop(n.ctx, announce, n.refreshConcerns)
 	return nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -129,12 +128,7 @@ const conflictAdvice = "Keep the data directory of the node that has stopped: mo
 
 // watchDamage ends the node if checks keep finding damage that it can live with, as soon as the others don't need it.
 func (n *Node) watchDamage(context.Context) error {
-	ctx, cancel := context.WithCancel(n.ctx)
-	var watching sync.WaitGroup
-	n.onStop(watching.Wait)
-	n.onStop(cancel)
-
-	watching.Go(func() {
+	n.runUntilStop(n.ctx, func(ctx context.Context) {
 		for {
 			select {
 			case <-cluster.AlignedTick(2 * time.Second):

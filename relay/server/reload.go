@@ -6,7 +6,6 @@ import (
 	"os"
 	"reflect"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -26,13 +25,7 @@ func (n *Node) watchCertificates() {
 	if n.certificates.cluster != nil && !readOnce(c.ClusterCA, c.ClusterCert, c.ClusterKey) {
 		n.watched = append(n.watched, n.certificates.cluster)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var watching sync.WaitGroup
-	watching.Go(func() { certreload.Watch(ctx, n.watched...) })
-	n.onStop(func() {
-		cancel()
-		watching.Wait()
-	})
+	n.runUntilStop(context.Background(), func(ctx context.Context) { certreload.Watch(ctx, n.watched...) })
 }
 
 // readOnce reports whether one of the paths is a pipe or the standard input. Reading it again could block permanently.

@@ -217,6 +217,20 @@ func (n *Node) drain() error {
 // onStop registers a function that undoes a step of Start. The functions are called in reverse order.
 func (n *Node) onStop(undo func()) { n.undo = append(n.undo, undo) }
 
+// runUntilStop starts each loop in a goroutine. When the node stops, it ends their context and waits for them.
+func (n *Node) runUntilStop(ctx context.Context, loops ...func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	for _, loop := range loops {
+		running.Go(func() { loop(ctx) })
+	}
+
+	n.onStop(func() {
+		cancel()
+		running.Wait()
+	})
+}
+
 func (n *Node) close() {
 	for _, undo := range slices.Backward(n.undo) {
 		undo()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
@@ -58,10 +57,7 @@ func (n *Node) waitFormerPeer(ctx context.Context) string {
 
 // watchStrangers ends the node when a node of another cluster shows that it is in the wrong one.
 func (n *Node) watchStrangers(context.Context) error {
-	ctx, cancel := context.WithCancel(n.ctx)
-	var watching sync.WaitGroup
-	n.onStop(func() { cancel(); watching.Wait() })
-	watching.Go(func() {
+	n.runUntilStop(n.ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
 			select {
 			case s := <-n.strangers:
