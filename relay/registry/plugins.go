@@ -286,13 +286,10 @@ func (r *Registry) Resolve(tenant uint32, ref string) *relay.Plugin {
 }
 
 // Versions returns the versions of a plugin that were not deleted, newest first.
-func (r *Registry) Versions(tenant uint32, name string) (versions []*relay.Plugin) {
+func (r *Registry) Versions(tenant uint32, name string) []*relay.Plugin {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[tenant]; s != nil {
-		versions = s.plugins[name].usable()
-	}
-	return versions
+	return r.readTenant(tenant).plugins[name].usable()
 }
 
 func (p *plugin) usable() (versions []*relay.Plugin) {
@@ -312,10 +309,7 @@ func (p *plugin) usable() (versions []*relay.Plugin) {
 func (r *Registry) Plugins(tenant uint32, after string, limit int) (page []*relay.Plugin) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[tenant]
-	if s == nil {
-		return nil
-	}
+	s := r.readTenant(tenant)
 	for _, name := range slices.Sorted(maps.Keys(s.plugins)) {
 		if len(page) == limit {
 			break
@@ -331,8 +325,8 @@ func (r *Registry) Plugins(tenant uint32, after string, limit int) (page []*rela
 func (r *Registry) UsedBy(tenant uint32, name string, version int) (webhooks []*relay.Webhook) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[tenant]
-	if s == nil || s.plugins[name] == nil {
+	s := r.readTenant(tenant)
+	if s.plugins[name] == nil {
 		return nil
 	}
 	for _, ordinal := range s.plugins[name].users {

@@ -9,6 +9,7 @@
 package registry
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -118,6 +119,14 @@ func (r *Registry) tenant(ordinal uint32) *tenantData {
 		r.tenants[ordinal] = s
 	}
 	return s
+}
+
+// noContent stands for every tenant that has no webhooks or plugins. It must not be changed.
+var noContent tenantData
+
+// readTenant returns a tenant's content for reading.
+func (r *Registry) readTenant(ordinal uint32) *tenantData {
+	return cmp.Or(r.tenants[ordinal], &noContent)
 }
 
 func (r *Registry) add(w *relay.Webhook) {
@@ -231,11 +240,7 @@ func (r *Registry) Find(tenant uint32, id string) *relay.Webhook {
 func (r *Registry) List(tenant, before uint32, limit int) []*relay.Webhook {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	s := r.tenants[tenant]
-	if s == nil {
-		return nil
-	}
-	return r.page(s.ordinals, before, limit)
+	return r.page(r.readTenant(tenant).ordinals, before, limit)
 }
 
 // OfCustomer is List for the webhooks of one customer, or for the tenant's own if customer is "".
@@ -261,13 +266,10 @@ func (r *Registry) page(ordinals []uint32, before uint32, limit int) []*relay.We
 }
 
 // OfTenant returns the set of a tenant's webhooks.
-func (r *Registry) OfTenant(tenant uint32) (set relay.WebhookSet) {
+func (r *Registry) OfTenant(tenant uint32) relay.WebhookSet {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[tenant]; s != nil {
-		set.Ordinals = slices.Clone(s.ordinals)
-	}
-	return set
+	return relay.WebhookSet{Ordinals: slices.Clone(r.readTenant(tenant).ordinals)}
 }
 
 // Tenants returns the tenants that have webhooks, in ascending order.
@@ -288,30 +290,21 @@ func (r *Registry) Tenants() (tenants []uint32) {
 func (r *Registry) CountOfTenant(tenant uint32) int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[tenant]; s != nil {
-		return len(s.ordinals)
-	}
-	return 0
+	return len(r.readTenant(tenant).ordinals)
 }
 
 // Stopped returns the tenant's webhooks that the gateway has stopped, ascending.
 func (r *Registry) Stopped(tenant uint32) []uint32 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[tenant]; s != nil {
-		return slices.Clone(s.stopped)
-	}
-	return nil
+	return slices.Clone(r.readTenant(tenant).stopped)
 }
 
 // SwitchedOff returns the tenant's own webhooks that somebody has switched off, ascending.
 func (r *Registry) SwitchedOff(tenant uint32) []uint32 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if s := r.tenants[tenant]; s != nil {
-		return slices.Clone(s.off)
-	}
-	return nil
+	return slices.Clone(r.readTenant(tenant).off)
 }
 
 // CountByEventType counts the tenant's webhooks that name an event type. Patterns that match the type do not count.
