@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -102,12 +103,9 @@ func webhookNode(w *client.Webhook, hide func(path, value string, from int) *yam
 
 // presetOf returns the name of a webhook's retry schedule, or "".
 func presetOf(w *client.Webhook) string {
-	r := relay.Retry{
-		InitialDelayMS: int64(w.Retry.InitialDelayMS), MaxDelayMS: int64(w.Retry.MaxDelayMS),
-		Multiplier: w.Retry.Multiplier, Jitter: w.Retry.Jitter,
-	}
+	schedule := cli.ScheduleOf(w.MaxRetries, w.Retry)
 	for _, p := range retry.Presets {
-		if p.MaxRetries == w.MaxRetries && p.Retry == r {
+		if p.Schedule == schedule {
 			return p.Name
 		}
 	}

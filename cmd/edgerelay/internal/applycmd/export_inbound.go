@@ -12,17 +12,12 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-func inboundEndpoints(ctx context.Context, api *client.Client) (all []*client.Inbound, _ error) {
-	for in, err := range api.ListInbound(ctx) {
-		if cli.HasStatus(err, http.StatusNotFound) { // the node is of an older release
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, in)
+func inboundEndpoints(ctx context.Context, api *client.Client) ([]*client.Inbound, error) {
+	all, err := cli.Collect(api.ListInbound(ctx))
+	if cli.HasStatus(err, http.StatusNotFound) { // the node is of an older release
+		return nil, nil
 	}
-	return all, nil
+	return all, err
 }
 
 // exportInbound adds the inbound endpoints to files, and the variables for their secrets to found. Without endpoints it

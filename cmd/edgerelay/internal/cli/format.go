@@ -95,9 +95,17 @@ func Unless(empty bool, text string) string {
 	return text
 }
 
+// ScheduleOf returns the retry schedule that the API describes.
+func ScheduleOf(maxRetries int, r client.Retry) retry.Schedule {
+	return retry.Schedule{MaxRetries: maxRetries, Retry: relay.Retry{
+		InitialDelayMS: int64(r.InitialDelayMS), MaxDelayMS: int64(r.MaxDelayMS),
+		Multiplier: r.Multiplier, Jitter: r.Jitter,
+	}}
+}
+
 // Schedule describes a retry schedule.
 func Schedule(maxRetries int, r client.Retry) string {
-	s := retry.Schedule{MaxRetries: maxRetries, Retry: relay.Retry{InitialDelayMS: int64(r.InitialDelayMS), MaxDelayMS: int64(r.MaxDelayMS), Multiplier: r.Multiplier, Jitter: r.Jitter}}
+	s := ScheduleOf(maxRetries, r)
 	if maxRetries == 1 {
 		return "1 attempt, no retries"
 	}

@@ -93,3 +93,14 @@ func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer f
 	_, err := fmt.Fprint(out, "\n]\n")
 	return err
 }
+
+// Collect returns all rows of a list.
+func Collect[T any](rows iter.Seq2[*T, error]) (all []*T, _ error) {
+	for row, err := range rows {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, row)
+	}
+	return all, nil
+}

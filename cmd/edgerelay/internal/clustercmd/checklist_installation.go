@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	urls "github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/registry"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -199,12 +198,7 @@ func reportsOutages(w *client.Webhook) bool {
 }
 
 func isShort(attempts int, r client.Retry) bool {
-	schedule := retry.Schedule{MaxRetries: attempts, Retry: relay.Retry{
-		InitialDelayMS: int64(r.InitialDelayMS),
-		MaxDelayMS:     int64(r.MaxDelayMS),
-		Multiplier:     r.Multiplier,
-	}}
-	return schedule.Span() < minRetrySpan
+	return cli.ScheduleOf(attempts, r).Span() < minRetrySpan
 }
 
 func hasScheme(url, scheme string) bool {

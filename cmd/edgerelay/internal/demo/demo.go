@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -184,19 +185,9 @@ func (d *demo) attempts(ctx context.Context) error {
 
 func (d *demo) down() *hook { return basicHooks[2] }
 
-func (d *demo) failures(ctx context.Context) (all []*client.Failure, err error) {
-	for f, err := range d.api.ListFailures(ctx, d.down().id) {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, f)
-	}
-	return all, nil
-}
-
 func (d *demo) deadLetter(ctx context.Context) error {
 	return poll.Until(ctx, func() (bool, error) {
-		f, err := d.failures(ctx)
+		f, err := cli.Collect(d.api.ListFailures(ctx, d.down().id))
 		if err != nil || len(f) == 0 {
 			return false, err
 		}
@@ -223,7 +214,7 @@ func (d *demo) resend(ctx context.Context) error {
 	fmt.Println("  " + h.String())
 	d.expect(h.hook == "down" && h.status == 200 && h.fault == nil, "the resend was %s", h)
 	return poll.Until(ctx, func() (bool, error) {
-		f, err := d.failures(ctx)
+		f, err := cli.Collect(d.api.ListFailures(ctx, d.down().id))
 		if err != nil || len(f) != 1 || f[0].Status != "replayed" {
 			return false, err
 		}
@@ -262,13 +253,9 @@ func (d *demo) stats(ctx context.Context, h *hook) (got expectedStats, averageMS
 		return got, 0, err
 	}
 	got.succeeded, got.failed = stats.Succeeded, stats.Failed
-	for _, err := range d.api.ListAttempts(ctx, h.id, client.AttemptFilter{}) {
-		if err != nil {
-			return got, 0, err
-		}
-		got.attempts++
-	}
-	return got, *cmp.Or(stats.AverageResponseTimeMS, new(0.0)), nil
+	attempts, err := cli.Collect(d.api.ListAttempts(ctx, h.id, client.AttemptFilter{}))
+	got.attempts = int64(len(attempts))
+	return got, *cmp.Or(stats.AverageResponseTimeMS, new(0.0)), err
 }
 
 // expectedStats has the results of a webhook's deliveries.

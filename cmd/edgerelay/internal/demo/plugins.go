@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/plugins/examples"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -64,15 +65,9 @@ func (d *demo) plugins(ctx context.Context) error {
 // filtered shows the log entries of the orders that the plugin dropped.
 func (d *demo) filtered(ctx context.Context) error {
 	var rows []*client.Attempt
-	err := poll.Until(ctx, func() (bool, error) {
-		rows = nil
-		for a, err := range d.api.ListAttempts(ctx, pluginHooks[1].id, client.AttemptFilter{Status: "filtered"}) {
-			if err != nil {
-				return false, err
-			}
-			rows = append(rows, a)
-		}
-		return len(rows) == 2, nil
+	err := poll.Until(ctx, func() (_ bool, err error) {
+		rows, err = cli.Collect(d.api.ListAttempts(ctx, pluginHooks[1].id, client.AttemptFilter{Status: "filtered"}))
+		return len(rows) == 2, err
 	})
 	if err != nil {
 		return err

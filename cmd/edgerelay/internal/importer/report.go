@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -92,19 +93,11 @@ type Existing struct {
 
 // ReadExisting reads the tenant's event types and webhooks.
 func ReadExisting(ctx context.Context, c *client.Client) (e Existing, err error) {
-	for t, err := range c.ListEventTypes(ctx) {
-		if err != nil {
-			return e, err
-		}
-		e.Types = append(e.Types, t)
+	if e.Types, err = cli.Collect(c.ListEventTypes(ctx)); err != nil {
+		return e, err
 	}
-	for w, err := range c.ListWebhooks(ctx) {
-		if err != nil {
-			return e, err
-		}
-		e.Webhooks = append(e.Webhooks, w)
-	}
-	return e, nil
+	e.Webhooks, err = cli.Collect(c.ListWebhooks(ctx))
+	return e, err
 }
 
 // NewReport compares an account with what exists.
