@@ -127,9 +127,6 @@ func OrderingGroup(orderingKey string, again bool) uint64 {
 // IsResentGroup reports whether a result of OrderingGroup is that of resent events.
 func IsResentGroup(group uint64) bool { return group&1 != 0 }
 
-// OriginalGroup returns the result of OrderingGroup for the same key as a group's, for events that are not resent.
-func OriginalGroup(group uint64) uint64 { return group &^ 1 }
-
 // ValidID reports whether s can be an event's id: 1 to 128 of A-Z a-z 0-9 _ -.
 func ValidID(s string) bool { return matchesAlphabet(s, 128, "_-") }
 

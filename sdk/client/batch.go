@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -288,9 +289,7 @@ func (a *batchAnswer) UnmarshalJSON(raw []byte) error {
 func (a *batchAnswer) into(r *Result) {
 	id := r.ID
 	r.Receipt, r.Err = a.Receipt, nil
-	if r.ID == "" {
-		r.ID = id
-	}
+	r.ID = cmp.Or(r.ID, id)
 	if a.Error != nil {
 		r.Err = a.Error.err()
 		r.Err.ID = r.ID

@@ -125,9 +125,7 @@ func attemptNotes(a *client.Attempt) []string {
 	reason := a.Error
 	var logs []string
 	for _, r := range a.Plugins {
-		if reason == "" {
-			reason = r.Reason
-		}
+		reason = cmp.Or(reason, r.Reason)
 		for _, l := range r.Logs {
 			logs = append(logs, fmt.Sprintf("%s  %s: %s", r.Name, l.Level, cli.StripControl(l.Message)))
 		}

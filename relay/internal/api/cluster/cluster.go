@@ -318,13 +318,11 @@ func (h Handler) Repartition() error {
 // SetReplicas serves POST /api/cluster/replicas.
 func (h Handler) SetReplicas() error {
 	n := 0
-	if err := h.ReadFields(func(key string, raw []byte) error {
-		if key != "replicas" {
-			return decode.UnknownField(key)
-		}
+	readCount := func(raw []byte) error {
 		n, _ = strconv.Atoi(string(raw)) // SetReplicas names the valid numbers
 		return nil
-	}); err != nil {
+	}
+	if err := h.ReadFields(decode.Only("replicas", readCount)); err != nil {
 		return err
 	}
 	return h.change(strconv.Itoa(n), func(ctx context.Context) error { return h.Cluster.SetReplicas(ctx, n) })
