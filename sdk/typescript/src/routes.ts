@@ -672,6 +672,11 @@ export interface EventType {
   expected?: boolean;
   /** True if the sample is that of an inbound endpoint's provider. Absent otherwise. */
   provider_sample?: boolean;
+  /**
+   * With `expected`, for a customer's key: true if the type is built in and unchanged, and the tenant has no stored
+   * event of it. Absent otherwise.
+   */
+  unused?: boolean;
   /** With `expected`: the name of the inbound endpoint that publishes the type. Absent for other types. */
   inbound?: string;
 }
@@ -4306,7 +4311,8 @@ export class Routes extends Caller {
    * Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is
    * null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
    * search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
-   * deliveries. It gets `data` only if one of them passed no plugins, and can't use `text` or `ref`.
+   * deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its
+   * requests searches the `data` of the next `limit` events in its list.
    */
   listEvents(query?: ListEventsQuery, options?: CallOptions): AsyncGenerator<Event> {
     return this.list('/api/events', query, options);

@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/reference"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
@@ -16,11 +17,9 @@ import (
 
 // limitToCustomer narrows the filter to the webhooks of the customer who has sent the request.
 func (f *eventFilter) limitToCustomer(r *web.Request) error {
-	for _, name := range []string{"text", "ref"} { // a search could confirm a guess of data that a plugin has removed
-		if len(r.QueryArgs().Peek(name)) > 0 {
-			const message = "this key can't search the data of events; use event_id, event, since or until"
-			return &relay.Error{Code: relay.CodeForbidden, Field: name, Message: message}
-		}
+	if len(r.QueryArgs().Peek("text")) > 0 { // a search could confirm a guess of data that a plugin has removed
+		const message = "this key can't search the data of events; use ref, event_id, event, since or until"
+		return &relay.Error{Code: relay.CodeForbidden, Field: "text", Message: message}
 	}
 
 	f.Viewer = r.Principal.Customer
@@ -32,6 +31,26 @@ func (f *eventFilter) limitToCustomer(r *web.Request) error {
 		return web.ErrNoWebhookID
 	}
 	return nil
+}
+
+// customerSearch is a customer's search by reference. It leaves out rows of the customer's list, and reads only the
+// data that these rows show. The partitions never get the value, because their index has all events of the tenant:
+// the place at which a page ends would confirm a guess of data that the customer was not sent.
+type customerSearch struct {
+	spellings []reference.Value
+	fields    map[string][]string // by event type
+}
+
+func newCustomerSearch(wanted *partitionstate.Reference) *customerSearch {
+	spellings := append(reference.OtherSpellings(wanted.Value), reference.NewValue(wanted.Value))
+	return &customerSearch{spellings, wanted.Fields}
+}
+
+// finds reports whether a result of customerEvent has the reference.
+func (s *customerSearch) finds(shown *relay.Event) bool {
+	return slices.ContainsFunc(s.spellings, func(v reference.Value) bool {
+		return v.FieldIn(s.fields[shown.Type], shown.Data) != ""
+	})
 }
 
 // customerDeliveries returns the deliveries of an event that the customer may see.

@@ -103,13 +103,19 @@ func (h Handler) List() error {
 		f.planSummary()
 	}
 
+	var search *customerSearch
+	if f.Viewer != "" && f.Reference != nil {
+		search = newCustomerSearch(f.Reference)
+		f.Reference = nil
+	}
+
 	lookups := maxCodeLookups
 	list := web.PagedList[listed, listedKey, listedEvent]{
 		Read:     func(w web.Window) (query.Results[web.Rows[listed]], error) { return f.read(h.Node.Partitions, w) },
 		Position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
 		Key:      func(l *listed) listedKey { return l.key(&lookups) },
 		Loader:   listedLoader,
-		Show:     h.newListedJSON,
+		Show:     func(l *listed, loaded listedEvent) (any, error) { return h.newListedJSON(l, loaded, search) },
 		IsSearch: f.isSearch(),
 	}
 	return list.Respond(h.Request)
@@ -130,8 +136,9 @@ func (l *listed) key(lookups *int) listedKey {
 	return key
 }
 
-// newListedJSON returns nil if the event has expired or was hidden since it was listed.
-func (h Handler) newListedJSON(l *listed, loaded listedEvent) (any, error) {
+// newListedJSON returns nil if the event has expired or was hidden since it was listed, or if search doesn't find it.
+// search may be nil.
+func (h Handler) newListedJSON(l *listed, loaded listedEvent, search *customerSearch) (any, error) {
 	e := loaded.Event
 	if e == nil {
 		return nil, nil
@@ -144,6 +151,9 @@ func (h Handler) newListedJSON(l *listed, loaded listedEvent) (any, error) {
 			return nil, nil
 		}
 		shown = h.customerEvent(e, l.Deliveries)
+	}
+	if search != nil && !search.finds(shown) {
+		return nil, nil
 	}
 
 	for i, d := range l.Deliveries {

@@ -31,7 +31,7 @@ func (f *eventFilter) passes(webhooks *registry.Registry, e *relay.Event, delive
 		return f.hasSummary(webhooks, e, deliveries)
 	}
 	if f.Status == "" {
-		return f.Viewer == "" || len(deliveries) > 0
+		return true
 	}
 	return slices.ContainsFunc(deliveries, func(d partitionstate.Delivery) bool {
 		return (f.Webhook == 0 || d.Webhook == f.Webhook) && displayState(webhooks, d).String() == f.Status
@@ -54,11 +54,14 @@ type listPart struct {
 var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (part listPart, err error) {
 	page := &part.Page
 	page.Rest, err = f.Run(s, f.Window.Before(s.Index()), func(e *relay.Event, all []partitionstate.Delivery) bool {
-		if len(page.Rows) == f.Window.Limit {
-			return false
-		}
 		if f.Viewer != "" {
 			all = customerDeliveries(s.Registry(), f.Viewer, e, all)
+			if len(all) == 0 {
+				return true // a page that ended here would reveal the event and its time
+			}
+		}
+		if len(page.Rows) == f.Window.Limit {
+			return false
 		}
 
 		if f.passes(s.Registry(), e, all) {

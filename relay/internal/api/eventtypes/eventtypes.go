@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/reference"
 	"github.com/omnisales/edgerelay/relay/schema"
 )
@@ -60,6 +61,8 @@ type eventTypeJSON struct {
 	Expected bool `json:"expected,omitempty"`
 	// ProviderSample means that the tenant has set no sample, and that Sample is from the endpoint's provider.
 	ProviderSample bool `json:"provider_sample,omitempty"`
+	// Unused means that the type is built in and unchanged, and has no stored event. Only the portal's list has it.
+	Unused bool `json:"unused,omitempty"`
 }
 
 func (h Handler) typeJSON(t *catalogue.Type) eventTypeJSON {
@@ -101,13 +104,35 @@ func (h Handler) List() error {
 
 	name := func(t *catalogue.Type) string { return t.Name }
 	if expected {
-		return web.ListNamed(h.Request, Of(h.Request).pageWithExpected, name, h.expectedJSON)
+		stored, isKnown := h.storedForCustomer()
+		return web.ListNamed(h.Request, Of(h.Request).pageWithExpected, name, func(t *catalogue.Type) eventTypeJSON {
+			result := h.expectedJSON(t)
+			result.Unused = isKnown && !t.Custom && !stored[t.Name]
+			return result
+		})
 	}
 
 	read := func(after string, limit int) []*catalogue.Type {
 		return Of(h.Request).Types.List(h.Tenant, after, limit)
 	}
 	return web.ListNamed(h.Request, read, name, h.typeJSON)
+}
+
+// storedForCustomer returns the types of the tenant's stored events. isKnown is false for other keys than a customer's,
+// and if a partition can't be read. It waits for no leader, because the result only decides the order in the portal.
+func (h Handler) storedForCustomer() (stored map[string]bool, isKnown bool) {
+	if h.Principal.Customer == "" {
+		return nil, false
+	}
+
+	results, err := StoredQuery.In(context.Background(), h.Node.Partitions, h.Tenant, query.Scope{})
+	stored = map[string]bool{}
+	for names := range results.Values {
+		for _, name := range names {
+			stored[name] = true
+		}
+	}
+	return stored, err == nil && len(results.Missing) == 0
 }
 
 // Get serves GET /api/event-types/{id}.

@@ -159,4 +159,5 @@ components:
         automatic: {type: boolean, description: "True if an inbound endpoint added the type, and it is unchanged. Absent otherwise."}
         expected: {type: boolean, description: "True if the type of an inbound endpoint is not stored yet. Absent otherwise."}
         provider_sample: {type: boolean, description: "True if the sample is that of an inbound endpoint's provider. Absent otherwise."}
+        unused: {type: boolean, description: "With `expected`, for a customer's key: true if the type is built in and unchanged, and the tenant has no stored event of it. Absent otherwise."}
         inbound: {type: string, description: "With `expected`: the name of the inbound endpoint that publishes the type. Absent for other types."}

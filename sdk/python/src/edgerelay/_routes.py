@@ -708,6 +708,10 @@ class EventType(TypedDict):
     """True if the type of an inbound endpoint is not stored yet. Absent otherwise."""
     provider_sample: NotRequired[bool]
     """True if the sample is that of an inbound endpoint's provider. Absent otherwise."""
+    unused: NotRequired[bool]
+    """With `expected`, for a customer's key: true if the type is built in and unchanged, and the tenant has no stored
+    event of it. Absent otherwise.
+    """
     inbound: NotRequired[str]
     """With `expected`: the name of the inbound endpoint that publishes the type. Absent for other types."""
 
@@ -4036,7 +4040,8 @@ class Routes(Runner):
         Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor`
         is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
         search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
-        deliveries. It gets `data` only if one of them passed no plugins, and can't use `text` or `ref`.
+        deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its
+        requests searches the `data` of the next `limit` events in its list.
         """
         return self._each(self._pages("/api/events", query=query))
 
