@@ -6,9 +6,9 @@ import {OlderPlugins} from './older-plugins.js';
 import {needsResend} from './webhook-status.js';
 import {Overview} from './overview.js';
 import {Attempts} from '../attempts/attempts.js';
-import {Failures} from '../failures/failures.js';
 import {loadedPage} from '../../frame/page-loader.js';
 
+const Failures = loadedPage('pages/failures/failures.js', 'Failures');
 const Settings = loadedPage('pages/webhook-settings/settings-form.js', 'SettingsForm');
 
 const tabs = [
