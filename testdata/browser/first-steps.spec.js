@@ -82,6 +82,7 @@ for (const [device, viewport] of Object.entries({desktop, phone})) {
       await page.getByLabel('Authenticate with').selectOption('basic');
       await page.getByLabel('User name').fill('shop');
       await page.getByLabel('Password', {exact: true}).fill('s3cret');
+      await unfold(page, 'Plugins');
       await press('Add from a template');
       await press('XML for an ERP system');
       await expectNoDialog(page);
@@ -147,7 +148,7 @@ test('a template does not replace a plugin of the same name', async ({page, node
     'Content-Type': 'text/javascript',
   });
   await page.goto('/webhooks/create');
-  await unfold(page, 'Request');
+  await unfold(page, 'Plugins');
   await page.getByRole('button', {name: 'Add from a template'}).click();
   await page.getByRole('button', {name: 'XML for an ERP system'}).click();
 

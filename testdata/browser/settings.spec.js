@@ -237,10 +237,11 @@ test('families, delays, plugin versions, signatures and TLS are saved', async ({
   await expect(page.getByLabel('Maximum delay', {exact: true})).toHaveValue('12');
   await page.getByLabel('Maximum delay', {exact: true}).fill('1.5');
 
-  await openSection(page, 'Request');
+  await openSection(page, 'Plugins');
   await page.getByLabel('Plugin 1', {exact: true}).selectOption('first@1');
   await page.getByRole('button', {name: 'Move plugin 1 down'}).click();
 
+  await openSection(page, 'Request');
   await page.getByLabel('CA certificates').fill('not PEM');
 
   await openSection(page, 'Signing');

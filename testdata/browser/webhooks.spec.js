@@ -86,7 +86,7 @@ test.describe('with a mail server', () => {
 
 test('the form offers what the kind of destination supports', async ({page, node}) => {
   await page.goto('/webhooks/create');
-  await page.getByText('Login, plugins, XML').click();
+  await page.getByText('Login, format, headers').click();
   await expect(page.getByLabel('HTTP method')).toBeVisible();
 
   await fillNewWebhook(page, 'Bus', 'kafka+ssl://b1.example:9093,b2.example:9093/orders');

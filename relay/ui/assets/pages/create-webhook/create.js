@@ -40,7 +40,8 @@ const required = {
 };
 
 const Head = ({children}) => html`<div>
-  <p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p><h1>${children}</h1></div>`;
+  ${!session.portal && html`<p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>`}
+  <h1>${children}</h1></div>`;
 
 export function Create() {
   const [created, setCreated] = useState();
@@ -59,10 +60,12 @@ const NotAllowed = () => html`<div class="page"><${Head}>Create Webhook</>
 
 // The sections with a summary are folded, because most webhooks need no change there.
 const summaries = {
-  request: () =>
-    session.portal ? 'Login, format, headers, batches' : 'Login, plugins, XML and other formats, headers',
+  plugins: ({plugins}) =>
+    plugins.map(p => p.name).join(', ') || 'Send XML or another format, or remove personal data',
+  request: () => 'Login, format, headers, batches' + (session.portal ? '' : ', TLS'),
   delivery: ({max_retries, retry}) =>
-    `${plural(+max_retries, 'attempt')} over ${duration(attemptTimes(max_retries, retry).at(-1))}`,
+    plural(+max_retries, 'attempt') +
+    (max_retries > 1 ? ` over ${duration(attemptTimes(max_retries, retry).at(-1))}` : ''),
   signing: () => 'Every request is signed. Add other kinds of signature',
 };
 

@@ -13,18 +13,23 @@ import {kindOf} from './settings-table.js';
 const sections = [
   {id: 'general', title: 'General', panels: [General]},
   {id: 'events', title: 'Events', panels: [Events]},
-  {id: 'request', title: 'Request', panels: [Authentication, PluginChain, Request, Batches, Connection]},
+  {id: 'plugins', title: 'Plugins', panels: [PluginChain]},
+  {id: 'request', title: 'Request', panels: [Authentication, Request, Batches, Connection]},
   {id: 'delivery', title: 'Delivery', panels: [Retries, Limits, Responses]},
   {id: 'signing', title: 'Signing', panels: [Signatures]},
 ];
 
 /** @type {Function[]} */
-const notInPortal = [PluginChain, Connection, Limits, Responses, Signatures];
+const notInPortal = [Connection, Limits, Responses, Signatures];
 
 /** shownSections returns the sections with the panels that the user gets. @returns {Section[]} */
 export function shownSections() {
-  const isShown = panel => !session.portal || !notInPortal.includes(panel);
-  return sections.map(section => ({...section, panels: section.panels.filter(isShown)}));
+  if (!session.portal) return sections;
+
+  // Signing stays without panels, because the Settings tab adds the secret to it.
+  return sections
+    .filter(section => section.id !== 'plugins')
+    .map(section => ({...section, panels: section.panels.filter(panel => !notInPortal.includes(panel))}));
 }
 
 // fitsKind reports whether the kind of destination has a panel's settings. One that is in use stays, so that it can be

@@ -81,7 +81,7 @@ export function SettingsForm({w, onChange, onSave}) {
 }
 
 // useSection returns the current section, and a function that shows another. The address names a section, or a panel
-// in one, such as #plugins.
+// in one, such as #verify.
 function useSection(first) {
   const [{id, panel}, setShown] = useState({id: first});
   useEffect(() => {

@@ -60,7 +60,7 @@ export function PluginChain({form}) {
     ${canEdit(p) && html`<p><${Link} href=${'/webhooks/editor/' + p.name}>Edit and test the script</></p>`}
   </div>`;
 
-  return html`<${Panel} id="plugins" title="Plugins"><div class="stack">
+  return html`<${Panel} title="Plugins"><div class="stack">
     ${
       plugins.length === 0 &&
       html`<p class="soft">No plugins. A plugin can remove personal data, or turn events into XML or other formats.</p>`
