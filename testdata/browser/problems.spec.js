@@ -164,7 +164,7 @@ test('a chart shows the numbers of a period, and leads to its attempts', async (
   await node.publishMany(15); // fewer than open the circuit breaker
   const series = async () => (await node.get(`/api/webhooks/${hook}/stats`)).series.map(p => p.deliveries);
   await expect.poll(series).toContain(15);
-  await page.goto('/webhooks/' + hook);
+  await page.goto(`/webhooks/${hook}?range=24h`);
   const chart = page.getByRole('slider', {name: 'Deliveries'});
   const plot = chart.locator('.u-over');
   // The bar is the last one, or the one before it if the hour has changed.

@@ -1,6 +1,13 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {levelLine, periodsBetween, shareOf, stackedValues} from '../assets/components/chart-data.js';
+import {
+  levelLine,
+  periodsBetween,
+  shareOf,
+  sinceIfNew,
+  sparkBars,
+  stackedValues,
+} from '../assets/components/chart-data.js';
 
 test('bars stand on those of the series after them', () => {
   const succeeded = [5, 0, 2],
@@ -53,4 +60,19 @@ test('a line is level over the period of a single value, and upright at its ends
       [180, 0],
     ],
   ]);
+});
+
+test('the sparkline of a new webhook begins with its creation', () => {
+  const created = '2026-01-02T03:04:05Z';
+  assert.equal(sinceIfNew(created, Date.parse('2026-01-03T03:00:00Z')), created);
+  assert.equal(sinceIfNew(created, Date.parse('2026-01-03T04:00:00Z')), null);
+});
+
+test('a sparkline has 6 to 25 bars, ends with the newest, and loses no delivery', () => {
+  for (let length = 1; length <= 101; length++) {
+    const bars = sparkBars(Array.from({length}, () => ({succeeded: 1, failed: 2})));
+    const total = name => bars.reduce((sum, bar) => sum + bar[name], 0);
+    assert.ok(bars.length >= 6 && bars.length <= 25 && bars.at(-1).succeeded > 0);
+    assert.deepEqual([total('succeeded'), total('failed')], [length, 2 * length]);
+  }
 });

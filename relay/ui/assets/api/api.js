@@ -195,19 +195,22 @@ export function useRetry(error, action) {
   }, [error]);
 }
 
+/** @type {(path: string) => Promise<any>} */
+export const getOne = path => apiRequest('GET', path);
+
 /**
  * useApi loads a path when it changes, on reload(), and again after a temporary error; null loads nothing. After an
  * error, the data loaded before stays. replace() shows the response to a change as the new data. With keepOld, the data
  * of the previous path stays while the next one loads, marked isOld, so that the page doesn't jump. With allPages, the
- * data has the rows of all pages of a list.
- * @type {(path: string | null, options?: {keepOld?: boolean, allPages?: boolean}) => Response}
+ * data has the rows of all pages of a list. get replaces the request, and must be the same function for a path.
+ * @type {(path: string | null, options?: {keepOld?: boolean, allPages?: boolean, get?: typeof getOne}) => Response}
  */
-export function useApi(path, {keepOld = false, allPages = false} = {}) {
+export function useApi(path, {keepOld = false, allPages = false, get = getOne} = {}) {
   const [state, setState] = useState({});
   const [changes, setChanges] = useState(0);
   const reloader = useMemo(() => {
     const load = async () => {
-      const result = allPages ? {data: await fetchAll(path)} : await apiRequest('GET', path);
+      const result = allPages ? {data: await fetchAll(path)} : await get(path);
       if (!reloader.isClosed) setState({...result, path});
     };
     const onError = error => setState(now => ({...(now.path === path ? now : {}), error, path}));
@@ -251,13 +254,14 @@ export async function fetchAll(path) {
 /**
  * useEventTypes returns all event types once they are loaded, the error if that failed, and a function that loads them
  * again. The tenant's own types come first. expected adds the usual types of inbound endpoints, and their samples.
+ * In the portal, it also marks the unused types, which come last.
  * @param {{expected?: boolean}} [options]
  * @returns {[any[] | undefined, ApiError | undefined, () => void]}
  */
 export function useEventTypes({expected = false} = {}) {
   const path = expected ? '/api/event-types?expected=true' : '/api/event-types';
   const {data, error, reload} = useApi(path, {allPages: true});
-  const rank = t => (t.custom && !t.built_in ? 0 : 1);
+  const rank = t => (t.unused ? 2 : t.custom && !t.built_in ? 0 : 1);
   return [useMemo(() => data?.toSorted((a, b) => rank(a) - rank(b)), [data]), error, reload];
 }
 

@@ -52,3 +52,31 @@ export function periodsBetween(points, step, from, to = from) {
   const toISO = (/** @type {number} */ time) => new Date(time).toISOString().replace('.000Z', 'Z');
   return {since: toISO(start), until: toISO(end)};
 }
+
+/**
+ * sinceIfNew returns the start of the sparkline of a webhook that is less than a day old, and otherwise null.
+ * @type {(createdAt: string, now?: number) => string | null}
+ */
+export const sinceIfNew = (createdAt, now = Date.now()) =>
+  now - Date.parse(createdAt) < 24 * 3600e3 ? createdAt : null;
+
+const minBars = 6; // fewer would look like a progress bar
+const maxBars = 25; // the hours that a day touches
+
+/**
+ * sparkBars returns the bars of a sparkline. It joins periods if there are too many, and adds empty bars in front if
+ * there are too few.
+ * @type {(points: Pick<Point, 'succeeded' | 'failed'>[]) => Pick<Point, 'succeeded' | 'failed'>[]}
+ */
+export function sparkBars(points) {
+  const perBar = Math.max(1, Math.ceil(points.length / maxBars));
+  const used = Math.ceil(points.length / perBar);
+  const bars = Array.from({length: Math.max(minBars, used)}, () => ({succeeded: 0, failed: 0}));
+
+  points.forEach((p, i) => {
+    const bar = bars[bars.length - used + Math.floor(i / perBar)];
+    bar.succeeded += p.succeeded;
+    bar.failed += p.failed;
+  });
+  return bars;
+}

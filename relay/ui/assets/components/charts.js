@@ -2,7 +2,7 @@
 // Charts of statistics, drawn by uPlot, and the sparkline of the webhook list.
 import {html, useEffect, useLayoutEffect, useRef, useState, duration, count, timeOfDay} from '../kit.js';
 import {Panel} from './parts.js';
-import {levelLine, periodsBetween, stackedValues} from './chart-data.js';
+import {levelLine, periodsBetween, sparkBars, stackedValues} from './chart-data.js';
 
 /**
  * @typedef {import('./chart-data.js').Point} Point
@@ -233,9 +233,10 @@ export function ResponseTimes({s, ...props}) {
 
 /**
  * Sparkline draws a bar per period, with failed deliveries on top.
- * @param {{points: Point[]}} props
+ * @param {{s: {series: Point[], window: string | null}}} props s has the statistics of a day, or of a newer webhook
  */
-export function Sparkline({points}) {
+export function Sparkline({s}) {
+  const points = sparkBars(s.series);
   const most = Math.max(1, ...points.map(p => p.succeeded + p.failed)),
     slot = 92 / points.length;
   const bar = (p, i) => {
@@ -247,6 +248,7 @@ export function Sparkline({points}) {
       <rect class="no" ...${at} y=${26 - succeeded - failed} height=${failed}/>`;
   };
   const total = name => count(points.reduce((sum, p) => sum + p[name], 0));
-  const label = `${total('succeeded')} succeeded and ${total('failed')} failed in the last 24 hours`;
+  const time = s.window ? 'in the last 24 hours' : 'since the webhook was created';
+  const label = `${total('succeeded')} succeeded and ${total('failed')} failed ${time}`;
   return html`<svg class="spark" viewBox="0 0 92 26" role="img" aria-label=${label}>${points.map(bar)}</svg>`;
 }

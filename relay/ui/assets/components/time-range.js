@@ -94,9 +94,9 @@ export function localTime(time) {
  * TimeRange edits the query parameters range, or since and until. A range that is required can't be
  * "Any time". Charts have steps of five minutes, so their ranges start at an hour.
  * @param {{params: TimeParams, onChange: (changes: TimeParams) => void, required?: boolean,
- *   forCharts?: boolean}} props
+ *   forCharts?: boolean, defaultText?: string}} props defaultText offers no range under that name
  */
-export function TimeRange({params, onChange, forCharts = false, required = forCharts}) {
+export function TimeRange({params, onChange, forCharts = false, required = forCharts, defaultText = ''}) {
   const [isOpen, setIsOpen] = useState(false); // a time that is being typed is empty for a moment
   const isCustom = Boolean(isOpen || params.range === 'custom' || params.since || params.until);
   const select = range => {
@@ -117,7 +117,7 @@ export function TimeRange({params, onChange, forCharts = false, required = forCh
     }}/></label>`;
   const current = isCustom ? 'custom' : params.range || '';
   const offered = forCharts && current !== '15m' ? options.slice(1) : options;
-  const all = required ? offered : [['', 'Any time'], ...offered];
+  const all = required && !defaultText ? offered : [['', defaultText || 'Any time'], ...offered];
   return html`<select aria-label="Time range" value=${current} onChange=${e => select(e.target.value)}>
       ${all.map(([value, text]) => html`<option value=${value} selected=${value === current}>${text}</option>`)}
     </select>

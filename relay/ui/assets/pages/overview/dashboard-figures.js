@@ -114,7 +114,8 @@ function BusiestTypes({s, addressOf}) {
   const types = Object.entries(s.by_event).sort((a, b) => b[1].events - a[1].events);
   const row = ([event, {events}]) => {
     const name = html`<code><${Text}>${event}</></code>`;
-    const href = addressOf && addressOf({event, since: s.since, until: s.window ? '' : s.until});
+    const href =
+      addressOf && addressOf({event, since: s.since, until: s.window || s.isFirstDay ? '' : s.until});
     return html`<tr key=${event}>
       <td class="rest clip">${href ? html`<${Link} href=${href}>${name}</>` : name}</td>
       <td class="num">${count(events)}</td><td class="num">${percent(events / s.events)}</td></tr>`;

@@ -2,7 +2,8 @@
 // The first page: whether everything is all right, and the figures of a tenant or of all tenants over time.
 import {html, useApi, useInterval, useParams, query, hasRole, currentTenant, Time} from '../../kit.js';
 import {Choices, Loaded} from '../../components/parts.js';
-import {TimeRange, statsRange} from '../../components/time-range.js';
+import {useStats} from '../../components/first-day.js';
+import {TimeRange} from '../../components/time-range.js';
 import {Attention} from './dashboard-attention.js';
 import {Figures} from './dashboard-figures.js';
 import {Reach} from './dashboard-reach.js';
@@ -32,14 +33,13 @@ export function Dashboard() {
 /** @param {{isAll: boolean}} props */
 function Content({isAll}) {
   const [params, setParams] = useParams();
-  const {range, period} = statsRange(params);
-  const stats = useApi('/api/stats' + query({...period, all_stores: isAll || null}), {keepOld: true});
+  const {stats, control} = useStats('/api/stats' + query({all_stores: isAll || null}), params);
   const webhooks = useApi(isAll ? null : '/api/webhooks?limit=1');
   const isNew = webhooks.data?.length === 0;
   useInterval(5000, stats.reload);
   useInterval(5000, webhooks.reload, isNew);
   const onSelect = selected => setParams({range: '', ...selected}, {push: true});
-  const filter = html`<div class="filters"><${TimeRange} params=${range} onChange=${setParams} forCharts/></div>`;
+  const filter = html`<div class="filters"><${TimeRange} ...${control} onChange=${setParams} forCharts/></div>`;
   if (stats.error && !stats.data) return html`${filter}<${Loaded} of=${stats}/>`; // the range may be wrong
   const data = isAll || webhooks.data || webhooks.error ? stats.data : undefined;
   const isUnused = isNew && !data?.events && !params.range && !params.since;

@@ -17,7 +17,7 @@ import {
 } from '../../kit.js';
 import {Cards, Panel, Empty, Loaded, TimeRange, timeFilter} from '../../components/parts.js';
 import {Chart, ResponseTimes} from '../../components/charts.js';
-import {statsRange} from '../../components/time-range.js';
+import {useStats} from '../../components/first-day.js';
 import {shareOf} from '../../components/chart-data.js';
 import {failureText} from '../../text/delivery-error.js';
 import {outcomes} from '../../text/words.js';
@@ -26,12 +26,11 @@ import {outcomes} from '../../text/words.js';
 
 export function Overview({w}) {
   const [params, setParams] = useParams();
-  const {range, period} = statsRange(params);
-  const stats = useApi(`/api/webhooks/${w.id}/stats` + query(period), {keepOld: true});
+  const {stats, range, control} = useStats(`/api/webhooks/${w.id}/stats`, params);
   useInterval(10000, stats.reload);
   const onSelect = (/** @type {Range} */ selected) => setParams({range: '', ...selected}, {push: true});
   return html`<div class="stack">
-    <div class="filters"><${TimeRange} params=${range} onChange=${setParams} forCharts/></div>
+    <div class="filters"><${TimeRange} ...${control} onChange=${setParams} forCharts/></div>
     <${Loaded} of=${stats}>${s => html`<div class=${'stack' + (stats.isOld ? ' stale' : '')}>
       <${Numbers} s=${s} w=${w}/>
       ${

@@ -28,6 +28,7 @@ import {Panel, Empty, NoMatches, Loaded, Select, toast} from '../../components/p
 import {Code} from '../../components/code.js';
 import {Table, useVisible} from '../../lists/table.js';
 import {Sparkline} from '../../components/charts.js';
+import {sinceIfNew} from '../../components/chart-data.js';
 import {rateColour} from '../webhook/overview.js';
 import {Problems} from './problems.js';
 import {NameCell, StatusCell} from './webhook-cells.js';
@@ -51,7 +52,7 @@ async function limited(/** @type {() => Promise<void>} */ job) {
 }
 
 const cache = new Map(); // statistics by webhook id, for rows that become visible again
-function useStats(/** @type {string} */ id) {
+function useStats(/** @type {string} */ id, /** @type {string} */ createdAt) {
   const [element, visible] = useVisible(0, false);
   const [stats, setStats] = useState(cache.get(id)),
     wanted = useRef(false);
@@ -59,7 +60,10 @@ function useStats(/** @type {string} */ id) {
     () =>
       limited(async () => {
         if (!wanted.current) return; // the row was scrolled away while the request waited
-        const {data} = await apiRequest('GET', `/api/webhooks/${id}/stats`);
+        const {data} = await apiRequest(
+          'GET',
+          `/api/webhooks/${id}/stats` + query({since: sinceIfNew(createdAt)}),
+        );
         if (cache.size > maxSorted) cache.clear();
         cache.set(id, data);
         setStats(data);
@@ -86,7 +90,7 @@ const CustomerCell = ({id}) =>
   }</td>`;
 
 function Row({w, hasCustomers, ...props}) {
-  const [element, stats] = useStats(w.id),
+  const [element, stats] = useStats(w.id, w.created_at),
     href = '/webhooks/' + w.id,
     stop = e => e.stopPropagation();
   const failed = w.failed_deliveries;
@@ -94,7 +98,7 @@ function Row({w, hasCustomers, ...props}) {
     <${NameCell} w=${w}/>
     ${hasCustomers && html`<${CustomerCell} id=${w.customer}/>`}
     <${StatusCell} w=${w}/>
-    <td class="w-spark hide">${stats ? html`<${Sparkline} points=${stats.series}/>` : html`<${Bar}/>`}</td>
+    <td class="w-spark hide">${stats ? html`<${Sparkline} s=${stats}/>` : html`<${Bar}/>`}</td>
     <td class="num hide">${
       stats
         ? html`<span class=${rateColour(stats.success_rate, w)}>${percent(stats.success_rate)}</span>`
