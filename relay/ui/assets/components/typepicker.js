@@ -9,6 +9,12 @@ export const matchesType = (patterns, name) => patterns.some(pattern => matchesP
 // groupTypes returns pairs of a word and the types whose names start with it.
 export const groupTypes = types => [...Map.groupBy(types, t => t.name.split(/[./:]/)[0] || t.name)];
 
+// splitByUse returns the types that the tenant sends, and the others. Before its first event, all count as sent.
+export function splitByUse(types) {
+  const used = types.filter(t => !t.unused);
+  return used.length > 0 ? [used, types.filter(t => t.unused)] : [types, []];
+}
+
 // Alerts about webhooks, sent by the gateway itself. The pattern * doesn't include them.
 const alerts = [
   {name: 'delivery.needs_attention', description: 'Events were refused or skipped, or have waited too long'},
@@ -22,11 +28,12 @@ const alerts = [
   {name: 'delivery.dead', description: 'A delivery ran out of retries'},
 ];
 
-const TypeBox = ({type, ...rest}) => html`<${Checkbox} ...${rest}
-    aria-label=${type.name} aria-description=${type.description}>
+const TypeBox = ({type, isUnused = false, ...rest}) => html`<${Checkbox} ...${rest}
+    aria-label=${type.name} aria-description=${type.description + (isUnused ? ' (no recent events)' : '')}>
   <span><code><${Text}>${type.name}</></code>
     ${type.hidden && !type.inbound && html` <span class="tag">hidden from customers</span>`}
-    <span class="soft small"><${Text}>${type.description}</></span></span></>`;
+    <span class="soft small"><${Text}>${type.description}</>${isUnused && html` <i>(no recent events)</i>`}</span>
+  </span></>`;
 
 // useInboundPatterns returns a pattern for each inbound endpoint whose types are unknown until its first events.
 function useInboundPatterns(types, hasInbound) {
@@ -63,6 +70,17 @@ export function TypePicker({types, hasInbound, selected, onChange}) {
         checked=${selected.includes(t.name)} onChange=${on => toggle([t.name], on)}/>`,
       )}</div></div>`;
 
+  // A group stays whole, because its checkbox selects its unused types too.
+  const [, unused] = splitByUse(types);
+  const isFolded = ([, all]) => all.every(t => unused.includes(t));
+  const folded = groups.filter(isFolded);
+  const foldedTypes = folded.flatMap(([, all]) => all);
+  const chosen = selected.filter(name => name !== '*');
+  const [wasChosen] = useState(foldedTypes.some(t => matchesType(chosen, t.name)));
+  const draw = ([group, all]) => html`<${Group} key=${group} group=${group} types=${all.filter(isFound)}
+    selected=${selected} patterns=${patterns} all=${all} unused=${isFolded([group, all]) ? [] : unused}
+    onChange=${onChange}/>`;
+
   return html`<div class="stack tight">
     <div class="row">
       <input type="search" aria-label="Search event types" placeholder="Search, or enter order.*" value=${search}
@@ -78,10 +96,13 @@ export function TypePicker({types, hasInbound, selected, onChange}) {
       )}
       ${isNewPattern && section('Pattern', 'Includes types added later.', [{name: search, description: ''}])}
       ${section('Inbound endpoints', 'All their events, including types that appear later.', inbound)}
-      ${groups.map(
-        ([group, all]) => html`<${Group} key=${group} group=${group} types=${all.filter(isFound)}
-        selected=${selected} patterns=${patterns} all=${all} onChange=${onChange}/>`,
-      )}
+      ${groups.filter(group => !isFolded(group)).map(draw)}
+      ${
+        foldedTypes.some(isFound) &&
+        html`<details open=${wasChosen || search !== ''}>
+          <summary><b>Other event types</b> <span class="soft small">no recent events</span></summary>
+          ${folded.map(draw)}</details>`
+      }
       ${section('Gateway alerts', 'Use a separate webhook for these.', alerts)}
     </div></div>`;
 }
@@ -93,7 +114,7 @@ function familyOf(types) {
 }
 
 // Group shows the types of a group that the search has found. If these are all, its checkbox selects their family.
-function Group({group, types, all, selected, patterns, onChange}) {
+function Group({group, types, all, unused, selected, patterns, onChange}) {
   if (types.length === 0) return null;
 
   const family = familyOf(all);
@@ -116,7 +137,7 @@ function Group({group, types, all, selected, patterns, onChange}) {
       <b><${Text}>${hasFamily ? family : group}</></b>
       <span class="soft small">${hasFamily ? 'including types added later' : `${on}/${names.length}`}</span></>
     <div class="types">${types.map(
-      t => html`<${TypeBox} key=${t.name} type=${t}
+      t => html`<${TypeBox} key=${t.name} type=${t} isUnused=${unused.includes(t)}
       checked=${matchesType(selected, t.name)} disabled=${!changeable.includes(t.name)}
       onChange=${checked => replace([t.name], checked ? [t.name] : [])}/>`,
     )}</div></div>`;

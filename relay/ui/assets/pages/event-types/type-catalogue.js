@@ -1,20 +1,20 @@
 // The catalogue of event types, with a sample and the schema of each: a page of the portal, and part of the admin UI's.
-import {html, useParams, useEventTypes, session, Link, Text} from '../../kit.js';
+import {html, useParams, useEventTypes, session, Text} from '../../kit.js';
 import {Panel, ErrorNote, Empty, NoMatches, Modal} from '../../components/parts.js';
 import {Json} from '../../components/code.js';
-import {groupTypes} from '../../components/typepicker.js';
+import {groupTypes, splitByUse} from '../../components/typepicker.js';
 import {schemaFields} from '../../text/schema-fields.js';
 
 /**
  * @typedef {{name: string, description: string, sample: object | null, schema?: object, custom: boolean,
  *   built_in?: boolean, hidden?: boolean, references?: string[], expected?: boolean,
- *   provider_sample?: boolean}} EventType
+ *   provider_sample?: boolean, unused?: boolean}} EventType
  */
 
 export function PortalTypes() {
   const [types, error] = useEventTypes({expected: true});
   return html`<div class="page">
-    <div class="head"><div class="grow"><p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
+    <div class="head"><div class="grow">
       <h1>Event types</h1>
       <p class="sub">The events that your webhooks can subscribe to, and what they contain</p></div></div>
     <${Catalogue} types=${types} error=${error}/></div>`;
@@ -31,17 +31,21 @@ export function Catalogue({types, error, before, after}) {
   if (!types) return html`<p class="boot" role="status">Loading …</p>`;
   if (types.length === 0) return html`<${Panel}><${Empty} title="No event types yet"/></>`;
   const search = (params.q || '').toLowerCase();
-  const found = types.filter(t => (t.name + ' ' + t.description).toLowerCase().includes(search));
+  const isFound = t => (t.name + ' ' + t.description).toLowerCase().includes(search);
+  const [used, unused] = splitByUse(types).map(part => part.filter(isFound));
   const open = types.find(t => t.name === params.type);
   const row = t => html`<${Row} key=${t.name} t=${t} onOpen=${() => setParams({type: t.name})}/>`;
   const table = ([group, types]) => html`<${Panel} key=${group} title=${group} flush>
     <table><tbody>${types.map(row)}</tbody></table></>`;
   return html`<div class="filters"><input type="search" aria-label="Search event types" placeholder="Search event types"
       value=${params.q || ''} onInput=${e => setParams({q: e.target.value})}/></div>
+    ${!types.some(isFound) && html`<${NoMatches} what="event types" onClear=${() => setParams({q: ''})}/>`}
+    ${used.length > 0 && html`<div class="two">${groupTypes(used).map(table)}</div>`}
     ${
-      found.length === 0
-        ? html`<${NoMatches} what="event types" onClear=${() => setParams({q: ''})}/>`
-        : html`<div class="two">${groupTypes(found).map(table)}</div>`
+      unused.length > 0 &&
+      html`<details class="folded" open=${search !== ''}>
+        <summary><b>Other event types</b> <span class="soft">no recent events</span></summary>
+        <div class="two">${groupTypes(unused).map(table)}</div></details>`
     }
     ${
       open &&

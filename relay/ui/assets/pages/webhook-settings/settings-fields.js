@@ -226,7 +226,7 @@ export function General({w, form}) {
 export function Events({w, form}) {
   const {values, change, errorOf} = form;
   const hasInbound = !session.portal && !w.customer && !values.customer; // inbound events belong to no customer
-  const [types, error, reload] = useEventTypes({expected: hasInbound});
+  const [types, error, reload] = useEventTypes({expected: hasInbound || Boolean(session.portal)});
 
   const picker = () => html`<${TypePicker} types=${types} hasInbound=${hasInbound} selected=${values.events}
     onChange=${events => change({events})}/>`;
