@@ -3,11 +3,14 @@ import {readFileSync} from 'node:fs';
 import {sampleReceivers} from '../../relay/ui/assets/pages/create-webhook/sample-receivers.js';
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
 import {
+  desktop,
   expectLoaded,
   expectNoDialog,
   expectNoSidewaysScrolling,
+  expectUsableAtBothSizes,
   fillNewWebhook,
   openSection,
+  phone,
   screenshots,
 } from './fixtures/page.js';
 import {startServer} from './fixtures/server.js';
@@ -174,6 +177,103 @@ test('a customer finds an event and resends it', async ({page, node, receiver}) 
   await expect(portal.getByRole('row', {name: /Delivered/})).toHaveCount(2);
 });
 
+test('the navigation marks the current section', {tag: '@screenshots'}, async ({page, node, receiver}) => {
+  await addOwnWebhook(node, receiver);
+  await page.goto(site);
+  const navigation = portal.getByRole('navigation', {name: 'Portal'});
+  const current = navigation.locator('[aria-current]');
+  await expect(navigation.getByRole('link')).toHaveText(['Webhooks', 'Events', 'Event types', 'Help']);
+  for (const name of ['Events', 'Event types', 'Help', 'Webhooks']) {
+    await navigation.getByRole('link', {name, exact: true}).press('Enter');
+    await expect(portal.getByRole('heading', {level: 1})).toHaveText(name);
+    await expect(current).toHaveText(name);
+  }
+
+  await portal.getByRole('link', {name: 'Orders'}).click();
+  await portal.getByRole('link', {name: 'Settings', exact: true}).click();
+  await expect(current).toHaveText('Webhooks');
+  const sections = portal.getByRole('navigation', {name: 'Settings'}).getByRole('link');
+  await expect(sections).toHaveText(['General', 'Events', 'Request', 'Delivery', 'Signing']);
+  for (const size of [phone, desktop]) {
+    await page.setViewportSize(size);
+    await screenshots(page, 'portal-framed-' + size.width);
+  }
+});
+
+test(
+  'a customer finds an order on any page',
+  {tag: '@screenshots'},
+  async ({page, node, receiver, guard}) => {
+    await serveLogo(page, guard);
+    await addOwnWebhook(node, receiver);
+    const publish = (order_id, more) =>
+      node.must(202, 'POST', '/api/events', {event: 'order.created', customer, data: {order_id}, ...more});
+    await publish('#4711');
+    await publish('<b>bold</b>');
+    await publish('4711', {customer: 'cus_blue'});
+    await publish('4712', {customer: 'cus_blue'});
+    for (let i = 0; i < 210; i++) await publish('ord_' + i);
+    await publish('4711', {event: 'order.shipped'});
+    await publish('ord_other', {id: '4711'});
+
+    await page.goto(await newLink(node));
+    await page.getByRole('link', {name: 'Events', exact: true}).click();
+    const field = page.getByLabel('Order number or event ID');
+    const rows = page.getByRole('row', {name: /order\./});
+    await field.fill('4711');
+    await expect(page.getByText('3 events found')).toBeVisible();
+    await expect(rows).toHaveText([/ord_other/, /order.shipped/, /#4711/]);
+    await expectUsableAtBothSizes(page, 'portal-found');
+
+    await rows.last().getByRole('button').press('Enter');
+    await expect(page.getByRole('dialog')).toContainText('#4711');
+    await page.keyboard.press('Escape');
+    await expectNoDialog(page);
+    await expect(rows.last().getByRole('button')).toBeFocused();
+
+    await field.fill('<b>bold</b>');
+    await expect(rows).toHaveText([/<b>bold<\/b>/]);
+
+    await field.fill('4712');
+    await expect(page.getByText('No events match')).toBeVisible();
+    await expectUsableAtBothSizes(page, 'portal-not-found');
+    await page.getByRole('button', {name: 'Clear filters'}).press('Enter');
+    await expect(field).toHaveValue('');
+
+    await test.step('a search with many results continues on request', async () => {
+      for (let i = 0; i < 25; i++) await publish('#4711');
+      await field.fill('#4711');
+      await expect(page.getByText('Searched back to')).toBeVisible();
+      await page.getByRole('button', {name: 'Search further'}).press('Enter');
+      await expect(page.getByText('27 events found')).toBeVisible();
+    });
+  },
+);
+
+test('the types that the company sends come first', {tag: '@screenshots'}, async ({page, node, guard}) => {
+  await serveLogo(page, guard);
+  await node.must(200, 'PUT', '/api/event-types/invoice.paid', {description: 'An invoice was paid'});
+  await node.publish('payment.received');
+  await page.goto(await newLink(node));
+
+  await page.getByRole('link', {name: 'Event types'}).click();
+  await expect(page.getByRole('row')).toHaveText([/invoice.paid/, /payment.received/]);
+  await expectUsableAtBothSizes(page, 'portal-used-types');
+  await page.locator('summary').press('Enter');
+  await expect(page.getByRole('button', {name: 'chat.escalated'})).toBeVisible();
+
+  await page.getByRole('link', {name: 'Webhooks'}).click();
+  await page.getByRole('link', {name: 'Create Webhook'}).click();
+  await expect(page.getByLabel('payment.received')).toBeVisible();
+  await expect(page.getByLabel('chat.escalated')).toBeHidden();
+  await expect(page.locator('summary', {hasText: 'Plugins'})).toHaveCount(0);
+  await expectUsableAtBothSizes(page, 'portal-used-picker');
+
+  await page.getByLabel('Search event types').fill('escalated');
+  await page.getByLabel('chat.escalated').check();
+  await expect(page.getByText('1 selected')).toBeVisible();
+});
+
 test("a customer enters a signature's secret, and can't undo a lock", async ({
   page,
   node,
@@ -251,10 +351,11 @@ test(
       statistics: `/${id}/statistics`,
       settings: `/${id}/settings`,
       events: '/events',
+      types: '/event-types',
       help: '/help',
     };
     for (const [name, path] of Object.entries(paths)) {
-      for (const width of [1280, 390]) {
+      for (const width of [1440, 390]) {
         await page.setViewportSize({width, height: 844});
         await page.emulateMedia({colorScheme: width === 390 ? 'light' : 'dark'}); // each page loads in both
         await page.goto('/portal/default' + path);

@@ -45,12 +45,31 @@ function Expired() {
   </p></div>`;
 }
 
+const isFramed = window !== window.parent;
+
 // Brand is left out in a frame: the page around it has the company's name already.
 const Brand = ({name, logo}) =>
-  window === window.parent &&
+  !isFramed &&
   (name || logo) &&
-  html`<header class="company">${logo && html`<img src=${logo} alt=${name ? '' : 'Home'}/>`}
-    ${name && html`<${Text}>${name}</>`}</header>`;
+  html`<div class="company">${logo && html`<img src=${logo} alt=${name ? '' : 'Home'}/>`}
+    ${name && html`<${Text}>${name}</>`}</div>`;
+
+const sections = [
+  ['', 'Webhooks'],
+  ['events', 'Events'],
+  ['event-types', 'Event types'],
+  ['help', 'Help'],
+];
+
+// Navigation marks the current section. The pages of a webhook belong to the first one.
+function Navigation({address}) {
+  const [, , first = ''] = partsOf(address);
+  const [current] = sections.find(([name]) => name === first) ?? sections[0];
+  const mark = current === first ? 'page' : 'true';
+  const link = ([name, title]) => html`<${Link} href=${'/webhooks' + (name && '/' + name)}
+    aria-current=${name === current ? mark : undefined}>${title}</>`;
+  return html`<nav aria-label="Portal">${sections.map(link)}</nav>`;
+}
 
 function Portal() {
   const {state, error, start} = useSession();
@@ -82,12 +101,8 @@ function Portal() {
   // Without the key of a link, a request has the session of the admin UI in this browser.
   if (state === 'signedOut' || !customer) return html`<${Expired}/>`;
   return html`<div class="portal" inert=${state === 'expired'}>
-      <div class="portal-top"><${Brand} ...${portal}/>
-        <nav aria-label="Portal">
-          <${Link} href="/webhooks/events">Events</>
-          <${Link} href="/webhooks/event-types">Event types</>
-          <${Link} href="/webhooks/help">Help</>
-        </nav></div>
+      <header class=${'portal-top' + (isFramed ? '' : ' standalone')}>
+        <div><${Brand} ...${portal}/><${Navigation} address=${address}/></div></header>
       <main tabindex="-1" aria-label=${title} ref=${main}>${page}</main>
     </div>
     ${state === 'expired' && html`<div class="cover"><${Expired}/></div>`}

@@ -1,15 +1,30 @@
 // The list of a customer's events in the portal, and the deliveries of each.
-import {html, useApi, useList, useInterval, useParams, query, Link, Text, Time, TimeUntil} from '../kit.js';
+import {
+  html,
+  useApi,
+  useList,
+  useInterval,
+  useMemo,
+  useParams,
+  plural,
+  query,
+  Link,
+  Text,
+  Time,
+  TimeUntil,
+} from '../kit.js';
 import {
   ActionButton,
   Badge,
   Empty,
+  ErrorNote,
   Loaded,
   Modal,
   NoMatches,
   Panel,
   TimeRange,
   timeFilter,
+  Warnings,
 } from '../components/parts.js';
 import {confirmedRequest} from '../components/ask-first.js';
 import {Json} from '../components/code.js';
@@ -18,9 +33,11 @@ import {Excerpt} from '../lists/excerpt.js';
 import {TextFilter, useFilterInputs} from '../lists/text-filter.js';
 import {Outcome, outcomeOf} from '../pages/events/event-outcome.js';
 import {resendResult} from '../pages/attempts/attempt.js';
+import {useEventSearch} from '../pages/search/event-search.js';
 import {skipReasons} from '../text/words.js';
+import {mergeFound, searchesFor} from './portal-search.js';
 
-const noFilter = {event: '', event_id: '', range: '', since: '', until: ''};
+const noFilter = {q: '', event: '', event_id: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 290],
   ['Payload', 0],
@@ -31,41 +48,93 @@ const heads = [
 export function PortalEvents() {
   const [params, setParams] = useParams();
   const inputs = useFilterInputs();
-  const filter = {event: params.event, event_id: params.event_id, ...timeFilter(params)};
-  const list = useList('/api/events' + query(filter));
-  useInterval(10000, list.reload);
+  const text = (params.q ?? params.event_id ?? '').trim();
 
   const {data: own = []} = useApi('/api/webhooks', {allPages: true});
   const webhooks = Object.fromEntries(own.map(w => [w.id, w]));
 
   const open = (e, options) => setParams({open: e.id}, options);
-  const close = () => {
-    setParams({open: ''});
-    list.reload();
-  };
   const row = (e, props) =>
     html`<${Row} key=${e.id} e=${e} webhooks=${webhooks} props=${props} onOpen=${() => open(e, {push: true})}/>`;
-  const table = () =>
-    html`<div class="event-list">
+  const table = list => html`<div class="event-list">
     <${Table} list=${list} heads=${heads} row=${row} openId=${params.open} onStep=${open}/></div>`;
-  const empty = () =>
-    Object.values(filter).some(Boolean)
-      ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
-      : html`<${Panel}><${Empty} title="No events yet"><p>Every event for your webhooks appears here.</p></></>`;
+  const drawer = onChange => {
+    const close = () => {
+      setParams({open: ''});
+      onChange?.();
+    };
+    return params.open && html`<${EventDrawer} id=${params.open} webhooks=${webhooks} onClose=${close}/>`;
+  };
+  const shared = {params, table, drawer, onClear: () => setParams(noFilter)};
 
+  // Other filters make another search, so that it shows no rows of the last one.
+  const searchKey = JSON.stringify([text, params.event, params.range, params.since, params.until]);
   return html`<div class="page">
-    <div class="head"><div class="grow"><p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
+    <div class="head"><div class="grow">
       <h1>Events</h1><p class="sub">The events for your webhooks, newest first</p></div></div>
     <div class="filters" role="search">
+      <${TextFilter} type="search" class="portal-search" label="Order number or event ID" maxlength="128"
+        placeholder="Order number or event ID" value=${text} onChange=${q => setParams({q, event_id: ''})}/>
       <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
         onChange=${event => setParams({event})}/>
-      <${TextFilter} label="Event ID" placeholder="Event ID" maxlength="128" value=${params.event_id}
-        onChange=${event_id => setParams({event_id})}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>
-    <${Loaded} of=${list}>${() => (list.rows.length === 0 && !list.more ? empty() : table())}</>
-    ${params.open && html`<${EventDrawer} id=${params.open} webhooks=${webhooks} onClose=${close}/>`}
+    ${text ? html`<${Found} key=${searchKey} text=${text} ...${shared}/>` : html`<${Newest} ...${shared}/>`}
   </div>`;
+}
+
+const filterOf = params => ({event: params.event, ...timeFilter(params)});
+
+function Newest({params, table, drawer, onClear}) {
+  const filter = filterOf(params);
+  const list = useList('/api/events' + query(filter));
+  useInterval(10000, list.reload);
+
+  const empty = () =>
+    Object.values(filter).some(Boolean)
+      ? html`<${NoMatches} what="events" onClear=${onClear}/>`
+      : html`<${Panel}><${Empty} title="No events yet"><p>Every event for your webhooks appears here.</p></></>`;
+  return html`<${Loaded} of=${list}>${() => (list.rows.length === 0 && !list.more ? empty() : table(list))}</>
+    ${drawer(list.reload)}`;
+}
+
+// Found lists the event whose ID is the text, and the events that have it as a reference.
+function Found({text, params, table, drawer, onClear}) {
+  // The range of a search stays while it is open, or it would begin again every minute.
+  const filter = useMemo(() => filterOf(params), []);
+  const [first, second] = searchesFor(text).map(wanted => '/api/events' + query({...filter, ...wanted}));
+  const search = useEventSearch(first);
+  const byId = useApi(second ?? null);
+
+  const rows = mergeFound(search.rows, byId.data ?? []);
+  const error = search.error ?? byId.error;
+  const retry = search.error ? search.searchFurther : byId.reload;
+  const isSearching = search.isSearching || (Boolean(second) && byId.loading);
+  const isComplete = search.isComplete && !isSearching && !error;
+  const hasNone = isComplete && rows.length === 0 && !search.warnings;
+
+  const back = search.searchedSince && html`back to <${Time} exact at=${search.searchedSince}/>`;
+  const progress = () => {
+    if (isSearching) return html`Searching … ${back}`;
+    if (isComplete) return plural(rows.length, 'event') + ' found';
+    return back && html`Searched ${back}`;
+  };
+  return html`<${Warnings} all=${search.warnings}/>
+    ${error && html`<${ErrorNote} error=${error} retry=${retry}/>`}
+    ${rows.length > 0 && table({rows})}
+    <div class=${hasNone ? 'unseen' : 'progress'}><span class="soft" role="status">${progress()}</span>
+      ${
+        search.cursor &&
+        !error &&
+        html`<button class="plain" aria-disabled=${isSearching} onClick=${() => isSearching || search.searchFurther()}>
+          Search further</button>`
+      }</div>
+    ${
+      hasNone &&
+      html`<${NoMatches} what="events" onClear=${onClear}>
+        <p>Enter the whole number or ID. Events that are listed without a payload are found only by their ID.</p></>`
+    }
+    ${drawer()}`;
 }
 
 const Row = ({e, webhooks, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>

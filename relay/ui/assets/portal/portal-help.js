@@ -1,12 +1,12 @@
 // @ts-check
 // The portal's help: what a receiver gets, how it verifies that, and how it should respond.
-import {html, useApi, useHeaderName, Link} from '../kit.js';
+import {html, useApi, useHeaderName} from '../kit.js';
 import {Panel} from '../components/parts.js';
 import {RetryPlan, firstPreset} from '../pages/webhook-settings/retries.js';
 import {Verification} from '../pages/create-webhook/secret.js';
 
 export const PortalHelp = () => html`<div class="page">
-  <div class="head"><div class="grow"><p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p><h1>Help</h1>
+  <div class="head"><div class="grow"><h1>Help</h1>
     <p class="sub">A webhook sends each event as an HTTP request to your server, the receiver. It should verify the
       signature, save the event, and respond with a 2xx status.</p></div></div>
   <${Verification}/>

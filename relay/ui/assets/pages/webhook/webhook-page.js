@@ -8,6 +8,7 @@ import {
   count,
   customerAddress,
   hasRole,
+  session,
   setTitle,
   Link,
   Text,
@@ -44,7 +45,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
   return html`<div class="page"><${Loaded} of=${webhook.data ? {data: webhook.data} : webhook}>${w => html`
     <div class="head">
       <div class="grow">
-        <p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>
+        ${!session.portal && html`<p class="crumbs"><${Link} href="/webhooks">Webhooks</> /</p>`}
         <div class="row"><h1><${Text}>${w.name}</></h1><${StateBadge} state=${w.state}/></div>
         <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
