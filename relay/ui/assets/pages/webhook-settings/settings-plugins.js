@@ -1,5 +1,5 @@
 // The section of a webhook's settings with the plugins that change each delivery, in order.
-import {html, useState, useApi, hasRole, Link} from '../../kit.js';
+import {html, useState, useApi, hasRole, query, Link} from '../../kit.js';
 import {Panel, Select, Warnings} from '../../components/parts.js';
 import {loadedPage} from '../../frame/page-loader.js';
 
@@ -26,7 +26,7 @@ function PluginChoice({number, reference, uploaded, onChange}) {
     options=${[...references].map(one => [one, one.includes('@') ? one : one + ' (latest)'])}/>`;
 }
 
-export function PluginChain({form}) {
+export function PluginChain({w, form}) {
   const {data: uploaded = [], reload} = useApi('/api/plugins', {allPages: true});
   const [isChoosing, setIsChoosing] = useState(false);
   const [warnings, setWarnings] = useState();
@@ -42,6 +42,7 @@ export function PluginChain({form}) {
   };
   const move = (from, to) => set(plugins.with(from, plugins[to]).with(to, plugins[from]));
   const canEdit = ({name}) => hasRole('manage') && uploaded.some(one => one.name === name && one.language);
+  const inEditor = query({webhook: w.id}); // a webhook that is being created has no id
 
   const row = (p, i) => html`<div class="note stack tight">
     <div class="filters">
@@ -57,7 +58,7 @@ export function PluginChain({form}) {
     <textarea aria-label=${'Config of plugin ' + (i + 1)} value=${p.config}
       placeholder='Config (optional), for example {"fields": ["email"]}'
       onInput=${e => update(i, {config: e.target.value})}></textarea>
-    ${canEdit(p) && html`<p><${Link} href=${'/webhooks/editor/' + p.name}>Edit and test the script</></p>`}
+    ${canEdit(p) && html`<p><${Link} href=${'/webhooks/editor/' + p.name + inEditor}>Edit and test the script</></p>`}
   </div>`;
 
   return html`<${Panel} title="Plugins"><div class="stack">
@@ -71,6 +72,7 @@ export function PluginChain({form}) {
     <div class="row">
       ${uploaded.length > 0 && html`<button type="button" onClick=${() => add(uploaded[0].name)}>Add plugin</button>`}
       <button type="button" onClick=${() => setIsChoosing(true)}>Add from a template …</button>
+      ${w.id && hasRole('manage') && html`<${Link} class="button" href=${'/webhooks/editor' + inEditor}>Write a script</>`}
     </div>
     ${isChoosing && html`<${TemplateDialog} onSave=${addScript} onClose=${() => setIsChoosing(false)}/>`}
   </div></>`;
