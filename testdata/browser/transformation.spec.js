@@ -108,6 +108,8 @@ test('a script is written, tested, saved and attached', async ({
     await page.getByRole('link', {name: 'Edit this version'}).click();
     await expect(page.getByRole('heading', {name: 'Edit greet@1'})).toBeVisible();
     await expect(editor).toContainText("'hello'");
+    await writeInto(page, 'Config', '{}');
+    await expect(page.getByRole('button', {name: 'Save and attach to Orders'})).toBeVisible(); // not greet@2
     const statuses = async () => (await node.get(`/api/webhooks/${hook}/logs`)).map(a => a.status);
     await expect.poll(statuses).toContain('succeeded');
     expect(received[0]).toContain('"greeting":"welcome"');
@@ -192,11 +194,16 @@ test('a script is written, tested, saved and attached', async ({
     await write(greeting('good day'));
     await page.getByRole('tab', {name: 'Config (set)'}).click();
     await expect(editorOf(page, 'Config')).toContainText('email');
-    await writeInto(page, 'Config', '{"only": "a test"}');
     await page.getByRole('button', {name: 'Save and attach to Orders'}).click();
     await expectMessage(/Saved as greet@3/);
     await expect(page.getByText('uses greet@2')).toHaveCount(0);
     await expectChain(chain('greet'));
+
+    await writeInto(page, 'Config', '{"fields": ["phone"]}');
+    await expect(page.getByText('has another config than the test')).toBeVisible();
+    await attach.click();
+    await expect(attached).toBeVisible();
+    await expectChain(chain('greet').with(0, entry('greet', '{"fields":["phone"]}', 'drop')));
   });
 
   await test.step('another webhook does not get that config, and is asked about its own events', async () => {
@@ -210,6 +217,7 @@ test('a script is written, tested, saved and attached', async ({
 
     await page.goto('/webhooks/editor/greet');
     await expect(page.getByRole('tab', {name: 'Config (set)'})).toBeVisible();
+    await writeInto(page, 'Config', '{"token": "of Orders"}');
     await page.getByLabel('Runs on').selectOption('Third');
     await page.getByRole('button', {name: 'Attach to Third'}).click();
     await expect(page.getByText('Third uses this plugin')).toBeVisible();

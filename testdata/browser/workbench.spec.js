@@ -195,7 +195,7 @@ test('from an order number to a script on its webhook, and back to its previous 
     expect(clicks.count).toBe(2);
 
     const offer = page.getByRole('region', {name: 'Earlier events'});
-    await expect(offer).toContainText('didn’t get with erp-berlin@2');
+    await expect(offer).toContainText('didn’t get since erp-berlin@2');
     await expect(offer).toContainText('1 event will be sent');
     await expectUsable('rolled-back');
     await offer.getByRole('button', {name: 'Resend 1 event'}).click();
@@ -208,7 +208,7 @@ test('from an order number to a script on its webhook, and back to its previous 
     await page.getByRole('button', {name: 'Roll back'}).press('Enter');
     await page.getByRole('button', {name: 'Roll back anyway'}).press('Enter');
     await expect(script).toContainText('event.data.shop');
-    await expect(page.getByText('erp-berlin@3 is still used')).toContainText('Pinned');
+    await expect(page.getByText('These name erp-berlin@3')).toContainText('Pinned');
     await expect(page.getByRole('button', {name: 'Discard changes'})).toHaveCount(0);
   });
 });

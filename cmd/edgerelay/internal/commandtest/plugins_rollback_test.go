@@ -47,6 +47,11 @@ func TestRollbackOffersToResendOnlyWhatTheReplacedVersionFailed(t *testing.T) {
 		rollBack(t, n, "shape", "--strict").Want(t, 1, "nothing was uploaded")
 		clitest.RunAnswering(t, n.URL, "n\n", "plugins", "rollback", "shape").Want(t, 1, "[y/N]")
 		wantNewestShape(t, n, "4", "e.good = 1")
+
+		// Going further back covers all versions since.
+		time.Sleep(2 * time.Second)
+		pushShape(t, n.URL, "throw 2").Want(t, 0, "shape@5")
+		rollBack(t, n, "shape", "--to", "2").Want(t, 0, "1 earlier event has not arrived")
 	})
 }
 
@@ -82,6 +87,6 @@ func TestRollbackNamesTheWebhooksThatKeepTheReplacedVersion(t *testing.T) {
 		pushShape(t, n.URL, "e.bad = 1").Want(t, 0)
 		n.Subscribe(t, "http://127.0.0.1:2/", `,"plugins":[{"name":"shape@2"}]`)
 
-		rollBack(t, n, "shape").Want(t, 0, "shape@3", "shape@2 is still used")
+		rollBack(t, n, "shape").Want(t, 0, "shape@3", "these name shape@2")
 	})
 }

@@ -110,7 +110,9 @@ func (c *PushFlags) push(
 }
 
 // upload sends the module and shows the progress.
-func (c *PushFlags) upload(ctx context.Context, s *cli.Session, file *cli.PluginFile, rejectFailedTrial bool) (*client.Plugin, error) {
+func (c *PushFlags) upload(
+	ctx context.Context, s *cli.Session, file *cli.PluginFile, rejectFailedTrial bool,
+) (*client.Plugin, error) {
 	options, end := c.sending(s, file)
 	defer end()
 	options.RejectFailedTrial = rejectFailedTrial

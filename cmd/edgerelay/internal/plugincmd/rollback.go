@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/userinput"
@@ -16,7 +17,7 @@ type pluginRollbackCmd struct {
 	PushFlags
 }
 
-// Run pushes an earlier version, and offers to resend the events since the version that it replaces.
+// Run pushes an earlier version, and offers to resend the events that have not arrived since it was replaced.
 func (c *pluginRollbackCmd) Run(ctx context.Context, s *cli.Session) error {
 	if name, version, found := strings.Cut(c.Name, "@"); found {
 		return userinput.Mistake(fmt.Sprintf("to go back to %s, write %s --to %s", c.Name, name, version))
@@ -26,7 +27,7 @@ func (c *pluginRollbackCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	target, err := c.target(ctx, s, replaced)
+	target, until, err := c.target(ctx, s, replaced)
 	if err != nil {
 		return err
 	}
@@ -49,28 +50,33 @@ func (c *pluginRollbackCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 
 	if left, err := s.GetPlugin(ctx, ref(replaced)); err == nil && len(usersOf(left)) > 0 {
-		s.Warn(fmt.Sprintf("%s is still used where it is named with its version: %s",
+		s.Warn(fmt.Sprintf("these name %s in their settings, and still use it: %s",
 			ref(left), strings.Join(usersOf(left), ", ")))
 	}
-	s.OfferResends(ctx, correctedWebhooks(p, preview), replaced.CreatedAt)
+	s.OfferResends(ctx, p.UsedBy, until)
 	return nil
 }
 
-// target returns the version of --to, or else the newest that differs from the current one.
-func (c *pluginRollbackCmd) target(ctx context.Context, s *cli.Session, current *client.Plugin) (*client.Plugin, error) {
+// target returns the version of --to, or else the newest that differs from the current one. until is when the version
+// after it was uploaded.
+func (c *pluginRollbackCmd) target(
+	ctx context.Context, s *cli.Session, current *client.Plugin,
+) (_ *client.Plugin, until time.Time, _ error) {
 	for p, err := range s.ListPluginVersions(ctx, c.Name) {
 		if err != nil {
-			return nil, err
+			return nil, until, err
 		}
 
 		isPrevious := c.To == 0 && p.Version < current.Version && p.SHA256 != current.SHA256
 		if isPrevious || p.Version == c.To {
-			return p, nil
+			return p, until, nil
 		}
+		until = p.CreatedAt
 	}
 
 	if c.To != 0 {
-		return nil, fmt.Errorf("--to: there is no version %d; %s lists them", c.To, s.Command("plugins", "list", c.Name))
+		list := s.Command("plugins", "list", c.Name)
+		return nil, until, fmt.Errorf("--to: there is no version %d; %s lists them", c.To, list)
 	}
-	return nil, fmt.Errorf("%s has no earlier version to go back to", ref(current))
+	return nil, until, fmt.Errorf("%s has no earlier version to go back to", ref(current))
 }

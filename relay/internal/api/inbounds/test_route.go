@@ -46,7 +46,8 @@ func (in *testInput) read(key string, raw []byte) (err error) {
 		in.config, err = secrets.ReadConfig(raw, key)
 		return err
 	}
-	return decode.UnknownField(key, "request", "kept", "event_id", "ordering_key", "plugin", "source", "module", "config")
+	return decode.UnknownField(key,
+		"request", "kept", "event_id", "ordering_key", "plugin", "source", "module", "config")
 }
 
 // Test serves POST /api/inbound/{id}/test.

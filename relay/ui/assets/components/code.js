@@ -1,5 +1,5 @@
 // Components that show code: commands, JSON, and the difference between two texts.
-import {html, useState, Text} from '../kit.js';
+import {html, useMemo, useState, Text} from '../kit.js';
 import {CopyButton} from './parts.js';
 import {diffLines, foldLines} from '../text/diff.js';
 import {parseJSON} from '../api/exact-json.js';
@@ -45,7 +45,7 @@ export const Logs = ({all}) =>
 const signs = {same: ['', '  '], removed: ['del', '− '], added: ['add', '+ ']};
 export function Diff({before, after}) {
   const [isFull, setIsFull] = useState(false);
-  const lines = diffLines(indented(before), indented(after));
+  const lines = useMemo(() => diffLines(indented(before), indented(after)), [before, after]);
   if (!lines)
     return html`<p class="soft">The texts differ too much to compare them. This is the new one.</p>
       <${Json} value=${after}/>`;

@@ -21,7 +21,6 @@ import {
   Field,
   ErrorNote,
   Loaded,
-  Warnings,
   Select,
   SubmitButton,
   requireFields,
@@ -183,12 +182,15 @@ function Editor({reference, openedSource}) {
 
   const saveButton = (attaches, isMain, label) => html`<${SubmitButton} form=${form} formId="transformation"
     class=${isMain ? 'main' : ''} onClick=${() => (attachesToo.current = attaches)}>${label}</>`;
-  const isSaved = name && source === savedSource;
+  const isLatest = draft === name || draft === `${name}@${versions.data?.[0].version}`;
+  const isSaved = isLatest && source === savedSource;
+  const isAttachMain = bench.canAttach && target.uses.length === 0; // it must not invite to unpin a version
   const destination = html`<span class="cut"><${Text}>${target.title}</></span>`;
   const attachButton = () =>
     isSaved && !form.isBusy
-      ? html`<${ActionButton} class="main" action=${() => attach(name)}>Attach to ${destination}</>`
-      : saveButton(true, true, html`Save and attach to ${destination}`);
+      ? html`<${ActionButton} class=${isAttachMain ? 'main' : ''} action=${() => attach(name)}>
+          Attach to ${destination}</>`
+      : saveButton(true, isAttachMain, html`Save and attach to ${destination}`);
 
   const saveError = form.errorOf('source');
   const error = scriptError(bench.state.failure, source) ?? scriptError(saveError, source);
@@ -208,7 +210,7 @@ function Editor({reference, openedSource}) {
             : draft === name && html`<${RollBackButton} versions=${versions.data} onDone=${showSaved}/>`
         }
         ${name && !target.isInbound && html`<${PreviewButton} name=${name} source=${source}/>`}
-        ${saveButton(false, !bench.canAttach, 'Save')}${bench.canAttach && attachButton()}</div>
+        ${saveButton(false, !isAttachMain, 'Save')}${bench.canAttach && attachButton()}</div>
     </div>
     ${change && html`<${AfterChange} change=${change}/>`}
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
@@ -223,7 +225,7 @@ function Editor({reference, openedSource}) {
             <${Field} label="Name" error=${form.errorOf('name')}>
               <input placeholder=${suggestedName} ...${form.input('name')}/></>`
           }
-          <${TargetNote} target=${target} name=${name}/></div>
+          <${TargetNote} target=${target} name=${name} config=${bench.config}/></div>
         <div class="panel pane"><${CodeEditor} label="Script" value=${source} error=${error} selected=${selected}
           onInput=${text => form.change({source: text})}
           complete=${context => completeFields(context, argumentsOf(bench.state, target.isInbound))}/></div>

@@ -33,8 +33,8 @@ export function resultText({error, response_code: code, response_excerpt: excerp
 }
 
 /**
- * Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. uploaded has the
- * tenant's plugins, if a webhook needs them.
+ * Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. uploaded has
+ * the tenant's plugins, if a webhook needs them.
  */
 export function Delivery({d, e, webhook, uploaded, onChange}) {
   const [params, setParams] = useParams();

@@ -14,8 +14,8 @@ function refusePlaceholders(config, example = {}) {
 }
 
 /**
- * useInboundAttach is useAttach for an endpoint. It tries the plugin on the request of the test, and then the node tries
- * it on those that the endpoint has received.
+ * useInboundAttach is useAttach for an endpoint. It tries the plugin on the request of the test, and then the node
+ * tries it on those that the endpoint has received.
  * @param {{id: string, plugin: import('./endpoint-plugin.js').Plugin}} endpoint
  * @param {{fields?: object, exampleConfig?: object}} test
  * @returns {[(name: string, config: object | null) => Promise<boolean>, any]}

@@ -67,7 +67,7 @@ async function loadOfEndpoints(name) {
 
 /**
  * PluginErrors loads again when the count of errors changes. editorOf returns the address of a version's script, if the
- * user may edit it.
+ * user may edit it. A webhook is undefined until it is loaded, and null if it was deleted.
  * @param {{name: string, webhooks: any[], hasEndpoints: boolean, errorCount: number,
  *   editorOf: (version: string) => string | undefined}} props
  */
@@ -75,13 +75,17 @@ export function PluginErrors({name, webhooks, hasEndpoints, errorCount, editorOf
   const [{errors, error}, setLoaded] = useState({errors: undefined, error: undefined});
   const searched = webhooks.slice(0, maxWebhooks);
 
-  const load = async () => {
-    const all = hasEndpoints ? await loadOfEndpoints(name) : [];
-    for (const webhook of searched) all.push(...(await loadOfWebhook(name, webhook)));
-    return all.sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, shownErrors);
-  };
   useEffect(() => {
+    if (searched.includes(undefined)) return;
+
     let isCurrent = true;
+    const load = async () => {
+      const all = hasEndpoints ? await loadOfEndpoints(name) : [];
+      for (const webhook of searched) {
+        if (webhook && isCurrent) all.push(...(await loadOfWebhook(name, webhook)));
+      }
+      return all.sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, shownErrors);
+    };
     load().then(
       errors => isCurrent && setLoaded({errors}),
       error => isCurrent && setLoaded({error}),
@@ -89,7 +93,7 @@ export function PluginErrors({name, webhooks, hasEndpoints, errorCount, editorOf
     return () => {
       isCurrent = false;
     };
-  }, [searched.map(w => w.id).join(), hasEndpoints, errorCount]);
+  }, [searched.map(w => String(w && w.id)).join(), hasEndpoints, errorCount]);
 
   const row = e => html`<li key=${e.key}>
     <div class="row"><${Link} href=${e.href}><${Text}>${e.event || 'Request'}</></>

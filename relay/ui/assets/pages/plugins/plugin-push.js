@@ -37,7 +37,7 @@ export const Previews = ({data, warnings}) => html`<${Warnings} all=${warnings}/
   ${
     data.left_out > 0 &&
     html`<p class="note warn">
-    The time ran out, and left out ${plural(data.left_out, 'webhook')}.</p>`
+    The time ran out, so the preview left out ${plural(data.left_out, 'webhook')}.</p>`
   }
   ${data.pinned > 0 && html`<p class="note">Not compared: ${plural(data.pinned, 'webhook')} with a fixed version.</p>`}
   ${data.webhooks.filter(hasResult).map(p => html`<${Preview} of=${p}/>`)}`;

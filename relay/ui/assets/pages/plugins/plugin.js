@@ -58,6 +58,8 @@ export function PluginPage({name}) {
   const editorOf = reference =>
     canEdit(versions.find(v => refOf(v) === reference)) ? editor + reference : undefined;
 
+  const stopped = q =>
+    html`<${Stopped} name=${name} q=${q} webhook=${found[q.webhook_id]} onChange=${reload}/>`;
   const restore =
     shown?.sha256 !== versions[0]?.sha256 &&
     html`<${RollBackButton} versions=${versions} to=${shown} onDone=${onRolledBack}>Roll back to this version</>`;
@@ -76,9 +78,9 @@ export function PluginPage({name}) {
     </div>
     ${change && html`<${AfterChange} change=${change}/>`}
     <${Loaded} of=${{...plugin, data: list.rows && plugin.data, error: plugin.error ?? list.error}}>${p => html`
-      ${p.quarantined.map(q => html`<${Stopped} name=${name} q=${q} webhook=${found[q.webhook_id]} onChange=${reload}/>`)}
+      ${p.quarantined.map(stopped)}
       <div class="two">
-        <${PluginErrors} name=${name} webhooks=${userIds.map(id => found[id]).filter(Boolean)} editorOf=${editorOf}
+        <${PluginErrors} name=${name} webhooks=${userIds.map(id => found[id])} editorOf=${editorOf}
           hasEndpoints=${versions.some(v => v.used_by_inbound.length > 0)}
           errorCount=${versions.reduce((sum, v) => sum + v.stats.errors, 0)}/>
         <div class="stack top"><${Users} name=${name} versions=${versions} webhooks=${found}/>
@@ -108,7 +110,8 @@ function Users({name, versions, webhooks}) {
   const ofWebhook = (v, id) => {
     const follows = v === versions[0] && webhooks[id]?.plugins.some(use => use.name === name);
     return html`<li class="row spread"><${Link} href=${'/webhooks/' + id}><${Text}>${webhooks[id]?.name || id}</></>
-      <span>${follows && html`<span class="soft small">always the latest, </span>`}<code>${refOf(v)}</code></span></li>`;
+      <span>${follows && html`<span class="soft small">always the latest, </span>`}
+        <code>${refOf(v)}</code></span></li>`;
   };
 
   const all = versions.flatMap(v => [
@@ -142,9 +145,11 @@ function CompiledTest({shown, versions, children}) {
   const attach = () => html`<${ActionButton} action=${() => bench.attach(name)}
     success=${isAttached => isAttached && 'Attached'}>Attach</>`;
 
-  return html`<${Panel} id="code" title=${'Try ' + refOf(shown)} actions=${html`${children}${bench.canAttach && attach()}`}>
-      <div class="options"><${TargetField} target=${bench.target}/><${TargetNote} target=${bench.target} name=${name}/>
-      </div></>
+  const isLatest = shown === versions.data[0];
+  const actions = html`${children}${isLatest && bench.canAttach && attach()}`;
+  return html`<${Panel} id="code" title=${'Try ' + refOf(shown)} actions=${actions}>
+      <div class="options"><${TargetField} target=${bench.target}/>
+        <${TargetNote} target=${bench.target} name=${name} config=${bench.config}/></div></>
     <div class="two panes">${bench.drawTrial({plugin: refOf(shown)})}</div>${bench.dialogs}`;
 }
 

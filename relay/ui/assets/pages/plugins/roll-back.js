@@ -27,7 +27,8 @@ function Question({replaced, target, preview, close, onClose}) {
 /**
  * RollBackButton goes back to the version to, or else to the previous one. onDone gets the change for AfterChange, and
  * the new source if it is a script.
- * @param {{versions?: Version[], to?: Version, onDone: (change: object, source?: string) => void, children?: any}} props
+ * @param {{versions?: Version[], to?: Version, onDone: (change: object, source?: string) => void,
+ *   children?: any}} props
  */
 export function RollBackButton({versions = [], to, onDone, children = 'Roll back'}) {
   const target = to ?? previousOf(versions);
@@ -50,18 +51,21 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
     if (saved.data.version === replaced.version)
       throw {message: `${refOf(target)} has the same code as ${refOf(replaced)}. Choose another version.`};
 
-    const {data: left} = await apiRequest('GET', '/api/plugins/' + refOf(replaced));
+    // Every version since the target may have failed.
+    const firstBad = versions.findLast(v => v.version > target.version);
+    const left = await apiRequest('GET', '/api/plugins/' + refOf(replaced)).catch(() => ({})); // it may be deleted
     toast(`${refOf(saved.data)} has the code of ${refOf(target)}`);
-    onDone({...saved, replaced: left}, target.language && code.replaceAll('\r\n', '\n'));
+    onDone({...saved, firstBad, replaced: left.data}, target.language && code.replaceAll('\r\n', '\n'));
   };
   return html`<${ActionButton} action=${rollBack}>${children}</>`;
 }
 
 /**
- * AfterChange follows the upload of a version. replaced is the version that was rolled back.
- * @param {{change: {data: any, warnings?: any[], replaced?: any}}} props
+ * AfterChange follows the upload of a version. After a rollback, firstBad is the oldest version that was undone, and
+ * replaced the newest.
+ * @param {{change: {data: any, warnings?: any[], firstBad?: any, replaced?: any}}} props
  */
-export function AfterChange({change: {data: saved, warnings, replaced}}) {
+export function AfterChange({change: {data: saved, warnings, firstBad, replaced}}) {
   const found = useWebhooks([...saved.used_by, ...(replaced?.used_by ?? [])]);
   const webhooks = saved.used_by.map(id => found[id]).filter(Boolean);
 
@@ -71,14 +75,14 @@ export function AfterChange({change: {data: saved, warnings, replaced}}) {
   ];
   const link = ([href, name], i) => html`${i > 0 && ', '}<${Link} href=${href}><${Text}>${name}</></>`;
   const kept = () => html`<p class="note warn" role="status">
-    ${refOf(replaced)} is still used where it is named with its version: ${pinned.map(link)}</p>`;
+    These name ${refOf(replaced)} in their settings, and still use it: ${pinned.map(link)}</p>`;
 
-  const inbounds = replaced ? saved.used_by_inbound.map(name => ['/webhooks/inbound/' + name, name]) : [];
+  const inbounds = firstBad ? saved.used_by_inbound.map(name => ['/webhooks/inbound/' + name, name]) : [];
   const retry = () => html`<p class="note" role="status">
-    Requests on which ${refOf(replaced)} failed may be kept for a retry at ${inbounds.map(link)}.</p>`;
+    Failed requests may be kept for a retry at ${inbounds.map(link)}.</p>`;
 
   // The offer says the same as this warning.
   const shown = warnings?.filter(({code}) => code !== 'older_plugins' || saved.used_by.length === 0);
   return html`<${Warnings} all=${shown}/>${pinned.length > 0 && kept()}${inbounds.length > 0 && retry()}
-    <${CorrectionOffer} key=${saved.version} webhooks=${webhooks} replaced=${replaced}/>`;
+    <${CorrectionOffer} key=${saved.version} webhooks=${webhooks} firstBad=${firstBad}/>`;
 }

@@ -41,11 +41,11 @@ export function UnsentOffer({w}) {
 
 /**
  * CorrectionOffer follows a saved change that may let events pass which have failed, wait or were skipped.
- * replaced is the version of a plugin that was rolled back.
+ * firstBad is the oldest version of a plugin that a rollback has undone.
  * @param {{webhooks: {id: string, name: string, created_at: string}[],
- *   replaced?: {name: string, version: number, created_at: string}}} props
+ *   firstBad?: {name: string, version: number, created_at: string}}} props
  */
-export function CorrectionOffer({webhooks, replaced}) {
+export function CorrectionOffer({webhooks, firstBad}) {
   const [chosen, setChosen] = useState('');
   const w = webhooks.find(({id}) => id === chosen) ?? webhooks[0];
   if (!w) return null;
@@ -53,14 +53,14 @@ export function CorrectionOffer({webhooks, replaced}) {
   const choice = html`<${Select} aria-label="Resend to" value=${w.id} onChange=${setChosen}
     options=${webhooks.map(({id, name}) => [id, name])}/>`;
   const name = html`<b><${Text}>${w.name}</></b>`;
-  const advice = replaced
-    ? html`Resend the events that ${name} didn’t get with ${replaced.name}@${replaced.version}.`
+  const advice = firstBad
+    ? html`Resend the events that ${name} didn’t get since ${firstBad.name}@${firstBad.version}.`
     : html`If this corrects a mistake, resend the events that ${name} didn’t get.`;
   return html`<section class="note stack tight" aria-label="Earlier events">
     <div class="row spread">
       <p>${advice}</p>
       <div class="filters">${webhooks.length > 1 && choice}</div></div>
-    <${Repair} key=${w.id} w=${w} start=${replaced?.created_at}/></section>`;
+    <${Repair} key=${w.id} w=${w} start=${firstBad?.created_at}/></section>`;
 }
 
 /**

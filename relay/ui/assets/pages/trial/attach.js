@@ -8,12 +8,12 @@ import {useFailureQuestion} from '../plugins/plugin-push.js';
 import {parseConfig} from './json-text.js';
 
 /**
- * canAttach reports whether attaching would change the target. A webhook keeps a config that it has.
+ * canAttach reports whether attaching would change the target.
  * @type {(target: import('./target.js').Target, name: string, config: string) => boolean}
  */
 export function canAttach(target, name, config) {
   const follows = target.uses.length > 0 && target.uses.every(use => use.name === name);
-  return Boolean(target.title) && (!follows || (target.isInbound && config !== target.config));
+  return Boolean(target.title) && (!follows || config !== target.config);
 }
 
 /**
@@ -35,7 +35,9 @@ export function useAttach(target, test) {
     // A version that the webhook names is replaced, or else both versions would run.
     const isThis = use => nameOf(use.name) === name;
     const plugins = webhook.plugins.map(use => (isThis(use) ? {...use, name} : use));
-    if (!plugins.some(isThis)) plugins.push({name, config, on_error: 'retry'});
+    const tested = plugins.find(isThis);
+    if (!tested) plugins.push({name, config, on_error: 'retry'});
+    else if (test.config !== target.config) tested.config = config;
 
     const failure = await failureOfSample(plugins.filter(isThis), sampleFor(types, webhook.events));
     const {data: compared} = await apiRequest('POST', path + '/preview', {plugins});

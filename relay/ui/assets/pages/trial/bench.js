@@ -15,16 +15,17 @@ import {useTarget} from './target.js';
  */
 export function useBench(name, versions, example) {
   const [state, setState] = useState({});
-  const [entered, setEntered] = useState(); // the config
+  const [entered, setEntered] = useState({}); // the configs, by the choice of the target
 
   // Of several webhooks, the wrong one would be too easy to change.
   const deliveries = state.event?.deliveries ?? [];
   const target = useTarget(name, versions.data, deliveries.length === 1 ? deliveries[0].webhook_id : '');
 
-  // Another webhook's config is never the default, because it may have secrets.
+  // A config may have secrets, so it never moves from one webhook or endpoint to another.
   const exampleConfig = target.isInbound ? example?.request?.config : undefined;
-  const config =
-    entered ?? (target.uses.length === 0 && exampleConfig ? indented(exampleConfig) : target.config);
+  const firstConfig = target.isInbound ? indented(exampleConfig ?? '') : (entered[''] ?? '');
+  const config = entered[target.choice] ?? (target.uses.length > 0 ? target.config : firstConfig);
+  const enter = text => setEntered(now => ({...now, [target.choice]: text}));
 
   const [attachTo, dialogs] = useAttach(target, {config, fields: state.fields, exampleConfig});
   const attach = async saved => {
@@ -33,14 +34,14 @@ export function useBench(name, versions, example) {
     if (!isAttached) return false;
 
     target.choose(choice);
-    setEntered();
+    setEntered(now => ({...now, '': undefined, [choice]: undefined}));
     versions.reload();
     return true;
   };
 
   /** @type {(code: {source?: string, plugin?: string}, children?: any) => any} */
   const drawTrial = (code, children) => {
-    const props = {...code, config, onConfig: setEntered, onChange: setState, children};
+    const props = {...code, config, onConfig: enter, onChange: setState, children};
     if (!target.isInbound) return html`<${DeliveryTrial} webhook=${target.webhook} ...${props}/>`;
 
     const {inbound} = target;
@@ -49,5 +50,5 @@ export function useBench(name, versions, example) {
     );
   };
 
-  return {target, state, canAttach: canAttach(target, name, config), attach, dialogs, drawTrial};
+  return {target, state, config, canAttach: canAttach(target, name, config), attach, dialogs, drawTrial};
 }

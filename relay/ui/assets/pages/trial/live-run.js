@@ -7,9 +7,9 @@ import {apiRequest, useDebounced, useEffect, useRetry, useState} from '../../kit
 const typingPause = 350; // ms
 
 /**
- * useLiveRun returns the response to a request, or its error. Until the answer to a changed request is there, it returns
- * the earlier one with isOld. After an error, result is that of the last run that had one. Only one request is in
- * progress at a time, so fast typing can't queue up work on the node.
+ * useLiveRun returns the response to a request, or its error. Until the answer to a changed request is there, it
+ * returns the earlier one with isOld. After an error, result is that of the last run that had one. Only one request is
+ * in progress at a time, so fast typing can't queue up work on the node.
  * @param {TestRequest | undefined} request
  * @returns {{result?: any, error?: any, isOld: boolean}}
  */

@@ -64,7 +64,8 @@ export function TargetField({target, onChange = target.choose}) {
   const group = (label, options) =>
     options.length > 0 && html`<optgroup label=${label}>${options}</optgroup>`;
   const search = () => html`<${Field} label="Search webhooks">
-    <input type="search" value=${text} onInput=${e => setText(e.target.value)}/></>`;
+    <input type="search" value=${text} onInput=${e => setText(e.target.value)}
+      onKeyDown=${e => e.key === 'Enter' && e.preventDefault()}/></>`; // Enter would save the script
 
   return html`<${Field} label="Runs on"><select onChange=${e => onChange(e.target.value)}>
       ${option('', 'An example webhook')}
@@ -80,24 +81,29 @@ export function TargetField({target, onChange = target.choose}) {
 }
 
 // effectOf says what attaching would do, or what it has done.
-function effectOf({inbound, uses, others}, name) {
+function effectOf({inbound, uses, others, config: stored}, name, config) {
   const pinned = uses.find(use => use.name !== name);
-  if (pinned) return `uses ${pinned.name}. Attach makes it follow the latest version.`;
+  const withConfig = config === stored ? '' : ', with the config of the test';
+  if (pinned) return `uses ${pinned.name}. Attach makes it follow the latest version${withConfig}.`;
+  if (uses.length > 0 && withConfig) return 'has another config than the test. Only Attach changes that.';
   if (uses.length > 0) return 'uses this plugin. Each new version takes effect at once.';
   if (inbound && others.length > 0) return `uses ${others[0].name}, which Attach replaces.`;
 
   const onFailure = inbound ? ' If it fails, the inbound endpoint keeps the request for a retry.' : '';
-  return 'doesn’t use this plugin yet. Attach adds it, with the config of the test.' + onFailure;
+  return (
+    'doesn’t use this plugin yet. Attach adds the latest version, with the config of the test.' + onFailure
+  );
 }
 
-/** @param {{target: Target, name: string}} props */
-export function TargetNote({target, name}) {
+/** @param {{target: Target, name: string, config: string}} props config is that of the test */
+export function TargetNote({target, name, config}) {
   const {webhook, inbound, others, title} = target;
   if (!title)
     return html`<p class="soft small" role="status">To attach the plugin, choose where it runs.</p>`;
 
   const href = webhook ? `/webhooks/${webhook.id}/settings#plugins` : '/webhooks/inbound/' + inbound.name;
   const names = others.map(use => use.name).join(', ');
+  const leftOut = webhook && names && ` It also runs ${names}, which this test leaves out.`;
   return html`<p class="soft small" role="status"><${Link} href=${href}><${Text}>${title}</></>
-    ${' ' + effectOf(target, name)}${webhook && names && ` It also runs ${names}, which this test leaves out.`}</p>`;
+    ${' ' + effectOf(target, name, config)}${leftOut}</p>`;
 }

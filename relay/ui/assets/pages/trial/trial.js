@@ -133,7 +133,8 @@ function InputPanel({kind, input, config, onConfig}) {
   // Both editors stay, and so do their histories.
   return html`<section class="panel pane" aria-label="Test input">
     <header><h2>Test</h2>${tab === 'input' && edited !== undefined && reset}
-      ${onConfig && html`<${Choices} label="Part of the test" options=${tabs} value=${tab} onChange=${setTab}/>`}</header>
+      ${onConfig && html`<${Choices} label="Part of the test" options=${tabs} value=${tab} onChange=${setTab}/>`}
+    </header>
     <div class="pane" hidden=${tab !== 'input'}>
       <div class="choosers"><${EventFinder} ...${kind.search} onChoose=${input.chooseEvent}/>
         <${Select} aria-label="Sample" value=${source?.key} options=${sources.map(one => [one.key, one.label])}
@@ -164,9 +165,9 @@ function ResultPanel({kind, run: {result, error: runError, isOld}, inputError, c
     return html`<div class="row"><${kind.Verdict} result=${result}/><${Usage} ...${result}/></div>
       ${failure && html`<p class="note bad wrap"><${Text}>${failure}</></p>`}`;
   };
+  const log = () => html`<div class="logs" role="group" aria-label="Log"><${Logs} all=${result.logs}/></div>`;
   const details = () => html`<div class=${'stack tight' + (error ? ' outdated' : '')}>
-    ${result.logs.length > 0 && html`<div class="logs" role="group" aria-label="Log"><${Logs} all=${result.logs}/></div>`}
-    <${View} result=${result}/></div>`;
+    ${result.logs.length > 0 && log()}<${View} result=${result}/></div>`;
 
   return html`<section class="panel pane" aria-label="Result" aria-busy=${isRunning}>
     <header><h2>Result</h2><span class="soft small">${isRunning ? 'Running …' : 'Nothing is sent.'}</span>

@@ -43,6 +43,7 @@ export function PluginChain({w, form}) {
   const move = (from, to) => set(plugins.with(from, plugins[to]).with(to, plugins[from]));
   const canEdit = ({name}) => hasRole('manage') && uploaded.some(one => one.name === name && one.language);
   const inEditor = query({webhook: w.id}); // a webhook that is being created has no id
+  const write = html`<${Link} class="button" href=${'/webhooks/editor' + inEditor}>Write a script</>`;
 
   const row = (p, i) => html`<div class="note stack tight">
     <div class="filters">
@@ -72,7 +73,7 @@ export function PluginChain({w, form}) {
     <div class="row">
       ${uploaded.length > 0 && html`<button type="button" onClick=${() => add(uploaded[0].name)}>Add plugin</button>`}
       <button type="button" onClick=${() => setIsChoosing(true)}>Add from a template …</button>
-      ${w.id && hasRole('manage') && html`<${Link} class="button" href=${'/webhooks/editor' + inEditor}>Write a script</>`}
+      ${w.id && hasRole('manage') && write}
     </div>
     ${isChoosing && html`<${TemplateDialog} onSave=${addScript} onClose=${() => setIsChoosing(false)}/>`}
   </div></>`;
