@@ -94,6 +94,15 @@ test('a script for requests is written, tried, attached and removed', async ({pa
     await expect(events.first()).toContainText(/4711[^]*orders\/paid/);
   });
 
+  await test.step('a version that fails on this request is not saved without a question', async () => {
+    await write(page, 'Script', 'export default ({body}) => void body.line_items.length');
+    await expect(button('Go to line 1')).toBeVisible();
+    await button('Save').click();
+    await button('Don’t use it').click();
+    await button('Discard changes').click();
+    expect(await node.get('/api/plugins/split')).toMatchObject({version: 1});
+  });
+
   await test.step('the plugin’s page has the code, and leads to the endpoint', async () => {
     await page.goto('/webhooks/plugins');
     await page.getByRole('row', {name: /split Active/}).click();

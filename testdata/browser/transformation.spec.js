@@ -206,6 +206,15 @@ test('a script is written, tested, saved and attached', async ({
     await expectChain(chain('greet').with(0, entry('greet', '{"fields":["phone"]}', 'drop')));
   });
 
+  await test.step('an untouched example has no changes after it is saved', async () => {
+    await page.goto('/webhooks/editor?webhook=' + hook);
+    await expect(page.getByLabel('Name')).toHaveAttribute('placeholder', 'orders');
+    await save.click();
+    await expectMessage(/Saved as orders@1/);
+    await expect(save).toHaveAttribute('aria-busy', 'false');
+    await expect(page.getByRole('button', {name: 'Discard changes'})).toHaveCount(0);
+  });
+
   await test.step('another webhook does not get that config, and is asked about its own events', async () => {
     const third = await node.addWebhook({name: 'Third', url: receiver.url});
     await page.goto('/webhooks/editor?webhook=' + third);

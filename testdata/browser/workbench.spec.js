@@ -90,6 +90,11 @@ test('from an order number to a script on its webhook, and back to its previous 
     await finder.fill('4712');
     await page.keyboard.press('Enter');
     await expect(request).toContainText('Linz');
+    await node.publish('payment.received', {position: 77});
+    await node.publish('payment.received', {sku: 'S77'});
+    await finder.fill('77');
+    await page.keyboard.press('Enter');
+    await expect(request).toContainText('"position": 77');
     await finder.fill('graz');
     await expect(page.locator('.matches button')).toHaveCount(1);
     await expectUsable('workbench-finder');
@@ -197,6 +202,7 @@ test('from an order number to a script on its webhook, and back to its previous 
     const offer = page.getByRole('region', {name: 'Earlier events'});
     await expect(offer).toContainText('didn’t get since erp-berlin@2');
     await expect(offer).toContainText('1 event will be sent');
+    await expect(page.getByRole('row', {name: /erp-berlin@3 same as @1/})).toBeVisible();
     await expectUsable('rolled-back');
     await offer.getByRole('button', {name: 'Resend 1 event'}).click();
     await expect.poll(() => arrived.at(-1)).toMatchObject({order_id: '4714', city: 'unknown'});

@@ -44,13 +44,14 @@ func TestRollbackOffersToResendOnlyWhatTheReplacedVersionFailed(t *testing.T) {
 		wantNewestShape(t, n, "4", "e.good = 1")
 
 		// A second rollback would undo the first.
+		rollBack(t, n, "shape").Want(t, 1, "add --yes")
 		rollBack(t, n, "shape", "--strict").Want(t, 1, "nothing was uploaded")
 		clitest.RunAnswering(t, n.URL, "n\n", "plugins", "rollback", "shape").Want(t, 1, "[y/N]")
 		wantNewestShape(t, n, "4", "e.good = 1")
 
 		// Going further back covers all versions since.
 		time.Sleep(2 * time.Second)
-		pushShape(t, n.URL, "throw 2").Want(t, 0, "shape@5")
+		rollBack(t, n, "shape", "--yes").Want(t, 0, "shape@5")
 		rollBack(t, n, "shape", "--to", "2").Want(t, 0, "1 earlier event has not arrived")
 	})
 }

@@ -40,7 +40,7 @@ func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
 			file.Name, relay.MaxPluginName, suggestName(file.Name))
 	}
 
-	p, preview, err := c.push(ctx, s, file)
+	p, preview, err := c.push(ctx, s, file, s.Asker(ctx))
 	if p == nil {
 		return err
 	}
@@ -59,14 +59,13 @@ const (
 
 var errDeclined = errors.New("nothing was uploaded")
 
-// push previews and uploads a module. At a terminal, it asks before a version that fails takes effect. The version is
-// nil after an error or a dry run.
+// push previews and uploads a module. It asks before a version that fails takes effect, unless ask is nil. The version
+// is nil after an error or a dry run.
 func (c *PushFlags) push(
-	ctx context.Context, s *cli.Session, file *cli.PluginFile,
+	ctx context.Context, s *cli.Session, file *cli.PluginFile, ask func(question string) bool,
 ) (*client.Plugin, *client.PluginPreview, error) {
-	var ask func(question string) bool // nil: there is nobody to ask
-	if !c.Yes && !c.Strict {
-		ask = s.Asker(ctx)
+	if c.Yes || c.Strict {
+		ask = nil
 	}
 
 	preview, err := c.preview(ctx, s, file)

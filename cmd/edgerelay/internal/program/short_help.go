@@ -18,7 +18,7 @@ var mainNames = map[string]string{
 	"": "serve demo publish source inbound events listen webhooks event-types plugins keys portal tenants apply " +
 		"import cluster doctor config version",
 	"webhooks": "create list get update delete test logs stats failures resend dismiss rotate-secret",
-	"plugins":  "new test push list get pull delete",
+	"plugins":  "new test push rollback list get pull delete",
 	"cluster":  "status backup restore init-ca drain undrain remove pause resume",
 
 	"serve": "config data-dir http-addr public-url admin-key-file tls-cert tls-key retention allow-destinations join",

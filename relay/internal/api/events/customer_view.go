@@ -2,7 +2,9 @@ package events
 
 import (
 	"math"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
@@ -39,16 +41,18 @@ func (f *eventFilter) limitToCustomer(r *web.Request) error {
 type customerSearch struct {
 	spellings []reference.Value
 	fields    map[string][]string // by event type
+	anywhere  *regexp.Regexp      // the customer can't know the references, so a whole value in any field counts too
 }
 
 func newCustomerSearch(wanted *partitionstate.Reference) *customerSearch {
 	spellings := append(reference.OtherSpellings(wanted.Value), reference.NewValue(wanted.Value))
-	return &customerSearch{spellings, wanted.Fields}
+	value := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(wanted.Value, "#"), "?"))
+	return &customerSearch{spellings, wanted.Fields, regexp.MustCompile(`(?i)":"?#?` + value + `"?[,}]`)}
 }
 
 // finds reports whether a result of customerEvent has the reference.
 func (s *customerSearch) finds(shown *relay.Event) bool {
-	return slices.ContainsFunc(s.spellings, func(v reference.Value) bool {
+	return s.anywhere.Match(shown.Data) || slices.ContainsFunc(s.spellings, func(v reference.Value) bool {
 		return v.FieldIn(s.fields[shown.Type], shown.Data) != ""
 	})
 }

@@ -4,7 +4,7 @@ paths:
       operationId: listEvents
       tags: [Events]
       summary: List events
-      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its requests searches the `data` of the next `limit` events in its list."
+      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its requests searches all fields in the `data` of the next `limit` events in its list."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}

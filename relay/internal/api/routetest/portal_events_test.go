@@ -162,6 +162,30 @@ func TestCustomersSearchRevealsNothingThatItWasNotSent(t *testing.T) {
 	})
 }
 
+func TestCustomerFindsAWholeValueInAnyField(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"customer":"green"`)
+		admin, customer := signIn(t, n)
+		for id, data := range map[string]string{
+			"number": `{"order_id":"ord_1", "order_number": 7001}`,
+			"name":   `{"order":{"name":"#7001"},"total":1}`,
+			"part":   `{"sku":"S7001","total":7001.5,"7001":17001}`,
+		} {
+			event := fmt.Sprintf(`{"event":"order.created","customer":"green","id":%q,"data":%s}`, id, data)
+			n.Must(t, 202, "POST", "/api/events", event, admin)
+		}
+
+		for ref, want := range map[string]string{"7001": "name number", "#7001": "name number", "7.*(": ""} {
+			ids := n.Must(t, 200, "GET", "/api/events?ref="+url.QueryEscape(ref), "", customer).IDs(t)
+			slices.Sort(ids)
+			if got := strings.Join(ids, " "); got != want {
+				t.Errorf("%s finds %q, want %q", ref, got, want)
+			}
+		}
+	})
+}
+
 func TestCustomerLearnsWhichBuiltInTypesAreUnused(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")

@@ -47,6 +47,7 @@ export function useForm(initial, save, {draft: draftName} = {}) {
   const [isBusy, setIsBusy] = useState(false);
   const running = useRef(false);
   const savedAt = useRef(-Infinity); // until the next change
+  const edits = useRef(0);
   const mustFocus = useRef(false);
   const form = useRef();
   const shownFields = useRef(new Set());
@@ -70,6 +71,7 @@ export function useForm(initial, save, {draft: draftName} = {}) {
   const change = part => {
     latest.current = {...latest.current, values: {...latest.current.values, ...part}};
     savedAt.current = -Infinity;
+    edits.current++;
     setDraft(latest.current);
     const isOld = error => Object.keys(part).some(name => isAbout(error, name));
     if (errors.some(isOld)) setErrors(errors.filter(error => !isOld(error)));
@@ -86,13 +88,14 @@ export function useForm(initial, save, {draft: draftName} = {}) {
     // The second click of a double click may come after the response to the first.
     if (running.current || performance.now() - savedAt.current < 1000) return;
     form.current = e.currentTarget;
+    const editsBefore = edits.current;
     running.current = true;
     setIsBusy(true);
     setErrors([]);
     try {
       await save(values, initial);
       savedAt.current = performance.now();
-      const isSaved = latest.current.values === values; // nothing was entered meanwhile
+      const isSaved = edits.current === editsBefore; // nothing was entered meanwhile
       if (draftName && isSaved) setDraft(undefined);
       else if (draftName) setDraft({...latest.current, initial: values});
     } catch (error) {

@@ -4041,7 +4041,7 @@ class Routes(Runner):
         is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
         search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
         deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its
-        requests searches the `data` of the next `limit` events in its list.
+        requests searches all fields in the `data` of the next `limit` events in its list.
         """
         return self._each(self._pages("/api/events", query=query))
 

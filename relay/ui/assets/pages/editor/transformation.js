@@ -30,7 +30,7 @@ import {CodeEditor} from '../../components/code-editor.js';
 import {useEditForm} from '../../components/edit-form.js';
 import {examples as webhookExamples, inboundExamples} from '../../lib/examples.js';
 import {basePath} from '../../frame/base-path.js';
-import {PreviewButton, usePush} from '../plugins/plugin-push.js';
+import {PreviewButton, useFailureQuestion, usePush} from '../plugins/plugin-push.js';
 import {loadSource, takenNames, unusedName} from '../plugins/plugin-source.js';
 import {AfterChange, RollBackButton} from '../plugins/roll-back.js';
 import {useBench} from '../trial/bench.js';
@@ -109,6 +109,7 @@ function Editor({reference, openedSource}) {
   const {target} = bench;
   const suggestedName = target.title ? unusedName(target.title, new Set(plugins.data?.map(p => p.name))) : '';
   const [push, question] = usePush();
+  const [ask, testQuestion] = useFailureQuestion();
 
   // The page stays as it is, with the result of the test and the history of the editor.
   const showSaved = (saved, source) => {
@@ -138,6 +139,11 @@ function Editor({reference, openedSource}) {
   const save = async (entered, _, options) => {
     const values = {...entered, name: entered.name.trim() || suggestedName};
     requireFields(values, {name: 'Enter a name.', source: 'Write a script.'});
+
+    // For a webhook, the preview finds the same failure. An inbound endpoint has none.
+    const failure = target.isInbound && target.uses.some(use => use.name === name) && bench.state.failure;
+    if (failure && !(await ask(failure, 'Save anyway'))) throw {message: 'No version was created.'};
+
     try {
       await upload(values, options);
     } catch (error) {
@@ -235,6 +241,6 @@ function Editor({reference, openedSource}) {
       </form>
       <div class="panes">${bench.drawTrial({source}, error && toError())}</div>
     </div>
-    ${question}${bench.dialogs}${form.conflictDialog}
+    ${question}${testQuestion}${bench.dialogs}${form.conflictDialog}
   </div>`;
 }

@@ -128,9 +128,11 @@ const heads = html`<th class="rest">Version</th><th class="num">Calls</th><th cl
 
 function Versions({list, shown}) {
   const toCode = () => document.getElementById('code')?.scrollIntoView();
+  const originOf = v => list.rows.findLast(one => one.sha256 === v.sha256);
   const row = v => html`<tr key=${v.version}>
     <td><${Link} href=${'/webhooks/plugins/' + v.name + query({version: refOf(v)})} onClick=${toCode}
-      aria-current=${v === shown ? 'true' : undefined}><code>${refOf(v)}</code></></td>
+      aria-current=${v === shown ? 'true' : undefined}><code>${refOf(v)}</code></>
+      ${originOf(v) !== v && html` <span class="soft small">same as @${originOf(v).version}</span>`}</td>
     <td class="num">${count(v.stats.calls)}</td>
     <td class="num">${count(v.stats.errors)}</td>
     <td><${Time} at=${v.created_at}/></td></tr>`;

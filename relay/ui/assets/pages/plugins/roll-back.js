@@ -36,9 +36,11 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
 
   const {name} = target;
   const rollBack = async () => {
+    const conflict = {
+      message: 'Someone has uploaded another version. Load the page again, and check it first.',
+    };
     const {data: replaced} = await apiRequest('GET', '/api/plugins/' + name);
-    if (replaced.version !== versions[0].version)
-      throw {message: `${refOf(replaced)} was uploaded meanwhile. Load the page again.`};
+    if (replaced.version !== versions[0].version) throw conflict;
 
     const {data: code} = await apiRequest('GET', `/api/plugins/${refOf(target)}/module`);
     const file = target.language ? new Blob([code], {type: 'text/javascript'}) : code;
@@ -47,7 +49,11 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
       html`<${Question} replaced=${replaced} target=${target} preview=${preview} ...${props}/>`;
     if (!(await showDialog(draw))) return;
 
-    const saved = await apiRequest('POST', '/api/plugins' + query({name}), file, {ifMatch: etagOf(replaced)});
+    const saved = await apiRequest('POST', '/api/plugins' + query({name}), file, {
+      ifMatch: etagOf(replaced),
+    }).catch(error => {
+      throw error.status === 412 ? conflict : error;
+    });
     if (saved.data.version === replaced.version)
       throw {message: `${refOf(target)} has the same code as ${refOf(replaced)}. Choose another version.`};
 

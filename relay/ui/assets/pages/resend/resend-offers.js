@@ -58,7 +58,7 @@ export function CorrectionOffer({webhooks, firstBad}) {
     : html`If this corrects a mistake, resend the events that ${name} didn’t get.`;
   return html`<section class="note stack tight" aria-label="Earlier events">
     <div class="row spread">
-      <p>${advice}</p>
+      <p>${advice}${webhooks.length > 1 && ` The change affects ${webhooks.length} webhooks, so check each.`}</p>
       <div class="filters">${webhooks.length > 1 && choice}</div></div>
     <${Repair} key=${w.id} w=${w} start=${firstBad?.created_at}/></section>`;
 }

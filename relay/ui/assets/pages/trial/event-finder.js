@@ -7,6 +7,7 @@ import {
   query,
   useDebounced,
   useEffect,
+  useMemo,
   useRef,
   useState,
   Text,
@@ -46,8 +47,16 @@ async function findEvents(text, filter, isWanted) {
   return found;
 }
 
+/** hasValue reports whether a field has the text as its whole value, with or without a leading #. */
+function hasValue(value, text) {
+  const isLeaf = !(value instanceof Object) || value instanceof Number;
+  if (isLeaf) return String(value).replace(/^#/, '') === text.replace(/^#/, '');
+  return Object.values(value).some(part => hasValue(part, text));
+}
+
 /**
- * EventFinder lists the events that match, first those of the preferred types. Enter chooses the first.
+ * EventFinder lists the events that match: first those with the whole value, and then those of the preferred types.
+ * Enter chooses the first.
  * @param {{filter?: object, preferred?: string[], onChoose: (event: any) => void}} props
  */
 export function EventFinder({filter, preferred = [], onChoose}) {
@@ -73,8 +82,9 @@ export function EventFinder({filter, preferred = [], onChoose}) {
   }, [settled, isOpen]);
 
   const isAnswered = answer?.text === wanted;
-  const rank = e => (matchesType(preferred, e.event) ? 0 : 1);
-  const events = isAnswered ? answer.events.toSorted((a, b) => rank(a) - rank(b)).slice(0, shownEvents) : [];
+  const rank = e => (hasValue(e.data, answer.text) ? 0 : 2) + (matchesType(preferred, e.event) ? 0 : 1);
+  const ranked = useMemo(() => answer?.events.toSorted((a, b) => rank(a) - rank(b)), [answer]);
+  const events = isAnswered ? ranked.slice(0, shownEvents) : [];
   const close = () => {
     box.current.querySelector('input').focus();
     setMode('closed');
