@@ -27,6 +27,7 @@ type EventType struct {
 
 	Expected       bool `json:"expected"`        // a type of an inbound endpoint that is not stored yet
 	ProviderSample bool `json:"provider_sample"` // Sample is that of an inbound endpoint's provider
+	Unused         bool `json:"unused"`          // built in and without stored events; only for the key of a portal link
 }
 
 // EventTypeFields are the settable fields of an event type. Zero fields don't change.

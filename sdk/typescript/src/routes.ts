@@ -2845,9 +2845,9 @@ export interface TestCodeRequest {
    */
   ordering_key?: string;
   /** The customer of a made-up event. Default: the webhook's. */
-  customer?: string;
+  customer?: string | null;
   /** The channels of a made-up event. */
-  channels?: string[];
+  channels?: string[] | null;
   /** The event type. */
   event?: string;
   /**
@@ -2890,9 +2890,9 @@ export interface TestPluginRequest {
    */
   ordering_key?: string;
   /** The customer of a made-up event. Default: the webhook's. */
-  customer?: string;
+  customer?: string | null;
   /** The channels of a made-up event. */
-  channels?: string[];
+  channels?: string[] | null;
   /** The event type. */
   event?: string;
   /**

@@ -115,8 +115,8 @@ paths:
                 module: {type: string, contentEncoding: base64, description: "Instead of `source`: a .wasm file in base64."}
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
                 ordering_key: {type: string, maxLength: 128, description: "The ordering key of a made-up event. With `event_id`, it selects one of several events with that id, and is empty for the event without a key."}
-                customer: {type: string, maxLength: 128, description: "The customer of a made-up event. Default: the webhook's."}
-                channels: {type: array, maxItems: 10, items: {type: string, maxLength: 64}, description: The channels of a made-up event.}
+                customer: {type: [string, 'null'], maxLength: 128, description: "The customer of a made-up event. Default: the webhook's."}
+                channels: {type: [array, 'null'], maxItems: 10, items: {type: string, maxLength: 64}, description: The channels of a made-up event.}
                 event: {type: string, maxLength: 128, description: The event type.}
                 data: {type: object, description: "The event's data. By default the sample of the event type. For a type without a sample, its newest event is used."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}
@@ -145,8 +145,8 @@ paths:
               properties:
                 event_id: {type: string, maxLength: 128, description: The id of a published event.}
                 ordering_key: {type: string, maxLength: 128, description: "The ordering key of a made-up event. With `event_id`, it selects one of several events with that id, and is empty for the event without a key."}
-                customer: {type: string, maxLength: 128, description: "The customer of a made-up event. Default: the webhook's."}
-                channels: {type: array, maxItems: 10, items: {type: string, maxLength: 64}, description: The channels of a made-up event.}
+                customer: {type: [string, 'null'], maxLength: 128, description: "The customer of a made-up event. Default: the webhook's."}
+                channels: {type: [array, 'null'], maxItems: 10, items: {type: string, maxLength: 64}, description: The channels of a made-up event.}
                 event: {type: string, maxLength: 128, description: The event type.}
                 data: {type: object, description: "The event's data. By default the sample of the event type. For a type without a sample, its newest event is used."}
                 config: {anyOf: [{$ref: '#/components/schemas/PluginConfig'}, {type: 'null'}], description: "The plugin's config, as in a webhook."}

@@ -2766,9 +2766,9 @@ class TestCodeRequest(TypedDict):
     """The ordering key of a made-up event. With `event_id`, it selects one of several events with that id, and is empty
     for the event without a key.
     """
-    customer: NotRequired[str]
+    customer: NotRequired[str | None]
     """The customer of a made-up event. Default: the webhook's."""
-    channels: NotRequired[list[str]]
+    channels: NotRequired[list[str] | None]
     """The channels of a made-up event."""
     event: NotRequired[str]
     """The event type."""
@@ -2806,9 +2806,9 @@ class TestPluginRequest(TypedDict):
     """The ordering key of a made-up event. With `event_id`, it selects one of several events with that id, and is empty
     for the event without a key.
     """
-    customer: NotRequired[str]
+    customer: NotRequired[str | None]
     """The customer of a made-up event. Default: the webhook's."""
-    channels: NotRequired[list[str]]
+    channels: NotRequired[list[str] | None]
     """The channels of a made-up event."""
     event: NotRequired[str]
     """The event type."""
