@@ -133,8 +133,6 @@ func TestRefusedSnapshotsAreNotLoggedOrCounted(t *testing.T) {
 		if sent := c.snapshotsToConverge(); sent != groups {
 			t.Errorf("%d snapshots for %d groups", sent, groups)
 		}
-		c.log.mu.Lock()
-		defer c.log.mu.Unlock()
 		if strings.Contains(c.log.String(), "snapshots already") {
 			t.Error("a refusal was logged")
 		}
