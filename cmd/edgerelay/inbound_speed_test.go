@@ -28,20 +28,36 @@ var (
 
 // There is no webhook, because the cost of deliveries would hide a difference.
 func TestLoad_InboundRate(t *testing.T) {
-	n := startNode(t, t.TempDir(), "--log-level", "info")
-	c := rateComparison{node: n, shop: apiOf(n).AddShop(t), random: rand.New(rand.NewPCG(1, 1))}
-	c.measure(t, &rateLoad{request: c.signed, status: 200}) // creates the type, and warms the node up
+	// A compaction slows whichever turn it meets, so the ratio on one node scatters by about four points.
+	const nodes = 5
 
-	t.Run("new node", c.compare)
+	var c rateComparison // with the current node
+	whenNew := c.newInboundLoads()
+	withEvents := c.newInboundLoads()
+	for i := range nodes {
+		t.Run(fmt.Sprint("node ", i+1), func(t *testing.T) {
+			n := startNode(t, t.TempDir(), "--log-level", "info")
+			c = rateComparison{node: n, shop: apiOf(n).AddShop(t), random: rand.New(rand.NewPCG(1, uint64(i)))}
+			c.measure(t, &rateLoad{request: c.signed, status: 200}) // creates the type, and warms the node up
 
-	seeder := bench.NewSeeder(n)
+			c.measureAll(t, whenNew.all()...)
+			c.storeEvents(t)
+			c.measureAll(t, withEvents.all()...)
+		})
+	}
+
+	t.Run("new nodes", whenNew.compare)
+	t.Run("nodes with events", withEvents.compare)
+}
+
+func (c *rateComparison) storeEvents(t *testing.T) {
+	seeder := bench.NewSeeder(c.node)
 	for range *inboundStored / 500 {
 		// One batch at a time, because the generator of random numbers is not safe for concurrent use.
 		if err := seeder.Publish(500, func(int) string { return orderWithID(c.random) }); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Run("node with events", c.compare)
 }
 
 // maskingScript reads a header, removes a field and returns the whole order.
@@ -66,6 +82,7 @@ func TestLoad_InboundPluginRate(t *testing.T) {
 	plain.measure(t, new(*without)) // both create their types, and warm the node up
 	plain.measure(t, new(*with))
 	plain.measureAll(t, without, with)
+	logRates(t, without, with)
 
 	if with.rate() < 0.55*without.rate() {
 		t.Error("the endpoint with a script has less than 55 % of the rate without one")
@@ -91,30 +108,44 @@ type rateLoad struct {
 
 func (l *rateLoad) rate() float64 { return float64(l.events) / l.took.Seconds() }
 
-func (c rateComparison) compare(t *testing.T) {
-	withoutIDs := &rateLoad{name: "publishes without ids", request: c.publishWithoutID, status: 202}
-	withIDs := &rateLoad{name: "publishes with ids", request: c.publishWithID, status: 202}
-	inbound := &rateLoad{name: "inbound", request: c.signed, status: 200}
-	flooded := &rateLoad{name: "inbound beside wrong signatures", request: c.signed, status: 200, forged: true}
-	c.measureAll(t, withoutIDs, withIDs, inbound, flooded)
+type inboundLoads struct{ withoutIDs, withIDs, inbound, flooded *rateLoad }
 
-	if inbound.rate() < 0.8*max(withIDs.rate(), withoutIDs.rate()) {
+func (c *rateComparison) newInboundLoads() inboundLoads {
+	return inboundLoads{
+		withoutIDs: &rateLoad{name: "publishes without ids", request: c.publishWithoutID, status: 202},
+		withIDs:    &rateLoad{name: "publishes with ids", request: c.publishWithID, status: 202},
+		inbound:    &rateLoad{name: "inbound", request: c.signed, status: 200},
+		flooded:    &rateLoad{name: "inbound beside wrong signatures", request: c.signed, status: 200, forged: true},
+	}
+}
+
+func (l inboundLoads) all() []*rateLoad {
+	return []*rateLoad{l.withoutIDs, l.withIDs, l.inbound, l.flooded}
+}
+
+func (l inboundLoads) compare(t *testing.T) {
+	logRates(t, l.all()...)
+
+	if l.inbound.rate() < 0.8*max(l.withIDs.rate(), l.withoutIDs.rate()) {
 		t.Error("the endpoint has less than 80 % of the rate of publishes")
 	}
-	if flooded.rate() < inbound.rate()/2 {
+	if l.flooded.rate() < l.inbound.rate()/2 {
 		t.Error("wrong signatures take more than half of the endpoint's rate")
 	}
 }
 
-// measureAll runs the loads, and logs their rates beside that of the first.
-func (c rateComparison) measureAll(t *testing.T, loads ...*rateLoad) {
+// measureAll runs the loads in turns.
+func (c *rateComparison) measureAll(t *testing.T, loads ...*rateLoad) {
 	// Turns are short and rotate, so that the growing database and its compactions affect all loads equally.
 	for round := range 24 {
 		for i := range loads {
 			c.measure(t, loads[(round+i)%len(loads)])
 		}
 	}
+}
 
+// logRates logs the rates beside that of the first load.
+func logRates(t *testing.T, loads ...*rateLoad) {
 	for _, l := range loads {
 		t.Logf("%-31s %6.0f/s, %3.0f %%, %4d µs of the node's CPU per event",
 			l.name, l.rate(), 100*l.rate()/loads[0].rate(), l.cpu.Microseconds()/int64(l.events))
@@ -122,7 +153,7 @@ func (c rateComparison) measureAll(t *testing.T, loads ...*rateLoad) {
 }
 
 // measure runs one turn. All requests are written and signed before the clock starts.
-func (c rateComparison) measure(t *testing.T, l *rateLoad) {
+func (c *rateComparison) measure(t *testing.T, l *rateLoad) {
 	var requests, forgeries [][]byte
 	for range *inboundTurn {
 		requests = append(requests, l.request())
@@ -153,7 +184,7 @@ func (c rateComparison) measure(t *testing.T, l *rateLoad) {
 }
 
 // connect opens connections that send the requests from the channel until it is closed.
-func (c rateComparison) connect(t *testing.T, sending *sync.WaitGroup, status int) chan<- []byte {
+func (c *rateComparison) connect(t *testing.T, sending *sync.WaitGroup, status int) chan<- []byte {
 	const connections = 64
 
 	requests := make(chan []byte, connections)
@@ -194,18 +225,18 @@ func sendRawRequests(conn net.Conn, requests <-chan []byte, status int) error {
 	return nil
 }
 
-func (c rateComparison) publishWithoutID() []byte {
+func (c *rateComparison) publishWithoutID() []byte {
 	body := `{"event":"order.created","data":` + variedOrder(c.random) + `}`
 	return rawPost("/api/events", body, "Content-Type: application/json")
 }
 
-func (c rateComparison) publishWithID() []byte {
+func (c *rateComparison) publishWithID() []byte {
 	return rawPost("/api/events", orderWithID(c.random), "Content-Type: application/json")
 }
 
-func (c rateComparison) signed() []byte { return c.signedWith(servertest.ShopSecret) }
+func (c *rateComparison) signed() []byte { return c.signedWith(servertest.ShopSecret) }
 
-func (c rateComparison) signedWith(secret string) []byte {
+func (c *rateComparison) signedWith(secret string) []byte {
 	body := variedOrder(c.random)
 	headers := servertest.ShopifyHeaders(secret, "orders/create", randomEventID(c.random), body)
 	return rawPost("/in/"+c.shop.ID, body, headers...)
