@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/cluster/nettest"
 )
 
@@ -100,7 +101,7 @@ func TestRelease_Compose(t *testing.T) {
 	names.set("receiver", "receiver", host.Addr)
 	command := file.Services["receiver"].Command
 	receiver := exec.Command(command[0], command[1:]...)
-	var received logBuffer
+	var received clustertest.Log
 	receiver.Stdout, receiver.Stderr = &received, &received
 	if err := host.Start(receiver); err != nil {
 		t.Fatal(err)

@@ -5,19 +5,19 @@
 package deploy
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"net/http"
 	"os"
 	"os/exec"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster/nettest"
 	"golang.org/x/sys/unix"
+
+	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/nettest"
 )
 
 var image = flag.String("image", "edgerelay:latest", "`image` of the nodes")
@@ -46,26 +46,8 @@ type container struct {
 	name string
 	host *nettest.Host
 	cmd  *exec.Cmd
-	log  logBuffer
+	log  clustertest.Log
 	done chan struct{} // closed when it has ended
-}
-
-// logBuffer is a bytes.Buffer that is read while the container writes.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }
 
 // start starts a container on a host. Options are those of podman run, args the arguments of edgerelay.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"crypto/tls"
 	"io"
 	"net/http"
@@ -9,40 +8,22 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/clustertest"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/certs"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-// logText collects the log of a node.
-type logText struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logText) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logText) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
-
 // reloadedNode is a node with an API certificate, an admin key and a configuration file, which tests replace.
 type reloadedNode struct {
 	testing.TB
 	node *child.Process
 	dir  string
-	log  logText
+	log  clustertest.Log
 }
 
 func startReloaded(t testing.TB, config string) *reloadedNode {

@@ -93,9 +93,11 @@ type Existing struct {
 
 // ReadExisting reads the tenant's event types and webhooks.
 func ReadExisting(ctx context.Context, c *client.Client) (e Existing, err error) {
-	if e.Types, err = cli.Collect(c.ListEventTypes(ctx)); err != nil {
+	e.Types, err = cli.Collect(c.ListEventTypes(ctx))
+	if err != nil {
 		return e, err
 	}
+
 	e.Webhooks, err = cli.Collect(c.ListWebhooks(ctx))
 	return e, err
 }
