@@ -226,7 +226,8 @@ func detourToBroker(t *testing.T, b realBroker) {
 
 // The figures are the node's CPU time for the deliveries alone: the events are stored while the webhook is paused.
 func TestLoad_BrokersAgainstHTTP(t *testing.T) {
-	const rounds, events = 4, 10_000
+	// Single rounds scatter by a fifth. The first ones don't count, because Kafka's JVM is still compiling its code.
+	const warmUp, rounds, events = 2, 10, 10_000
 	queues := map[string]queue{
 		"HTTP":     {url: servertest.Respond(t, 200, "")},
 		"Kafka":    startKafka(t).NewQueue(t),
@@ -237,7 +238,7 @@ func TestLoad_BrokersAgainstHTTP(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 
 	cpu := map[string]time.Duration{}
-	for range rounds {
+	for round := range warmUp + rounds {
 		for name, q := range queues {
 			id := api.Subscribe(t, q.url, q.login+`,"paused":true`).ID
 			for range events / 500 {
@@ -256,7 +257,9 @@ func TestLoad_BrokersAgainstHTTP(t *testing.T) {
 			after, err := node.Usage()
 			noError(t, err)
 
-			cpu[name] += after.CPU - before.CPU
+			if round >= warmUp {
+				cpu[name] += after.CPU - before.CPU
+			}
 			api.Must(t, 200, "DELETE", "/api/webhooks/"+id, "")
 		}
 	}
