@@ -6,8 +6,6 @@ import (
 	"math"
 	"os"
 	"runtime/debug"
-	"sync"
-	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -74,29 +72,6 @@ func setGCPercent(inBurst bool) {
 		debug.SetGCPercent(burstGCPercent)
 	default:
 		debug.SetGCPercent(gcPercent)
-	}
-}
-
-// afterBurst is how long the bodies of a burst may still be in memory, because slow receivers are getting them.
-const afterBurst = 30 * time.Second
-
-// burstGC collects garbage sooner during a burst and for some time after it.
-type burstGC struct {
-	mu      sync.Mutex
-	pending *time.Timer // ends that time; nil before the first burst has ended
-}
-
-func (g *burstGC) follow(inBurst bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-
-	if g.pending != nil {
-		g.pending.Stop()
-	}
-	if inBurst {
-		setGCPercent(true)
-	} else {
-		g.pending = time.AfterFunc(afterBurst, func() { setGCPercent(false) })
 	}
 }
 

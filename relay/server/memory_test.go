@@ -2,10 +2,7 @@ package server
 
 import (
 	"math"
-	"runtime/debug"
 	"testing"
-	"testing/synctest"
-	"time"
 )
 
 func TestMemoryIsSharedWithinTheLimit(t *testing.T) {
@@ -46,31 +43,4 @@ func TestCacheFollowsMemoryAndFlag(t *testing.T) {
 			t.Errorf("%+v: the cache has %d MiB", c, got)
 		}
 	}
-}
-
-func TestGarbageIsCollectedSoonerUntilABurstHasLeftMemory(t *testing.T) {
-	t.Setenv("GOGC", "")
-	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-
-	synctest.Test(t, func(t *testing.T) {
-		wantAfter := func(wait time.Duration, want int) {
-			t.Helper()
-			time.Sleep(wait)
-			synctest.Wait()
-			if got := debug.SetGCPercent(want); got != want {
-				t.Errorf("the GC percent is %d, want %d", got, want)
-			}
-		}
-
-		var g burstGC
-		g.follow(true)
-		g.follow(false)
-		wantAfter(afterBurst/2, burstGCPercent)
-
-		g.follow(true)
-		wantAfter(2*afterBurst, burstGCPercent)
-
-		g.follow(false)
-		wantAfter(afterBurst, gcPercent)
-	})
 }

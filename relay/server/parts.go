@@ -410,7 +410,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 			Meta:          replicas.Changes,
 			Acceptor:      replicas.Publisher,
 			Cores:         n.cores,
-			OnBurst:       new(burstGC).follow,
+			OnBurst:       setGCPercent,
 			MaxEventBytes: c.eventLimit(),
 			StrictNumbers: c.StrictNumbers,
 			Now:           n.clock.Now,

@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 )
 
 // call is a request on its way through the server. Handlers get only its request.
@@ -40,6 +41,10 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	if isInbound(&ctx.Request.Header) {
 		s.handleInbound(ctx)
 		return
+	}
+	if ctx.Request.Header.ContentLength() > cputurn.LargeEventBytes {
+		leave := s.waitToRead(ctx)
+		defer leave()
 	}
 	if err := web.ReadBody(ctx, s.bodyLimit(&ctx.Request.Header), nil); err != nil {
 		s.invalidRequest(ctx, err)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -98,6 +99,7 @@ type Options struct {
 type Intake interface {
 	publishing.Intake
 	inbounds.Intake
+	WaitToRead(ctx context.Context, tenant uint32, size int) (leave func())
 }
 
 // MetaWriter changes webhooks, inbound endpoints, event types and plugins. metadata.Changes implements it.

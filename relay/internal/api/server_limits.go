@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"net"
 	"time"
@@ -64,6 +65,19 @@ func (s *Server) bodyLimit(h *fasthttp.RequestHeader) int {
 		return to.body
 	}
 	return web.SmallBody
+}
+
+// waitToRead waits until the intake wants the body, if a large request publishes one event. The caller must call leave
+// after the response.
+func (s *Server) waitToRead(ctx *fasthttp.RequestCtx) (leave func()) {
+	r := s.newCall(ctx)
+	if !r.IsPost() || r.admit() != nil || r.route.path != "/api/events" {
+		return func() {}
+	}
+
+	leave = s.opt.Intake.WaitToRead(context.Background(), r.Tenant, ctx.Request.Header.ContentLength())
+	_ = ctx.Conn().SetReadDeadline(time.Now().Add(bodyTime)) // the wait doesn't count against the sender
+	return leave
 }
 
 // expectContinue handles Expect: 100-continue. It responds with 100 or, if the request would fail, with the error, so

@@ -28,3 +28,9 @@ func (b *burstDetector) add(bytes int) {
 	}
 	b.active = active
 }
+
+func (b *burstDetector) isActive() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.active
+}

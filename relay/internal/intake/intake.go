@@ -17,8 +17,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/canonical"
 	"github.com/omnisales/edgerelay/relay/catalogue"
@@ -71,8 +69,8 @@ type Intake struct {
 	burst burstDetector
 
 	mu     sync.Mutex
-	random *bufio.Reader                  // buffered: one read gives many ids
-	rooms  map[uint32]*semaphore.Weighted // by tenant; see waitForRoom
+	random *bufio.Reader    // buffered: one read gives many ids
+	rooms  map[uint32]*room // by tenant
 }
 
 // New returns an Intake.
@@ -81,7 +79,7 @@ func New(opt Options) *Intake {
 		opt:    opt,
 		burst:  burstDetector{notify: opt.OnBurst},
 		random: bufio.NewReaderSize(opt.Random, 4096),
-		rooms:  map[uint32]*semaphore.Weighted{},
+		rooms:  map[uint32]*room{},
 	}
 }
 

@@ -20,7 +20,37 @@ const (
 	roomBytes = 7 << 20
 	// maxRoomWait ends the wait if events are not being stored, or too slowly.
 	maxRoomWait = 20 * time.Second
+
+	// readBytes is how much of a tenant's large requests is read during a burst. It is above burstEnds, so that the
+	// burst lasts while requests wait unread.
+	readBytes = 32 << 20
+	// maxReadWait keeps slow uploads from blocking the tenant's other requests.
+	maxReadWait = 5 * time.Second
 )
+
+// room limits the bytes of a tenant's large events.
+type room struct {
+	read    *semaphore.Weighted // see WaitToRead
+	working *semaphore.Weighted // see waitForRoom
+}
+
+// WaitToRead delays the reading of a large request with one event during a burst, so that its body waits on the
+// connection instead of in memory. It never refuses a request. The caller must call leave after Publish.
+func (i *Intake) WaitToRead(ctx context.Context, tenant uint32, size int) (leave func()) {
+	if !i.burst.isActive() {
+		return func() {}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, maxReadWait)
+	defer cancel()
+
+	read := i.roomOf(tenant).read
+	weight := int64(min(size, readBytes))
+	if read.Acquire(ctx, weight) != nil {
+		return func() {}
+	}
+	return func() { read.Release(weight) }
+}
 
 var errNoRoom = relay.Overloaded(2, "large events are being published faster than this node can store them")
 
@@ -40,20 +70,20 @@ func (i *Intake) waitForRoom(ctx context.Context, tenant uint32, size int) (leav
 	i.burst.add(size)
 	defer i.burst.add(-size)
 
-	room := i.roomOf(tenant)
+	working := i.roomOf(tenant).working
 	weight := int64(min(size, MaxEventBytes))
-	if room.Acquire(ctx, weight) != nil {
+	if working.Acquire(ctx, weight) != nil {
 		return nil, errNoRoom
 	}
-	return func() { room.Release(weight) }, nil
+	return func() { working.Release(weight) }, nil
 }
 
-func (i *Intake) roomOf(tenant uint32) *semaphore.Weighted {
+func (i *Intake) roomOf(tenant uint32) *room {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
 	if i.rooms[tenant] == nil {
-		i.rooms[tenant] = semaphore.NewWeighted(roomBytes)
+		i.rooms[tenant] = &room{read: semaphore.NewWeighted(readBytes), working: semaphore.NewWeighted(roomBytes)}
 	}
 	return i.rooms[tenant]
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -64,6 +65,32 @@ func TestLargeEventsWaitOnlyForThoseOfTheirTenant(t *testing.T) {
 		if passed := to.calls.Load() - fitting; passed != 2 {
 			t.Errorf("%d events passed, want the small one and that of the other tenant", passed)
 		}
+	})
+}
+
+func TestLargeRequestsWaitUnreadDuringABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := newIntake(new(acceptor))
+		wantWait := func(what string, tenant uint32, want time.Duration) (leave func()) {
+			t.Helper()
+			began := time.Now()
+			leave = in.WaitToRead(t.Context(), tenant, readBytes)
+			if got := time.Since(began); got != want {
+				t.Errorf("%s waited %v, want %v", what, got, want)
+			}
+			return leave
+		}
+
+		wantWait("the first request without a burst", 1, 0)
+		wantWait("the second request without a burst", 1, 0)
+
+		in.burst.add(burstBegins)
+		leave := wantWait("the first request of the burst", 1, 0)
+		wantWait("another tenant's request", 2, 0)
+		wantWait("the request behind a slow upload", 1, maxReadWait)()
+
+		time.AfterFunc(time.Second, leave)
+		wantWait("the request behind an event that is stored", 1, time.Second)
 	})
 }
 
