@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // withTenPartitions runs a test on one node and on five.
@@ -116,6 +117,13 @@ func TestFailuresOfAllPartitionsDisableAWebhookAfterARestart(t *testing.T) {
 		c.publish(15, "order.created")
 		c.publish(1, "order.completed")
 		c.publish(5, "order.created")
+
+		// An attempt that the crash loses is repeated at the restart, and uses up the only check of that minute.
+		servertest.Eventually(t, "all failures to be stored", func() bool {
+			var s client.Stats
+			c.Node(0).Must(t, 200, "GET", "/api/webhooks/"+broken+"/stats", "").Into(t, &s)
+			return s.Failed == 21
+		})
 
 		var all []int
 		for i := range c.size {

@@ -53,8 +53,10 @@ func TestOverlappingResendsSendAnEventOnce(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, servertest.OK)
 		w := n.Subscribe(t, rc.URL, "")
-		publishWithKey(t, n, "a", "b", "c", "d", "last")
-		waitForStatus(t, n, "last", "succeeded")
+		for _, id := range []string{"a", "b", "c", "d", "last"} {
+			publishWithKey(t, n, id)
+			waitForStatus(t, n, id, "succeeded") // a job leaves out what arrives after its start
+		}
 
 		slow := sendAgain(t, n, w, "resend", `{"since":1,"per_second":1}`)
 		sendAgain(t, n, w, "resend", `{"event_id":"last"}`)
