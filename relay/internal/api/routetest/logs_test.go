@@ -18,7 +18,7 @@ func TestLogFilters(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, func(r *http.Request) int {
 			if r.Header.Get("X-Webhook-Event") == "order.cancelled" {
-				return 503
+				return 500 // between successes, 503 would mean "too fast" and use up no attempt
 			}
 			return 200
 		})
@@ -56,7 +56,7 @@ func TestLogFilters(t *testing.T) {
 			"event=order.cancelled":                func(r row) bool { return r.Event == "order.cancelled" },
 			"status=failed":                        func(r row) bool { return r.Status == "failed" },
 			"status=filtered":                      func(row) bool { return false },
-			"response_code=503&event_id=e3":        func(r row) bool { return r.EventID == "e3" },
+			"response_code=500&event_id=e3":        func(r row) bool { return r.EventID == "e3" },
 			"since=" + middle:                      func(r row) bool { return !r.CreatedAt.Before(at) },
 			"until=" + middle:                      func(r row) bool { return !r.CreatedAt.After(at) },
 			"since=" + middle + "&until=" + middle: func(r row) bool { return r.CreatedAt.Equal(at) },
