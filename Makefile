@@ -4,10 +4,10 @@
 	slow-receivers full-size vulncheck release release-test torture bench lint lint-go lint-scripts fuzz
 
 FUZZTIME ?= 30s
-# The commit of 0.5.0, from which make slow tests a rolling upgrade.
-PREVIOUS_RELEASE ?= 4c637e0e
-# The commits of 0.1.0 to 0.4.0, whose data directories and backups make slow opens too.
-OLDER_RELEASES ?= abf8cbc ef99a25 a520784 4e20d78
+# The commit of 0.6.0, from which make slow tests a rolling upgrade.
+PREVIOUS_RELEASE ?= e8315246
+# The commits of 0.1.0 to 0.5.0, whose data directories and backups make slow opens too.
+OLDER_RELEASES ?= abf8cbc ef99a25 a520784 4e20d78 4c637e0e
 # Tests of one package that run at once, while each core has a package. Each test may hold a cluster in memory.
 PARALLEL ?= 4
 VULNDB ?= https://vuln.go.dev

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   podSelector:
@@ -34,7 +34,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 data:
   config.yaml: |
@@ -74,7 +74,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   type: ClusterIP
@@ -95,7 +95,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/component: nodes
 spec:
@@ -119,7 +119,7 @@ metadata:
   labels:
     app.kubernetes.io/name: edgerelay
     app.kubernetes.io/instance: edgerelay
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 3
@@ -135,7 +135,7 @@ spec:
       labels:
         app.kubernetes.io/name: edgerelay
         app.kubernetes.io/instance: edgerelay
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/managed-by: kubectl
       annotations:
         checksum/config: 6f85ee5b19101c97bea5f6d4a4cc5f520799ff2fd09809852986aee63070aa91
@@ -171,7 +171,7 @@ spec:
       initContainers:
         # Makes the node's certificate. Only this container sees the CA's key.
         - name: certificate
-          image: edgerelay:0.6.0
+          image: edgerelay:0.7.0
           imagePullPolicy: IfNotPresent
           args: [cluster, init-ca, --dir=/certs, $(POD_NAME)]
           env:
@@ -194,7 +194,7 @@ spec:
             - {name: ca, mountPath: /certs/join.token, subPath: join.token, readOnly: true}
       containers:
         - name: edgerelay
-          image: edgerelay:0.6.0
+          image: edgerelay:0.7.0
           imagePullPolicy: IfNotPresent
           args:
             - serve

@@ -23,11 +23,11 @@ import "github.com/omnisales/edgerelay/relay"
 
 // Format is the newest command format that this program can apply. Every node reports its own
 // (relay.Node.CommandFormat).
-const Format = Format11
+const Format = Format12
 
 // NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
 // to this program. Their data directories and backups still open.
-const NeighbourFormat = Format10
+const NeighbourFormat = Format11
 
 const (
 	// FirstFormat is the format of releases that did not report one.
@@ -58,6 +58,8 @@ const (
 	// zones, the choice of signature headers, digests without SHA-256, the kept requests of inbound endpoints, and
 	// plugins that read the ordering key, the customer and the channels.
 	Format11 = 11
+	// Format12 introduced failures that wait for an automatic resend, and the newest state that a webhook has got.
+	Format12 = 12
 )
 
 // ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it

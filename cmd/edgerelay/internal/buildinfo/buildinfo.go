@@ -9,7 +9,7 @@ import (
 //go:generate go run ./generate ../../../..
 
 // Number is the version of the program, the HTTP clients and the Helm chart. After a change, run make reference.
-const Number = "0.6.0"
+const Number = "0.7.0"
 
 // Version returns Number. Unless the build is from the release's tag, its commit follows, as in 1.2.3+31724da4c4dd.
 func Version() string {
