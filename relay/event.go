@@ -47,6 +47,16 @@ func (e *Event) SetCreated(t time.Time) {
 	e.CreatedMicros = uint32(t.Nanosecond() / 1000)
 }
 
+// maxSourceLead is how far a source's clock may be ahead. A later time is wrong, and would make LatestOnly skip all
+// states of a key until then.
+const maxSourceLead = time.Minute
+
+// StateTime returns the time by which LatestByCreatedAt compares the event with others, in unix µs.
+func (e *Event) StateTime() int64 {
+	created := e.CreatedAt*1e6 + int64(e.CreatedMicros)
+	return min(created, e.AcceptedAt*1000+maxSourceLead.Microseconds())
+}
+
 // Target is a webhook that an event goes to. Targets are chosen when the event is accepted.
 type Target struct {
 	Webhook  uint32 // ordinal
