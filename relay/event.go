@@ -39,6 +39,9 @@ type Event struct {
 	References    []uint32 `json:",omitempty" since:"9,gateway"`
 	// CreatedMicros is the fraction of CreatedAt that the publisher has given, in µs. Only LatestByCreatedAt uses it.
 	CreatedMicros uint32 `json:",omitempty" since:"11,gateway"`
+	// Untimed means that the source gave no time, so CreatedAt is from the clock of the node that took the request. It
+	// is set only with an OrderingKey.
+	Untimed bool `json:",omitempty" since:"12,gateway"`
 }
 
 // SetCreated sets CreatedAt and CreatedMicros.
@@ -51,8 +54,13 @@ func (e *Event) SetCreated(t time.Time) {
 // states of a key until then.
 const maxSourceLead = time.Minute
 
-// StateTime returns the time by which LatestByCreatedAt compares the event with others, in unix µs.
+// StateTime returns the time by which LatestByCreatedAt compares the event with others, in unix µs. Without a time
+// from the source, that is the time of acceptance, which never decreases within a partition.
 func (e *Event) StateTime() int64 {
+	if e.Untimed {
+		return e.AcceptedAt * 1000
+	}
+
 	created := e.CreatedAt*1e6 + int64(e.CreatedMicros)
 	return min(created, e.AcceptedAt*1000+maxSourceLead.Microseconds())
 }

@@ -165,3 +165,12 @@ func TestFractionOfATimeIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestKeptRequestWithoutATimeCountsFromItsArrival(t *testing.T) {
+	call := callTo(t, timedEndpoint(t, "body.at"), "POST", "", `{}`, header{})
+	call.receivedAt = time.Unix(sentAt, 250e6)
+
+	if head := call.keptHead(); head.CreatedAt != sentAt || head.Micros != 250_000 {
+		t.Errorf("it has the time %d and %d µs", head.CreatedAt, head.Micros)
+	}
+}

@@ -2,7 +2,6 @@ package inbound
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,7 +13,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/klauspost/compress/s2"
 
@@ -87,13 +85,13 @@ func (e *Endpoint) keptKeyring() *access.Keyring {
 
 // Keep returns the request as the plugin has got it, compressed and encrypted, and the event about it. e is the current
 // version of the endpoint, which has seen the failure.
-func (c *Call) Keep(e *Endpoint, plugin, reason string, now time.Time, random io.Reader) (*relay.Event, []byte, error) {
+func (c *Call) Keep(e *Endpoint, plugin, reason string, random io.Reader) (*relay.Event, []byte, error) {
 	keyring := e.keptKeyring()
 	if keyring == nil {
 		return nil, nil, errKeptKey
 	}
 
-	head := c.keptHead(now)
+	head := c.keptHead()
 
 	// With an id, a retry that was interrupted can be repeated.
 	if head.ID == "" {
@@ -126,7 +124,7 @@ func (c *Call) Keep(e *Endpoint, plugin, reason string, now time.Time, random io
 }
 
 // keptHead leaves out the credentials and secrets, as the input of a plugin does.
-func (c *Call) keptHead(now time.Time) keptHead {
+func (c *Call) keptHead() keptHead {
 	head := keptHead{
 		Method:      c.Method,
 		Headers:     map[string]string{},
@@ -137,9 +135,14 @@ func (c *Call) keptHead(now time.Time) keptHead {
 		ChoseID:     c.choseID,
 		Type:        c.Usual.Type,
 		OrderingKey: c.Usual.OrderingKey,
-		CreatedAt:   cmp.Or(c.Usual.CreatedAt, now.Unix()),
+		CreatedAt:   c.Usual.CreatedAt,
 		Micros:      c.Usual.CreatedMicros,
 	}
+	if head.CreatedAt == 0 { // with the time of its retry, the event would replace newer states
+		head.CreatedAt = c.receivedAt.Unix()
+		head.Micros = uint32(c.receivedAt.Nanosecond() / 1000)
+	}
+
 	for _, f := range c.headers() {
 		if !c.compiled.hidden.shownBy(f.value) {
 			head.Headers[f.name] = f.value

@@ -279,6 +279,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 	}
 	if e.CreatedAt == noTime {
 		e.CreatedAt = i.opt.Now().Unix()
+		e.Untimed = e.OrderingKey != ""
 	}
 	if err := i.checkSize(e); err != nil {
 		return err

@@ -270,3 +270,27 @@ func FuzzPublish(f *testing.F) {
 }
 
 func quote(s string) []byte { return canonical.AppendString(nil, s) }
+
+func TestEventWithoutATimeCountsFromItsAcceptance(t *testing.T) {
+	var to acceptor
+	const batch = `[{"event":"order.created","data":{},"ordering_key":"k","created_at":"2025-01-16T10:30:00.25Z"},
+		{"event":"order.created","data":{},"ordering_key":"k"},{"event":"order.created","data":{}}]`
+	if _, err := newIntake(&to).PublishBatch(t.Context(), 1, []byte(batch), false, ""); err != nil {
+		t.Fatal(err)
+	}
+
+	command, err := partitionstate.DecodeAccept((&partitionstate.Accept{Events: to.got}).Encode())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, ms := range []int64{250, 700} {
+		e := command.Events[i].Event
+		e.AcceptedAt = now.UnixMilli() + 700
+		if got := e.StateTime()/1000 - now.UnixMilli(); got != ms {
+			t.Errorf("event %d counts from %d ms, want %d", i, got, ms)
+		}
+	}
+	if command.Events[2].Event.Untimed {
+		t.Error("an event without an ordering key is marked")
+	}
+}

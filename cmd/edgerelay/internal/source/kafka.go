@@ -37,6 +37,7 @@ type kafka struct {
 	abort  context.CancelFunc // ends the client's requests and watch
 	joined time.Time          // when the latest client was created; zero until a check has succeeded
 	queue  []*kafkaRecord     // in the order of their partitions
+	times  keyTimes
 
 	failure  atomic.Pointer[kafkaFailure] // the latest; poll, watch and the client's commits write it
 	oldest   atomic.Int64                 // unix ms of the oldest record that waited at the last read, or 0; collect reads it
@@ -154,7 +155,11 @@ func (k *kafka) poll(ctx context.Context) {
 		defer cancel()
 	}
 	fetches := k.client.PollRecords(wait, maxRecords-len(k.queue))
-	fetches.EachRecord(func(r *kgo.Record) { k.queue = append(k.queue, k.flags.convert(r)) })
+	fetches.EachRecord(func(from *kgo.Record) {
+		r := k.flags.convert(from)
+		k.times.raise(r)
+		k.queue = append(k.queue, r)
+	})
 	fetches.EachError(func(topic string, partition int32, err error) {
 		switch _, lost := errors.AsType[*kgo.ErrDataLoss](err); {
 		case lost:

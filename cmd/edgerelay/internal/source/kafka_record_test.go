@@ -216,3 +216,30 @@ func TestSpellingOfTypesFromAPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterRecordOfAKeyHasNoEarlierTime(t *testing.T) {
+	const plain, timed = `{"event":"a","data":{}}`, `{"event":"a","data":{},"created_at":"2001-09-09T01:46:41Z"}`
+	var times keyTimes
+	for _, c := range []struct {
+		key, value              string
+		offset, timestamp, want int64
+	}{
+		{"a", plain, 0, 20, 20},
+		{"a", plain, 1, 10, 20}, // from a producer whose clock is behind
+		{"b", plain, 2, 10, 10},
+		{"a", timed, 3, 30, 1},
+		{"a", plain, 4, 40, 40},
+		{"a", plain, 0, 20, 20}, // read again
+		{"a", plain, 1, 10, 20},
+	} {
+		record := kafkaRecordOf(c.key, c.value)
+		record.Offset = c.offset
+		record.Timestamp = time.Unix(1e9+c.timestamp, 0)
+
+		r := wholeEvents.convert(record)
+		times.raise(r)
+		if got := r.event.CreatedAt.Unix() - 1e9; got != c.want {
+			t.Errorf("%+v has the time %d", c, got)
+		}
+	}
+}

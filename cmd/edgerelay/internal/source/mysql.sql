@@ -2,7 +2,10 @@
 -- is about.
 CREATE TABLE IF NOT EXISTS edgerelay_outbox (
     position     bigint AUTO_INCREMENT PRIMARY KEY,
-    created_at   datetime(6) NOT NULL DEFAULT (utc_timestamp(6)),
+    -- The time of the insert. utc_timestamp alone is the start of the statement, which may then wait for a lock and so
+    -- write the newer state with the older time. The remainder leaves out a change to or from daylight saving time.
+    created_at   datetime(6) NOT NULL DEFAULT (utc_timestamp(6) +
+        INTERVAL mod(timestampdiff(MICROSECOND, now(6), sysdate(6)) + 3600000000, 3600000000) MICROSECOND),
     event        text NOT NULL, -- the event type, such as order.created
     data         json NOT NULL, -- an object
     id           text,

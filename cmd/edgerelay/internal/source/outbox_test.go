@@ -41,6 +41,7 @@ func TestE2E_Outbox(t *testing.T) {
 			"many rows are refused at once":              testManyRefusedRows,
 			"application gets its own id":                testOwnID,
 			"concurrent changes keep their order":        testConcurrentChanges,
+			"row has the time of its insert":             testTimeOfInsert,
 			"key with a backslash is accepted":           testKeyWithBackslash,
 			"a step examines a limited number of rows":   testBoundedWork,
 			"server ends the wait for a table":           testLockedTable,

@@ -125,6 +125,17 @@ func testConcurrentChanges(s *shop) {
 	}
 }
 
+// A statement may wait for a lock, so its start says nothing about which state is newer.
+func testTimeOfInsert(s *shop) {
+	s.createOrders()
+	s.exec("INSERT INTO orders VALUES (1, 'new', 0), (2, 'new', 0)")
+	s.exec("UPDATE orders SET total = 1")
+
+	if times := s.query("SELECT count(DISTINCT created_at) FROM edgerelay_outbox"); times != "4" {
+		s.Errorf("4 rows of 2 statements have %s different times", times)
+	}
+}
+
 func testAnyJSON(s *shop) {
 	const stored = `{"nul":"a\u0000b","half":"\ud83d","huge":1e999999,"path":"\\u \\/u \/u \/\/"}`
 	const delivered = `{"nul":"a\u0000b","half":"\ud83d","huge":1e999999,"path":"\\u \\/u /u //"}`

@@ -21,7 +21,7 @@ func (r *received) keep(call *inbound.Call, ref, reason string) bool {
 	}
 
 	added := 0
-	e, sealed, err := call.Keep(r.endpoint, ref, reason, r.Now(), r.Node.Random)
+	e, sealed, err := call.Keep(r.endpoint, ref, reason, r.Node.Random)
 	if err == nil {
 		added, err = r.store(call.Verified, []*relay.Event{e}, sealed)
 	}

@@ -90,7 +90,7 @@ func readAccept(d *codec.Reader) *Accept {
 }
 
 // Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, its
-// customer, its references, and the fraction of its time.
+// customer, its references, and the fraction of its time. headerUntimed is Event.Untimed. All eight bits are in use.
 const (
 	headerErased = 1 << iota
 	headerFilterErrors
@@ -99,15 +99,18 @@ const (
 	headerReferences // since Format9
 	newEventKept     // since Format11; only in commands, where the kept request follows the data
 	headerMicros     // since Format11
+	headerUntimed    // since Format12
 )
 
-// appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the version,
-// which is 0, and the flags.
+// appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the flags.
 func appendHeader(b []byte, e *relay.Event) []byte {
 	indexed := e.IndexedFields != 0
 	flags := codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != "", indexed)
 	if e.CreatedMicros != 0 {
 		flags |= headerMicros
+	}
+	if e.Untimed {
+		flags |= headerUntimed
 	}
 
 	b = binary.AppendUvarint(append(b, flags), uint64(e.Store))
@@ -165,7 +168,7 @@ func readHeaderStart(d *codec.Reader) (flags byte, tenant uint32) {
 }
 
 func readHeaderTenant(d *codec.Reader, flags byte) uint32 {
-	if flags&^(headerErased|headerFilterErrors|headerTraced|headerCustomer|headerReferences|headerMicros) != 0 {
+	if flags&newEventKept != 0 {
 		d.Fail()
 	}
 	return d.Uint32()
@@ -175,6 +178,7 @@ func readHeaderTenant(d *codec.Reader, flags byte) uint32 {
 func readHeaderRest(d *codec.Reader, flags byte, webhook uint32) *relay.Event {
 	tenant := readHeaderTenant(d, flags)
 	e := &relay.Event{Store: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
+	e.Untimed = flags&headerUntimed != 0
 	if n := d.Count(); n > 0 {
 		e.Channels = make([]string, n)
 		for i := range e.Channels {

@@ -78,6 +78,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command skip filter":    (&Resend{Stamp: 7, Webhook: 3, Sequences: []uint64{5}, SkipFilter: true}).Encode(),
 		"command supersede":      (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Superseded, SupersededBy: "e"}}}).Encode(),
 		"command accept micros":  (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e", CreatedMicros: 300}}}}).Encode(),
+		"command accept untimed": (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e", Untimed: true}}}}).Encode(),
 		"command end wait":       (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":   (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),
 		"command let go":         (&DeleteReplayed{Stamp: 7, Sequences: []uint64{5, 300}}).Encode(),
