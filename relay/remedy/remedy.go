@@ -54,11 +54,6 @@ func Failures(webhookID, tenant string) string {
 	return "edgerelay webhooks failures " + webhookID + tenantFlag(tenant)
 }
 
-// Retry returns the command line that gives a webhook the schedule of a preset.
-func Retry(webhookID, tenant, preset string) string {
-	return "edgerelay webhooks update " + webhookID + " --retry " + preset + tenantFlag(tenant)
-}
-
 // AutoReplay returns the command line that turns on automatic replays for a webhook.
 func AutoReplay(webhookID, tenant string) string {
 	return "edgerelay webhooks update " + webhookID + " --auto-replay" + tenantFlag(tenant)

@@ -55,16 +55,6 @@ func FindPreset(name string) (s Schedule, ok bool) {
 	return s, false
 }
 
-// LongerPreset returns the shortest preset that lasts at least an hour and longer than s. ok is false if there is none.
-func (s Schedule) LongerPreset() (p Preset, ok bool) {
-	for _, p := range Presets {
-		if span := p.Span(); span >= time.Hour && span > s.Span() {
-			return p, true
-		}
-	}
-	return p, false
-}
-
 // PresetNames lists the names of the presets in words: "guide, 1h, 1d or 3d".
 func PresetNames() string {
 	names := make([]string, len(Presets))

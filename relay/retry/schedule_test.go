@@ -45,17 +45,6 @@ func TestLongPresetsOutlastADeploy(t *testing.T) {
 	}
 }
 
-func TestLongerPresetIsFound(t *testing.T) {
-	for _, c := range []struct {
-		s    Schedule
-		want string
-	}{{Guide, "1h"}, {Schedule{MaxRetries: 1}, "1h"}, {Presets[1].Schedule, "1d"}, {Presets[2].Schedule, "3d"}, {Presets[3].Schedule, ""}} {
-		if p, ok := c.s.LongerPreset(); p.Name != c.want || ok != (c.want != "") {
-			t.Errorf("longer than %v is %q", c.s, p.Name)
-		}
-	}
-}
-
 func TestScheduleIsDescribedInWords(t *testing.T) {
 	for want, s := range map[string]Schedule{
 		"1 attempt":                        {1, relay.DefaultRetry},

@@ -42,7 +42,7 @@ type Outage struct {
 	Since       time.Time `json:"since"`      // when the first of them failed permanently
 	Until       time.Time `json:"until"`
 	Schedule    string    `json:"schedule"`     // the webhook's retry schedule, such as "3 attempts over about 3 seconds"
-	LongerRetry string    `json:"longer_retry"` // a preset that retries for longer; "" if there is none
+	LongerRetry string    `json:"longer_retry"` // Deprecated: It is always "".
 	AutoReplay  bool      `json:"auto_replay"`  // the webhook's setting
 	Automatic   int       `json:"automatic"`    // how many of Deliveries are sent again by themselves
 }

@@ -13,7 +13,6 @@ webhooks:
       X-Algolia-API-Key: ${ALGOLIA_API_KEY}
     plugins:
       - name: algolia
-    ordered: true
     retry: {preset: 1d}
     # Algolia refuses the whole batch for one record that is too large. Halving finds that record.
     give_up: status == 400

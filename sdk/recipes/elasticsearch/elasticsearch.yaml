@@ -18,7 +18,6 @@ webhooks:
       password: ${ELASTICSEARCH_PASSWORD}
     plugins:
       - name: elasticsearch
-    ordered: true
     retry: {preset: 1d}
     batch:
       format: lines

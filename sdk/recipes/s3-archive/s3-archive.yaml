@@ -2,7 +2,7 @@
 # Each line is an event with its id, time, ordering key, customer and channels, as `edgerelay publish --file` takes it.
 # Objects are in a folder for the day of the upload, in UTC. Test events go to the folder tests, so don't import it.
 # After a retry, an event can be in two objects. An import counts the second one as a duplicate.
-# For names that follow the order of each key, add "ordered: true". An object then has one event of each key.
+# For names that follow the order of each key, remove "ordered: false". An object then has one event of each key.
 # System events are not copied. An erasure doesn't reach the bucket, so give the bucket a lifecycle rule.
 # Tested against a real server with the API of S3: SeaweedFS.
 #
@@ -24,7 +24,7 @@ webhooks:
     plugins:
       - name: s3-archive
     retry: {preset: 1d}
-    auto_replay: true
+    ordered: false # otherwise, a key with many events would need as many objects
     # S3 accepts any content, so an error is never the fault of an event.
     back_off: status >= 300
     batch:

@@ -24,7 +24,6 @@ webhooks:
           aud: https://login.salesforce.com # for a sandbox, test.salesforce.com
     plugins:
       - name: salesforce
-    ordered: true
     max_in_flight: 4
     retry: {preset: 1d}
     batch:

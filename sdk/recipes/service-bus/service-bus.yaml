@@ -1,6 +1,6 @@
 # Sends each order event to a queue or topic of Azure Service Bus, in batches.
 # The message is the event as JSON, with the properties event_id and event_type. Its label is the type too.
-# For a queue with sessions, set "sessions" and "ordered" below to true. The session is the ordering key.
+# For a queue with sessions, set "sessions" below to true. The session is the ordering key.
 # Duplicate detection also discards a resend within its window, which the log shows as delivered.
 # A partitioned queue with sessions or duplicate detection refuses batches, so set max_events to 1 for it.
 # An event above max_message_bytes fails alone. The tier Premium allows 1048576.
@@ -26,9 +26,8 @@ webhooks:
       - name: service-bus
         config: {sessions: false, max_message_bytes: 262144}
         on_error: drop # an event that is too large fails without retries
-    ordered: false
     retry: {preset: 1d}
-    # 403 is a full queue. 410 is a missing queue, and would otherwise switch the webhook off.
+    # 403 is a full queue. 410 is a missing queue.
     back_off: status in [403, 404, 410]
     give_up: status == 413
     batch:

@@ -22,8 +22,6 @@ webhooks:
       secret_access_key: ${AWS_SECRET_ACCESS_KEY}
     plugins:
       - name: sqs-fifo
-    # A batch then has one event of each key, so a failed entry is never overtaken.
-    ordered: true
     retry: {preset: 1d}
     # SQS reports its own trouble, a missing queue and a wrong login with 400.
     back_off: >-
@@ -31,6 +29,7 @@ webhooks:
       text.matches("(?i)Throttl|QueueDoesNotExist|NonExistentQueue|Kms|AccessDenied|Token|Signature|InvalidSecurity")
     # SQS refuses the whole batch if it is too large. Halving finds the event that is too large alone.
     give_up: status == 413 || status == 400 && text.matches("BatchRequestTooLong|MessageTooLong")
+    # A batch has one event of each ordering key, so a failed entry is never overtaken.
     batch:
       body: '{"QueueUrl":"${SQS_QUEUE_URL}","Entries":{items}}'
       max_events: 10

@@ -1161,7 +1161,10 @@ export interface LatestOnly {
    * skipped only while the receiver is behind.
    */
   wait_ms: number;
-  /** Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. */
+  /**
+   * Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal
+   * times, the one that was accepted last wins.
+   */
   by: 'arrival' | 'created_at';
 }
 
@@ -1177,7 +1180,10 @@ export interface LatestOnlyInput {
    * skipped only while the receiver is behind.
    */
   wait_ms?: number;
-  /** Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. */
+  /**
+   * Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal
+   * times, the one that was accepted last wins.
+   */
   by?: 'arrival' | 'created_at';
 }
 
@@ -1634,7 +1640,8 @@ export interface NewWebhook {
   ordered?: boolean | null;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+   * to send every event.
    */
   latest_only?: LatestOnlyInput | null;
   /**
@@ -1803,7 +1810,7 @@ export interface Outage {
   until: string;
   /** The webhook's retry schedule. */
   schedule: string;
-  /** A longer schedule for `retry.preset`; null if there is none. */
+  /** Always null. */
   longer_retry: string | null;
   /** The webhook's `auto_replay`. It applies to outages that begin after it was set. */
   auto_replay: boolean;
@@ -3184,17 +3191,16 @@ export interface WaitingDeliveries {
 export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
-  'retry_exceeds_retention' | 'rate_unreachable' | 'ordered_waits' | 'ordering_key_missing' | 'out_of_order' |
-  'credentials_moved' | 'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' |
-  'sample_removed' | 'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'api_closed' | 'webhook_held' |
-  'delivery_waits' | 'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' |
-  'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' |
-  'plugin_on_error_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' |
-  'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
-  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' | 'same_for_all_items' |
-  'latest_only_with_plugins' | 'latest_only_not_subscribed' | 'latest_only_not_previewed' | 'not_pruned' | 'url_in_use'
-  | 'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' |
-  'no_recent_event_matches';
+  'retry_exceeds_retention' | 'rate_unreachable' | 'ordering_key_missing' | 'out_of_order' | 'credentials_moved' |
+  'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' |
+  'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'api_closed' | 'webhook_held' | 'delivery_waits' |
+  'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' | 'plugin_unpinned' |
+  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'plugin_on_error_removed' |
+  'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' |
+  'tls_unused' | 'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' |
+  'batch_not_previewed' | 'nested_array' | 'same_for_all_items' | 'latest_only_with_plugins' |
+  'latest_only_not_subscribed' | 'latest_only_not_previewed' | 'not_pruned' | 'url_in_use' | 'references_missing' |
+  'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' | 'no_recent_event_matches';
   message: string;
   field?: string;
 }
@@ -3322,7 +3328,8 @@ export interface Webhook {
   ordered: boolean;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+   * to send every event.
    */
   latest_only: LatestOnly | null;
   /**
@@ -3498,7 +3505,8 @@ export interface WebhookChange {
   ordered?: boolean | null;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+   * to send every event.
    */
   latest_only?: LatestOnlyInput | null;
   /**
@@ -3678,7 +3686,8 @@ export interface WebhookWithSecret {
   ordered: boolean;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+   * to send every event.
    */
   latest_only: LatestOnly | null;
   /**

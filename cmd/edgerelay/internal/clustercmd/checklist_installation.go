@@ -34,7 +34,7 @@ type installation struct {
 	keyIsInDataDir, personSignedIn bool
 
 	// Names of tenants.
-	withShortRetries, withNodeRetries, withCustomers, withoutAlerts []string
+	withCustomers, withoutAlerts []string
 
 	shortRetries, unencrypted, untestedAlerts []webhookRef
 }
@@ -76,9 +76,6 @@ func (in *installation) load(ctx context.Context, s *cli.Session, r *cli.Connect
 
 	anyWebhooks := false
 	for _, t := range tenants {
-		if err := in.loadSettings(ctx, t); err != nil {
-			return err
-		}
 		hasWebhooks, err := in.loadWebhooks(ctx, t)
 		if err != nil {
 			return err
@@ -102,19 +99,6 @@ func (in *installation) loadSignIns(ctx context.Context, c *client.Client) error
 			in.personSignedIn = true
 			break
 		}
-	}
-	return nil
-}
-
-func (in *installation) loadSettings(ctx context.Context, t *tenantCheck) error {
-	settings, err := t.GetSettings(ctx)
-	switch {
-	case err != nil:
-		return err
-	case settings.Retry == nil:
-		in.withNodeRetries = append(in.withNodeRetries, t.name)
-	case isShort(settings.MaxRetries, *settings.Retry):
-		in.withShortRetries = append(in.withShortRetries, t.name)
 	}
 	return nil
 }

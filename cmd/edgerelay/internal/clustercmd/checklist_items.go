@@ -9,7 +9,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
 	"github.com/omnisales/edgerelay/relay/remedy"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -75,25 +74,15 @@ func (in *installation) checkSignIn() string {
 	return ""
 }
 
+// checkRetries names the webhooks that have neither automatic resends nor a long schedule.
 func (in *installation) checkRetries() string {
-	nodes := in.nodesWhere(func(n client.Node) bool {
-		schedule, err := retry.Parse(n.Settings["default-retry"])
-		return err != nil || schedule.Span() < minRetrySpan
-	})
-	giveUp := fmt.Sprintf(" give up within %.0f minutes: ", minRetrySpan.Minutes())
-
-	switch {
-	case nodes != "" && len(in.withNodeRetries) > 0:
-		return "new webhooks" + giveUp + "set --default-retry 1d on " + nodes
-	case len(in.withShortRetries) > 0:
-		return "new webhooks of " + describeTenants(in.withShortRetries) + giveUp +
-			"run edgerelay tenants settings --retry 1d --tenant " + in.withShortRetries[0]
-	case len(in.shortRetries) > 0:
-		first := in.shortRetries[0]
-		return "deliveries to " + describeWebhooks(in.shortRetries) + giveUp +
-			"turn on --auto-replay, or run " + remedy.Retry(first.id, first.tenant, "1d")
+	if len(in.shortRetries) == 0 {
+		return ""
 	}
-	return ""
+
+	first := in.shortRetries[0]
+	return fmt.Sprintf("deliveries to %s give up within %.0f minutes, because auto_replay is off: run %s",
+		describeWebhooks(in.shortRetries), minRetrySpan.Minutes(), remedy.AutoReplay(first.id, first.tenant))
 }
 
 func (in *installation) checkHTTPSReceivers() string {

@@ -77,16 +77,14 @@ func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 			}
 		}
 
-		old := create(mine, `"url":"http://example.com","events":["*"]`)
+		old := create(mine, `"url":"http://example.com","events":["*"],"auto_replay":false`)
 		n = n.Restart("--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8",
-			"--default-retry", "1h", "--require-https")
+			"--require-https")
 		expect("https-receivers", "failed", old.ID)
-		expect("retries", "failed", old.ID+" --retry 1d --tenant mine")
+		expect("retries", "failed", old.ID+" --auto-replay --tenant mine")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+old.ID, `{"auto_replay":true,"url":"https://example.com"}`, mine)
 		expect("https-receivers", "ok", "")
 		expect("retries", "ok", "")
-		n.Must(t, 200, "PATCH", "/api/settings", `{"retry":{"preset":"guide"}}`, theirs)
-		expect("retries", "failed", "tenant theirs")
 
 		expect("private-addresses", "ok", "")
 		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"green"}`, theirs)

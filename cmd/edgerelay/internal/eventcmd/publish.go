@@ -20,7 +20,7 @@ type Publish struct {
 	Data        string         `short:"d" placeholder:"JSON|@FILE|-" help:"Data of the event: JSON, a file, or - for standard input."`
 	Sample      bool           `help:"Publish the sample data of the event type as a real event, to all subscribers. To test one webhook, use edgerelay webhooks test."`
 	ID          string         `placeholder:"ID" help:"Event id. An event is accepted only once with the same id and ordering key. Default: a new one."`
-	OrderingKey string         `placeholder:"KEY" help:"Events with the same key are delivered in order to webhooks that have --ordered."`
+	OrderingKey string         `placeholder:"KEY" help:"Events with the same key are delivered in order."`
 	Channels    []string       `placeholder:"NAME" help:"Deliver only to webhooks that have one of these channels, or none."`
 	Customer    string         `placeholder:"ID" help:"Deliver also to the webhooks of this customer."`
 	CreatedAt   cli.Time       `placeholder:"TIME" help:"When the event happened: 2025-01-16T10:30:00Z, a date, Unix seconds, or an age such as 90m. Default: now."`

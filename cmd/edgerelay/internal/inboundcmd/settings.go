@@ -63,7 +63,7 @@ To make the shop retry, install the PHP from the manual at /docs/inbound#woocomm
 func printNextSteps(s *cli.Session, w io.Writer, in *client.Inbound) {
 	fmt.Fprintln(w, "\nNext, subscribe your receiver:")
 	fmt.Fprintln(w, " ", s.Command("webhooks", "create", "--url", "https://your-app.com/webhooks",
-		"--events", suggestedEvents(in), "--retry", "3d"))
+		"--events", suggestedEvents(in)))
 
 	if in.Secret == "" {
 		fmt.Fprintln(w, "Then enter the endpoint's URL at the provider, and set the secret that it shows:")

@@ -23,7 +23,7 @@ var mainNames = map[string]string{
 
 	"serve": "config data-dir http-addr public-url admin-key-file tls-cert tls-key retention allow-destinations join",
 
-	"webhooks create": "name url events customer filter header retry rate-limit ordered plugin",
+	"webhooks create": "name url events customer filter header rate-limit plugin",
 	"webhooks update": "url events active paused filter add-header retry plugin clear dry-run",
 	"webhooks list":   "text customer status limit",
 	"webhooks resend": "missing since until event per-second dry-run wait yes",

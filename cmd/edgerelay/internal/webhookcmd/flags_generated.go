@@ -23,8 +23,8 @@ type settingFlags struct {
 	GiveUp              *string      `name:"give-up" placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
 	BackOff             *string      `name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as text.contains(\"Throttling\")."`
 	MaxInFlight         cli.Positive `name:"max-in-flight" placeholder:"N" help:"Maximum concurrent requests."`
-	Ordered             *bool        `name:"ordered" negatable:"" help:"Deliver events with the same ordering key one at a time, in order."`
-	AutoReplay          *bool        `name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it."`
+	Ordered             *bool        `name:"ordered" negatable:"" help:"Deliver events with the same ordering key one at a time, in order (the default)."`
+	AutoReplay          *bool        `name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it (the default)."`
 }
 
 func (f *settingFlags) fields() client.WebhookFields {
@@ -84,7 +84,7 @@ func clearField(f *client.WebhookFields, name string) {
 	case "batch":
 		f.Batch = &client.BatchFields{Off: true}
 	case "ordered":
-		f.Ordered = new(bool(false))
+		f.Ordered = new(bool(true))
 	case "latest-only":
 		f.LatestOnly = &client.LatestOnly{}
 	case "plugins":

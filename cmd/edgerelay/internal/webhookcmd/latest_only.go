@@ -10,9 +10,9 @@ import (
 
 // latestFlags are the parts of the setting latest_only.
 type latestFlags struct {
-	LatestOnly []string          `placeholder:"TYPE" help:"Event types of which only the newest waiting event of an ordering key is sent. Needs --ordered."`
+	LatestOnly []string          `placeholder:"TYPE" help:"Event types of which only the newest waiting event of an ordering key is sent. The webhook must be ordered."`
 	LatestWait *cli.Milliseconds `placeholder:"DURATION" help:"How long such an event waits for newer ones (${latest_only_wait_ms})."`
-	LatestBy   string            `enum:"arrival,created_at," default:"" placeholder:"WHAT" help:"What makes an event the newest: arrival (the default) or created_at."`
+	LatestBy   string            `enum:"arrival,created_at," default:"" placeholder:"WHAT" help:"What makes an event the newest: created_at (the default) or arrival."`
 }
 
 func (f latestFlags) changesLatest() bool {

@@ -9,12 +9,13 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// warnUnordered warns if a webhook is saved as ordered although its events have no ordering keys. before is nil for a
-// new webhook.
+// warnUnordered warns if a user asks for order although the webhook's events have no ordering keys. Webhooks are
+// ordered by default, so only switching that on, or using latest_only, counts as asking. before is nil for a new webhook.
 func (h Runner) warnUnordered(ctx context.Context, before, after *relay.Webhook) []relay.Warning {
-	unchanged := before != nil && before.Ordered && slices.Equal(before.Events, after.Events) &&
-		(before.LatestOnly != nil || after.LatestOnly == nil)
-	if !after.Ordered || unchanged || !h.mayReadEvents() {
+	switchedOn := before != nil && !before.Ordered && after.Ordered
+	newLatestOnly := after.LatestOnly != nil &&
+		(before == nil || before.LatestOnly == nil || !slices.Equal(before.Events, after.Events))
+	if !switchedOn && !newLatestOnly || !h.mayReadEvents() {
 		return nil
 	}
 

@@ -235,7 +235,10 @@ func (h Handler) selection(w *relay.Webhook, c *replayRequest) *relay.ReplayJob 
 }
 
 func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) error {
-	warnings := jobs.WarnOrder(w)
+	warnings, err := h.warnOrder(w, c)
+	if err != nil {
+		return err
+	}
 	if err := h.AskFirst(warnings); err != nil {
 		return err
 	}
@@ -253,6 +256,18 @@ func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) error {
 		warnings = nil
 	}
 	return h.Succeed(200, jobs.ReplayedJSON{Replayed: n}, warnings...)
+}
+
+// warnOrder returns the warning about order for a replay by ids. The form with failure_id gets none, because it is that
+// of the OmniSales guide, whose response has no warnings.
+func (h Handler) warnOrder(w *relay.Webhook, c *replayRequest) ([]relay.Warning, error) {
+	if c.single {
+		return nil, nil
+	}
+
+	j := h.selection(w, c)
+	j.Store = h.Tenant
+	return h.Jobs.For(h.Request).WarnJobOrder(j)
 }
 
 func (h Handler) mustExist(w *relay.Webhook, id string) error {

@@ -44,7 +44,7 @@ type Jobs interface {
 	Statuses(jobs ...*relay.ReplayJob) ([]partitionstate.JobStatus, error)
 	// LeaveOut sets LeftOut of a new job for all webhooks.
 	LeaveOut(ctx context.Context, j *relay.ReplayJob) error
-	// OrderedWebhooks returns the ordered webhooks to which a job for all webhooks would send a failure.
+	// OrderedWebhooks returns the ordered webhooks to which a job would send events with ordering keys.
 	OrderedWebhooks(ctx context.Context, j *relay.ReplayJob) ([]*relay.Webhook, error)
 	// CountJob counts the deliveries that a job would send, until ctx ends.
 	CountJob(ctx context.Context, j *relay.ReplayJob) (relay.JobCount, error)
@@ -165,7 +165,7 @@ func (h Handler) StartOrCount(
 		}
 	}
 
-	warnings, err = h.warnJobOrder(w, j)
+	warnings, err = h.WarnJobOrder(j)
 	if err != nil {
 		return s, nil, err
 	}

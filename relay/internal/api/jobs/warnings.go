@@ -36,12 +36,8 @@ func WarnOrder(webhooks ...*relay.Webhook) []relay.Warning {
 	return []relay.Warning{{Code: "out_of_order", Message: message}}
 }
 
-// warnJobOrder is WarnOrder for the webhooks that a job sends to. w is nil if the job is for all webhooks.
-func (h Handler) warnJobOrder(w *relay.Webhook, j *relay.ReplayJob) ([]relay.Warning, error) {
-	if w != nil {
-		return WarnOrder(w), nil
-	}
-
+// WarnJobOrder is WarnOrder for the webhooks to which a job would send events with ordering keys.
+func (h Handler) WarnJobOrder(j *relay.ReplayJob) ([]relay.Warning, error) {
 	ordered, err := h.Jobs.OrderedWebhooks(context.Background(), j)
 	return WarnOrder(ordered...), err
 }

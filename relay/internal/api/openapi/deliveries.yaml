@@ -717,7 +717,7 @@ components:
         since: {$ref: '#/components/schemas/Milliseconds', description: When the first of these deliveries finally failed.}
         until: {$ref: '#/components/schemas/Milliseconds', description: When the last of these deliveries finally failed.}
         schedule: {type: string, description: "The webhook's retry schedule.", examples: [3 attempts over about 3 seconds]}
-        longer_retry: {type: [string, 'null'], description: "A longer schedule for `retry.preset`; null if there is none.", examples: [1h]}
+        longer_retry: {type: [string, 'null'], deprecated: true, description: "Always null."}
         auto_replay: {type: boolean, description: "The webhook's `auto_replay`. It applies to outages that begin after it was set."}
         automatic: {type: integer, minimum: 0, description: "How many of `deliveries` are sent again by themselves when the receiver works."}
     Problem:

@@ -1,7 +1,8 @@
 # Each setting of a webhook, once. After a change, run make reference.
 #
 # Without own-code, a setting needs a default and limits, also for the items of a list, and can't have a pattern. If it
-# may be false, 0, '' or [], that must be its default. maxLength counts bytes. If the type allows null, null and --clear
+# may be 0, '' or [], that must be its default. A boolean with the default true must also be set in webhooks.New, and is
+# false in webhooks that were stored without it. maxLength counts bytes. If the type allows null, null and --clear
 # restore the default. If the name ends in _seconds or _ms, the flag lacks that ending and takes a duration.
 #
 # x-customers  What the key of a portal link may do. Required.
@@ -253,15 +254,15 @@ components:
             flag: {placeholder: N, help: "Maximum concurrent requests."}
         ordered:
           type: [boolean, 'null']
-          default: false
+          default: true
           description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key are not ordered. Resent events keep their order among themselves."
           x-customers: change
           x-generate:
-            flag: {help: "Deliver events with the same ordering key one at a time, in order."}
+            flag: {help: "Deliver events with the same ordering key one at a time, in order (the default)."}
         latest_only:
           anyOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {type: 'null'}]
           default: null
-          description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event."
+          description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null to send every event."
           x-customers: change
           x-generate:
             own-code: true
@@ -269,11 +270,11 @@ components:
             go: {server: '*latestOnlyJSON', client: '*LatestOnly', fields: '*LatestOnly'}
         auto_replay:
           type: boolean
-          default: false
+          default: true
           description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."
           x-customers: change
           x-generate:
-            flag: {help: "After an outage of the receiver, resend the deliveries that failed in it."}
+            flag: {help: "After an outage of the receiver, resend the deliveries that failed in it (the default)."}
         plugins:
           type: [array, 'null']
           maxItems: 10
@@ -480,7 +481,7 @@ components:
       properties:
         events: {type: array, minItems: 1, maxItems: 100, items: {type: string, examples: [product.updated]}, description: "Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An event of another type is never skipped or passed."}
         wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 0, description: "How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are skipped only while the receiver is behind."}
-        by: {enum: [arrival, created_at], default: arrival, description: "Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."}
-      examples: [{events: [product.updated, inventory.updated], wait_ms: 2000, by: arrival}]
+        by: {enum: [arrival, created_at], default: created_at, description: "Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal times, the one that was accepted last wins."}
+      examples: [{events: [product.updated, inventory.updated], wait_ms: 2000, by: created_at}]
     Customer: {type: string, pattern: '^[A-Za-z0-9_.:@-]{1,128}$', examples: [cus_456]}
     Channel: {type: string, pattern: '^[A-Za-z0-9_.:-]{1,64}$', examples: [eu]}

@@ -82,9 +82,9 @@ paths:
                   rate_limit: null
                   batch: null
                   max_in_flight: 64
-                  ordered: false
+                  ordered: true
                   latest_only: null
-                  auto_replay: false
+                  auto_replay: true
                   plugins: []
                   quarantined: []
                   state: {name: active, summary: active, label: Active, severity: ok, reason: null, advice: null, since: null, until: null}

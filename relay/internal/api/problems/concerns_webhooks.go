@@ -130,7 +130,7 @@ func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, out
 	}
 }
 
-// addOutage adds the deliveries that failed in an outage, and the settings that would have saved them.
+// addOutage adds the deliveries that failed in an outage, and recommends automatic resends if they are off.
 func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outage) {
 	item.Message = fmt.Sprintf("%s to %s failed from %s to %s, while the receiver was unavailable.",
 		attention.Counted(outage.Deliveries, "delivery", "deliveries"), w.Name,
@@ -147,13 +147,8 @@ func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outa
 	}
 	r.items = append(r.items, item)
 
-	advice := concernJSON{Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID}
-	if shown.Longer != nil {
-		advice.Message = "A longer retry schedule than " + shown.Schedule + " outlasts a deploy of the receiver."
-		advice.Command = "To use one, run " + remedy.Retry(w.ID, r.tenant, *shown.Longer)
-		r.items = append(r.items, advice)
-	}
 	if !w.AutoReplay {
+		advice := concernJSON{Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID}
 		advice.Message = "After the next outage, edgerelay can resend failed deliveries to " + w.Name + " by itself."
 		advice.Command = "To turn this on, run " + remedy.AutoReplay(w.ID, r.tenant)
 		r.items = append(r.items, advice)

@@ -18,7 +18,7 @@ type outageJSON struct {
 	Since      any    `json:"since"`
 	Until      any    `json:"until"`
 	Schedule   string `json:"schedule"`
-	// Longer is a preset that retries for longer.
+	// Longer is always null. The API of 0.6.0 has promised the field.
 	Longer     *string `json:"longer_retry"`
 	AutoReplay bool    `json:"auto_replay"`
 	Automatic  int     `json:"automatic"`
@@ -71,9 +71,6 @@ func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
 	}
 	if w.AutoReplay {
 		s.Automatic = o.Automatic
-	}
-	if p, ok := schedule.LongerPreset(); ok {
-		s.Longer = &p.Name
 	}
 	return s
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
+// byArrival is the value of latest_only.by that is stored as "".
+const byArrival = "arrival"
+
 // latestOnlyJSON is relay.LatestOnly with its defaults written out.
 type latestOnlyJSON struct {
 	Events []string `json:"events"`
@@ -21,17 +24,22 @@ func newLatestOnlyJSON(l *relay.LatestOnly) *latestOnlyJSON {
 	if l == nil {
 		return nil
 	}
-	return &latestOnlyJSON{l.Events, l.WaitMs, cmp.Or(l.By, "arrival")}
+	return &latestOnlyJSON{l.Events, l.WaitMs, cmp.Or(l.By, byArrival)}
 }
 
-// readLatestOnly reads the setting latest_only; null removes it. A field that is left out gets its default.
+// readLatestOnly reads the setting latest_only; null removes it. A field that is left out gets its default, but a
+// change keeps the value of by.
 func (in *Input) readLatestOnly(raw []byte) error {
 	if string(raw) == "null" {
 		in.Webhook.LatestOnly = nil
 		return nil
 	}
 
-	l := &relay.LatestOnly{}
+	l := &relay.LatestOnly{By: relay.LatestByCreatedAt}
+	if was := in.Webhook.LatestOnly; was != nil && !in.IsNew {
+		l.By = was.By
+	}
+
 	in.Webhook.LatestOnly = l
 	err := decode.Members(raw, "latest_only", func(key string, raw []byte) error {
 		switch name := "latest_only." + key; key {
@@ -40,11 +48,15 @@ func (in *Input) readLatestOnly(raw []byte) error {
 		case "wait_ms":
 			return readInt(raw, name, &l.WaitMs)
 		case "by":
-			return readPlain(raw, name, &l.By, readString)
+			return readString(raw, name, &l.By)
 		default:
 			return decode.UnknownField(name, fieldsOf("latest_only")...)
 		}
 	})
+	if l.By == byArrival {
+		l.By = ""
+	}
+
 	if err == nil && l.Events == nil {
 		return relay.Invalid("latest_only.events", "is required: a list of the event types that carry the whole "+
 			"state, such as product.updated")

@@ -60,13 +60,21 @@ func checkText(path, text string, f setting.Field) error {
 }
 
 // readPlain reads a setting that has no code of its own. The default is stored as the zero value, which is left out of
-// the command. So nodes of an older release can apply that, although they don't know the setting.
+// the command. So nodes of an older release can apply that, although they don't know the setting. The exception is the
+// default true, which is stored as it is.
 func readPlain[T any](raw []byte, name string, to *T, read func([]byte, string, *T) error) error {
 	f := setting.Fields[name]
+	isNull := f.Nullable && string(raw) == "null"
+	if f.Default == "true" {
+		if isNull {
+			raw = []byte(f.Default)
+		}
+		return read(raw, name, to)
+	}
 
 	var zero T
 	*to = zero
-	if f.Nullable && string(raw) == "null" {
+	if isNull {
 		return nil
 	}
 	if err := read(raw, name, to); err != nil {

@@ -27,7 +27,7 @@ func (in *Input) addWarnings() {
 		{in.warnTLS, []string{"url", "tls"}},
 		{in.warnFormat, []string{"url", "format"}},
 		{in.warnTokenURL, []string{"auth"}},
-		{in.warnRetries, []string{"retry", "max_retries", "ordered"}},
+		{in.warnRetries, []string{"retry", "max_retries"}},
 		{in.warnRate, []string{"rate_limit"}},
 		{in.warnBatch, []string{"batch"}},
 		{in.warnLatestTypes, []string{"latest_only", "events"}},
@@ -94,11 +94,6 @@ func isNear(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsPrivate() }
 // warnRetries warns if the retries of a failing delivery take too long.
 func (in *Input) warnRetries() {
 	whole := retry.Schedule{MaxRetries: in.Webhook.MaxRetries, Retry: in.Webhook.Retry}.Span()
-	if in.Webhook.Ordered && whole > time.Hour {
-		in.warn("ordered_waits", "ordered", fmt.Sprintf("ordered is true, "+
-			"so a failing event delays later events with the same ordering_key for up to %s; "+
-			"shorten the retry schedule if they can't wait that long", whole.Round(time.Minute)))
-	}
 	if kept := in.Node.Retention(); whole > kept {
 		in.warn("retry_exceeds_retention", "retry", fmt.Sprintf("the retry schedule is too long: "+
 			"the last of %d attempts would be made after %s, but deliveries fail after %s, "+

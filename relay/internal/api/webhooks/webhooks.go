@@ -79,7 +79,7 @@ func New(tenant uint32, id string, now int64) *relay.Webhook {
 	return &relay.Webhook{
 		Store: tenant, ID: id, Active: true, Signing: []string{"v1"}, TimeoutSeconds: relay.DefaultTimeoutSeconds,
 		MaxRetries: relay.DefaultMaxRetries, Retry: relay.DefaultRetry, MaxInFlight: relay.DefaultMaxInFlight,
-		CreatedAt: now, UpdatedAt: now,
+		Ordered: true, AutoReplay: true, CreatedAt: now, UpdatedAt: now,
 	}
 }
 

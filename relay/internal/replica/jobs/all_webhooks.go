@@ -38,36 +38,6 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 	return nil
 }
 
-// OrderedWebhooks returns the ordered webhooks to which a job for all webhooks would send a failure.
-func (j *Jobs) OrderedWebhooks(ctx context.Context, job *relay.ReplayJob) (found []*relay.Webhook, err error) {
-	ordered := map[uint32]*relay.Webhook{}
-	for _, ordinal := range webhooksOf(j.registry, job) {
-		if w := j.registry.Webhook(ordinal); w != nil && w.Ordered {
-			ordered[ordinal] = w
-		}
-	}
-	if len(ordered) == 0 {
-		return nil, nil
-	}
-
-	ordinals := slices.Sorted(maps.Keys(ordered))
-	results, err := failuresQuery.All(ctx, j.events, failuresArgs{job, ordinals})
-	if err != nil {
-		return nil, err
-	}
-	failed := map[uint32]int{}
-	for counts := range results.Values {
-		maps.Copy(failed, counts)
-	}
-
-	for _, ordinal := range ordinals {
-		if failed[ordinal] > 0 || len(results.Missing) > 0 { // an unavailable partition may have failures of any
-			found = append(found, ordered[ordinal])
-		}
-	}
-	return found, nil
-}
-
 // unavailable returns the webhooks of a tenant that a job for all webhooks must leave out, ascending, by reason.
 func (j *Jobs) unavailable(tenant uint32) (map[string][]uint32, error) {
 	open, _, err := metastate.UnfinishedJobs(j.meta.View())

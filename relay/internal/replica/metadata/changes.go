@@ -46,6 +46,11 @@ func (c *Changes) PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webh
 // PutWebhookWithin is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0
 // means none.
 func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error) {
+	// Raising the format can change the settings of stored webhooks. It must not overrule what a user chooses now.
+	if err := c.group.ActivateFormat(ctx); err != nil {
+		return nil, err
+	}
+
 	for _, p := range c.group.versionsOf(w) {
 		c.group.Loader.load(p)
 	}

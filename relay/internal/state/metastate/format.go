@@ -17,7 +17,7 @@ func (r *RaiseFormat) Encode() ([]byte, error) { return encodeJSON(kindRaiseForm
 
 var rowFormat = []byte{tableMeta, 'f'}
 
-func raiseFormat(w state.Batch, c *RaiseFormat) (*Result, error) {
+func raiseFormat(w state.Batch, index uint64, c *RaiseFormat) (*Result, error) {
 	used, err := UsedFormat(w)
 	if err != nil || c.Format <= used {
 		return &Result{Format: used}, err
@@ -34,7 +34,49 @@ func raiseFormat(w state.Batch, c *RaiseFormat) (*Result, error) {
 		message := "node " + older + " has just joined with an older version of edgerelay; upgrade it first"
 		return nil, relay.TryAgain(1, message)
 	}
-	return &Result{Format: c.Format}, w.Set(rowFormat, []byte{0, byte(c.Format)})
+
+	result := &Result{Format: c.Format}
+	if used < state.Format12 && c.Format >= state.Format12 {
+		if result.Refreshed, err = adoptDefaultsOfFormat12(w, index); err != nil {
+			return nil, err
+		}
+	}
+	return result, w.Set(rowFormat, []byte{0, byte(c.Format)})
+}
+
+// adoptDefaultsOfFormat12 switches AutoReplay on for webhooks with the schedule guide, and lets the time of creation
+// decide for those with LatestOnly. It returns the webhooks that it has changed.
+func adoptDefaultsOfFormat12(w state.Batch, index uint64) (changed []*relay.Webhook, err error) {
+	// The schedule is written out, because the result of a command must not change with the defaults of a later release.
+	const guideAttempts = 3
+	guide := relay.Retry{InitialDelayMS: 1000, MaxDelayMS: 60_000, Multiplier: 2}
+
+	err = Webhooks(w, func(webhook *relay.Webhook) {
+		getsAutoReplay := !webhook.AutoReplay && webhook.MaxRetries == guideAttempts && webhook.Retry == guide
+		if getsAutoReplay {
+			webhook.AutoReplay = true
+		}
+
+		getsCreatedAt := webhook.LatestOnly != nil && webhook.LatestOnly.By == ""
+		if getsCreatedAt {
+			webhook.LatestOnly.By = relay.LatestByCreatedAt
+		}
+
+		if getsAutoReplay || getsCreatedAt {
+			changed = append(changed, webhook)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, webhook := range changed {
+		webhook.Version = index // a change that was made from the earlier version must not undo this one
+		if err := setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook); err != nil {
+			return nil, err
+		}
+	}
+	return changed, nil
 }
 
 // UsedFormat returns the newest format that RaiseFormat has recorded, or 0. Formats up to state.FormatDeleteReplayed are

@@ -67,7 +67,7 @@ type Result struct {
 	Deleted          bool
 	Err              *relay.Error
 
-	Refreshed   []*relay.Webhook `json:"-"`          // webhooks in which only the login has changed
+	Refreshed   []*relay.Webhook `json:"-"`          // other changed webhooks; their chains are the same
 	ClaimHolder string           `json:",omitempty"` // see ClaimRefresh
 	Urgent      bool             `json:"-"`          // the leader sends the commit index at once
 

@@ -92,7 +92,7 @@ var commands = [256]struct {
 	kindResetToSingleNode:    {2, indexed(resetToSingleNode)},
 	kindPutPlacementWithSets: {state.FormatPartitionSets, indexed(putPlacement)},
 	kindPauseDeliveries:      {state.Format5, plain(pauseDeliveries)},
-	kindRaiseFormat:          {state.Format5, plain(raiseFormat)},
+	kindRaiseFormat:          {state.Format5, indexed(raiseFormat)},
 	kindPutSettings:          {state.Format7, indexed(putSettings)},
 	kindDeleteTenant:         {state.Format7, plain(deleteTenant)},
 	kindPutOutageReport:      {state.Format7, plain(putOutageReport)},

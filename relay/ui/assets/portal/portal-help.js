@@ -2,7 +2,7 @@
 // The portal's help: what a receiver gets, how it verifies that, and how it should respond.
 import {html, useApi, useHeaderName} from '../kit.js';
 import {Panel} from '../components/parts.js';
-import {RetryPlan, firstPreset} from '../pages/webhook-settings/retries.js';
+import {RetryPlan} from '../pages/webhook-settings/retries.js';
 import {Verification} from '../pages/create-webhook/secret.js';
 
 export const PortalHelp = () => html`<div class="page">
@@ -33,7 +33,7 @@ const responses = [
 
 function Retries() {
   const {data: presets} = useApi('/api/retry-presets');
-  const byDefault = presets && firstPreset(presets);
+  const byDefault = presets?.[0];
   return html`<${Panel} title="Responses and retries"><div class="stack">
     <${Terms} rows=${responses}/>
     ${
@@ -41,8 +41,9 @@ function Retries() {
       html`<p>By default, a delivery gets ${byDefault.description}. You can change that in a webhook’s settings.</p>
         <${RetryPlan} attempts=${byDefault.max_retries} retry=${byDefault.retry}/>`
     }
-    <p>After its last attempt, a delivery is listed under Failed deliveries, where you can send it again. Events can
-      arrive more than once and in any order, so recognize duplicates by the <code>id</code> in the body.</p>
+    <p>After its last attempt, a delivery is listed under Failed deliveries, where you can send it again. If your
+      receiver was down, it is by default resent when the receiver works again. Events can
+      arrive more than once and out of order, so recognize duplicates by the <code>id</code> in the body.</p>
   </div></>`;
 }
 

@@ -1182,7 +1182,9 @@ class LatestOnly(TypedDict):
     skipped only while the receiver is behind.
     """
     by: Literal["arrival", "created_at"]
-    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."""
+    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal
+    times, the one that was accepted last wins.
+    """
 
 
 class LatestOnlyInput(TypedDict):
@@ -1197,7 +1199,9 @@ class LatestOnlyInput(TypedDict):
     skipped only while the receiver is behind.
     """
     by: NotRequired[Literal["arrival", "created_at"]]
-    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`."""
+    """Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal
+    times, the one that was accepted last wins.
+    """
 
 
 class LeftOut(TypedDict):
@@ -1621,7 +1625,8 @@ class NewWebhook(TypedDict):
     """
     latest_only: NotRequired[LatestOnlyInput | None]
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+    to send every event.
     """
     auto_replay: NotRequired[bool]
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -1780,7 +1785,7 @@ class Outage(TypedDict):
     schedule: str
     """The webhook's retry schedule."""
     longer_retry: str | None
-    """A longer schedule for `retry.preset`; null if there is none."""
+    """Always null."""
     auto_replay: bool
     """The webhook's `auto_replay`. It applies to outages that begin after it was set."""
     automatic: int
@@ -3084,8 +3089,8 @@ class WaitingDeliveries(TypedDict):
 
 class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
-    "retry_exceeds_retention", "rate_unreachable", "ordered_waits", "ordering_key_missing", "out_of_order",
-    "credentials_moved", "notices_with_events", "type_in_use", "type_visible", "pattern_not_checked", "sample_removed",
+    "retry_exceeds_retention", "rate_unreachable", "ordering_key_missing", "out_of_order", "credentials_moved",
+    "notices_with_events", "type_in_use", "type_visible", "pattern_not_checked", "sample_removed",
     "schema_refuses_events", "schema_not_previewed", "type_unknown", "api_closed", "webhook_held", "delivery_waits",
     "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body", "plugin_unpinned",
     "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "plugin_on_error_removed",
@@ -3204,7 +3209,8 @@ class Webhook(TypedDict):
     """
     latest_only: LatestOnly | None
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+    to send every event.
     """
     auto_replay: bool
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -3356,7 +3362,8 @@ class WebhookChange(TypedDict):
     """
     latest_only: NotRequired[LatestOnlyInput | None]
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+    to send every event.
     """
     auto_replay: NotRequired[bool]
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
@@ -3513,7 +3520,8 @@ class WebhookWithSecret(TypedDict):
     """
     latest_only: LatestOnly | None
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object. Null to send every event.
+    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
+    to send every event.
     """
     auto_replay: bool
     """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with

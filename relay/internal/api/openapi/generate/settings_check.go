@@ -62,14 +62,14 @@ func (s setting) checkPlain() error {
 		}
 	}
 
-	// Stored webhooks lack a new field, so its zero value stands for the default.
+	// Stored webhooks lack a new field, so its zero value stands for the default. Only a boolean is stored as it is.
 	nullIsNotZero := s.NullInResponse && s.baseType() != "string"
 	switch {
 	case !s.Schema.Has("default"):
 		return errors.New("has no default: set it to the value that existing webhooks have")
-	case nullIsNotZero, s.GoDefault() != "" && s.allowsZero():
-		return errors.New(`must have the default false, 0, "" or [], because that value stands for the default ` +
-			"in a stored webhook: invert a boolean, exclude the value with minimum or enum, or set x-generate.own-code")
+	case nullIsNotZero, s.GoDefault() != "" && s.allowsZero() && s.baseType() != "bool":
+		return errors.New(`must have the default 0, "" or [], because that value stands for the default ` +
+			"in a stored webhook: exclude the value with minimum or enum, or set x-generate.own-code")
 	}
 	return nil
 }

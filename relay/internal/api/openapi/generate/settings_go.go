@@ -105,7 +105,7 @@ func (s setting) Shown() string {
 		return "web.OrNull(" + stored + ")"
 	case isCollection(s.baseType()):
 		return "web.OrEmpty(" + stored + ")"
-	case s.GoDefault() != "":
+	case s.GoDefault() != "" && s.baseType() != "bool":
 		return "cmp.Or(" + stored + ", " + s.GoDefault() + ")"
 	}
 	return stored

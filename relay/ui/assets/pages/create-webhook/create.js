@@ -26,7 +26,6 @@ import {
   requireFields,
   isRepeatedClick,
 } from '../../components/parts.js';
-import {firstPreset} from '../webhook-settings/retries.js';
 import {attemptTimes} from '../webhook-settings/schedule.js';
 import {Panels, shownSections} from '../webhook-settings/sections.js';
 import {blankWebhook, changedFields, formOf} from '../webhook-settings/settings-fields.js';
@@ -50,7 +49,7 @@ export function Create() {
   if (!hasRole('customer')) return html`<${NotAllowed}/>`;
 
   return html`<${Loaded} of=${presets}>${all => html`
-    <${CreateForm} schedule=${firstPreset(all)} onCreate=${setCreated}/>`}</>`;
+    <${CreateForm} schedule=${all[0]} onCreate=${setCreated}/>`}</>`;
 }
 
 const NotAllowed = () => html`<div class="page"><${Head}>Create Webhook</>

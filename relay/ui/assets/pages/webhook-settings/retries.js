@@ -33,24 +33,16 @@ const isSame = (a, b) =>
 
 const capitalized = text => text[0].toUpperCase() + text.slice(1);
 
-// outageHint says what the schedule means: how long an outage may last.
-function outageHint({max_retries, retry}) {
+// outageHint says what an outage means for a delivery. The defaults of a tenant have no auto_replay.
+function outageHint({max_retries, retry, auto_replay = true}) {
+  if (auto_replay) return 'Deliveries that fail in an outage are resent when the receiver works again.';
+
   const span = attemptTimes(max_retries, retry).at(-1);
   const limit = span ? `for longer than ${duration(span)}` : 'at that moment';
   return (
     `If the receiver is down ${limit}, the delivery fails. ` +
     'It is listed under Failed deliveries, where you can send it again.'
   );
-}
-
-/**
- * firstPreset returns the schedule that the form of a new webhook starts with. It is the default, unless that is the
- * preset guide, which gives up before a receiver has been deployed.
- * @param {{name: string, description: string, max_retries: number, retry: object}[]} presets
- */
-export function firstPreset(presets) {
-  const named = name => presets.find(preset => preset.name === name);
-  return named(isSame(named('default'), named('guide')) ? '3d' : 'default');
 }
 
 // RetryPreset draws the schedule of a form, and offers the named ones.

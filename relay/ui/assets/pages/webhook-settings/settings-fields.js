@@ -62,9 +62,9 @@ export const formOf = w => ({
 });
 
 const emptyValues = {text: '', lines: [], checkbox: false};
-const defaultOf = ([name, {input, choices}]) => [
+const defaultOf = ([name, {input, checked, choices}]) => [
   name,
-  numbers[name]?.initial ?? choices?.[0] ?? emptyValues[input],
+  numbers[name]?.initial ?? checked ?? choices?.[0] ?? emptyValues[input],
 ];
 
 /** blankWebhook stands for a webhook that is being created. Its retry schedule is missing, because tenants differ. */
@@ -346,10 +346,10 @@ export const Limits = ({w, form}) => html`<${Panel} id="limits" title="Limits"><
   <${LatestOnly} w=${w} form=${form}/>
 </div></>`;
 
-const defaultLatest = {events: '', wait_ms: numbers['latest_only.wait_ms'].initial, by: 'arrival'};
+const defaultLatest = {events: '', wait_ms: numbers['latest_only.wait_ms'].initial, by: 'created_at'};
 const newestChoices = [
-  ['arrival', 'The one that arrived last'],
   ['created_at', 'The one with the latest created_at'],
+  ['arrival', 'The one that arrived last'],
 ];
 
 // LatestOnly edits latest_only. Switching it on switches ordered on too, because it needs that.

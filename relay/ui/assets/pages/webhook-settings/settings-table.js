@@ -2,7 +2,8 @@
 
 /**
  * The settings of a webhook whose value is that of one input. If nullable is set, an empty text is null.
- * @type {Record<string, {input: string, nullable?: boolean, choices?: string[]}>}
+ * checked is the default of a checkbox.
+ * @type {Record<string, {input: string, nullable?: boolean, checked?: boolean, choices?: string[]}>}
  */
 // prettier-ignore
 export const simpleSettings = {
@@ -13,7 +14,7 @@ export const simpleSettings = {
   customer: {input: 'text', nullable: true},
   events: {input: 'lines'},
   description: {input: 'text'},
-  is_active: {input: 'checkbox'},
+  is_active: {input: 'checkbox', checked: true},
   paused: {input: 'checkbox'},
   ip_whitelist: {input: 'lines'},
   channels: {input: 'lines'},
@@ -27,8 +28,8 @@ export const simpleSettings = {
   give_up: {input: 'text', nullable: true},
   back_off: {input: 'text', nullable: true},
   max_in_flight: {input: 'number'},
-  ordered: {input: 'checkbox'},
-  auto_replay: {input: 'checkbox'},
+  ordered: {input: 'checkbox', checked: true},
+  auto_replay: {input: 'checkbox', checked: true},
 };
 
 /**

@@ -5,8 +5,7 @@ import {ResendButton} from '../resend/resend.js';
 
 /**
  * @typedef {{webhook_id: string, webhook_name: string, deliveries: number, at_least: boolean, since: string,
- *   until: string, schedule: string, longer_retry: string | null,
- *   auto_replay: boolean, automatic: number}} Outage
+ *   until: string, auto_replay: boolean, automatic: number}} Outage
  */
 
 /**
@@ -20,14 +19,13 @@ export function OutageText({outage: o}) {
       : html`between <${Time} exact at=${o.since}/> and <${Time} exact at=${o.until}/>`;
   return html`<b>${o.at_least && 'At least '}${plural(o.deliveries, 'delivery', 'deliveries')}</b>
     ${html` failed ${when} because the receiver was unavailable.`}
-    ${o.longer_retry && ` The retry schedule is short: ${o.schedule}.`}
     ${!o.auto_replay && ' Automatic resending after an outage is off.'}
     ${o.automatic === o.deliveries && ' They are resent when it works again.'}`;
 }
 
 /** @param {{outage: Outage}} props */
 export function OutageActions({outage: o}) {
-  const canImprove = hasRole('manage') && (o.longer_retry || !o.auto_replay);
+  const canImprove = hasRole('manage') && !o.auto_replay;
   const retries = `/webhooks/${o.webhook_id}/settings#retries`;
   return html`${canImprove && html`<${Link} class="button mini" href=${retries}>Change retries</>`}
     <${ResendButton} class="mini" id=${o.webhook_id} selection=${{only: 'failed', since: o.since}}/>`;
