@@ -14,7 +14,7 @@ const (
 	ClassUnavailable
 	// ClassOverloaded means that the receiver needs fewer attempts.
 	ClassOverloaded
-	// ClassGone means that the receiver wants no more events.
+	// ClassGone means that the receiver has removed something: what the event is about, or the webhook's address.
 	ClassGone
 	// ClassUp means that the attempt has failed although the receiver works: its status blames the event, a rule has
 	// refused a 2xx, or a mail has reached some of its recipients. The circuit breaker ignores it.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
-	"github.com/omnisales/edgerelay/relay/internal/replica/outages"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 )
 
@@ -44,29 +43,4 @@ func (t tester) Test(ctx context.Context, w *relay.Webhook, eventType, eventID s
 
 		RequestVersion: o.RequestVersion,
 	}, details, nil
-}
-
-// disable disables a webhook permanently. It returns false if the webhook was disabled or deleted in the meantime, or
-// on an error.
-func (n *Node) disable(ordinal uint32, reason string) bool {
-	for range 5 {
-		w := n.webhooks.Webhook(ordinal)
-		if w == nil || !w.AcceptsEvents() {
-			return false
-		}
-		off := *w
-		off.DisabledReason = reason
-		off.DisabledAt = n.clock.Now().Unix()
-		off.UpdatedAt = off.DisabledAt
-		_, err := n.replicas.Changes.PutWebhook(n.ctx, &off)
-		if err == nil {
-			n.log.Log(n.ctx, outages.LogLevel(w), "webhook disabled", "webhook", w.ID, "name", w.Name, "reason", reason)
-			return true
-		}
-		if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeConflict {
-			n.log.Error("failed to disable a webhook", "webhook", w.ID, "error", err)
-			return false
-		}
-	}
-	return false
 }

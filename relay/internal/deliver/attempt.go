@@ -112,10 +112,6 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 	if e.aborted() {
 		return
 	}
-	if result.Class.Has(relay.ClassGone) {
-		now := e.opt.Now()
-		e.disable(first.o, webhook.Webhook, result.GoneReason, now, now)
-	}
 	if result.RetryAfter != "" {
 		result.pause = first.dl.pause(webhook.Webhook, result.RetryAfter)
 	}

@@ -23,7 +23,6 @@ type effects struct {
 	outage   bool // the dead letter is listed as part of an outage
 	slows    bool // the webhook's concurrency is lowered
 	pauses   bool // Retry-After is respected
-	disables bool // the webhook is disabled
 }
 
 func TestEffectsOfHTTPStatuses(t *testing.T) {
@@ -34,7 +33,6 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 	}{
 		{200, 299, effects{succeeds: true}},
 		{408, 408, effects{replays: true}},
-		{410, 410, effects{disables: true}},
 		{429, 429, effects{replays: true, slows: true, pauses: true}},
 		{300, 499, effects{}},
 		{503, 503, effects{replays: true, outage: true, slows: true, pauses: true}},
@@ -79,7 +77,7 @@ func TestEffectsOfTransportErrors(t *testing.T) {
 	}
 }
 
-// An identity provider can be down or ask to wait, but it cannot reject an event, slow a webhook down or disable it.
+// An identity provider can be down or ask to wait, but it cannot reject an event or slow a webhook down.
 func TestEffectsOfTokenErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
 	for provider, want := range map[fixedClient]effects{
@@ -189,7 +187,6 @@ func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got eff
 	opt.Settings = func(uint32) *relay.Settings { return &relay.Settings{} }
 	opt.Plugins, opt.Logger = script{}, slog.New(slog.DiscardHandler)
 	opt.MaxInFlight, opt.MaxPerHost, opt.MaxRetryAfter = 8, 8, time.Hour
-	opt.Disable = func(uint32, string) bool { got.disables = true; return true }
 	e := New(opt)
 	defer e.Close()
 

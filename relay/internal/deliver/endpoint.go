@@ -36,7 +36,6 @@ type endpoint struct {
 	batchBytes              int        // its part of Engine.batchBytes
 	failed                  int        // failed attempts in a row on this node while the breaker was closed
 	failurePacing           time.Time  // next attempt on this node if the webhook only fails
-	disableCheckedAt        time.Time  // last check whether it has failed for too long
 	draining                bool       // the node is about to stop, and this receiver is slow
 	wait                    limitWait
 

@@ -75,17 +75,7 @@ type Options struct {
 	DetailBytesPerSecond int
 	// MaxRetryAfter is the longest pause that a receiver can ask for.
 	MaxRetryAfter time.Duration
-	// DisableAfter is how long a webhook may fail without a success before it is disabled; 0 means forever.
-	DisableAfter time.Duration
-	// Expiry returns the time for DisableAfter; ok is false while that time is unknown. If Expiry is nil, Now is used.
-	Expiry func() (now time.Time, ok bool)
-	// Resumed returns when deliveries were last resumed, in unix ms, or 0 if they were never paused. Earlier failures
-	// don't count for DisableAfter.
-	Resumed func() int64
-	// Disable disables a webhook whose receiver is gone or has failed for too long. It returns false if the webhook
-	// was already disabled or could not be.
-	Disable func(ordinal uint32, reason string) bool
-	// Down is called when webhook.failing or webhook.disabled is raised for a webhook; nil: nothing is. It must not block.
+	// Down is called when webhook.failing is raised for a webhook; nil: nothing is. It must not block.
 	Down func(w *relay.Webhook, since time.Time)
 	// Quarantine pauses a webhook until its plugins are changed or the crashing version is released.
 	Quarantine func(w *relay.Webhook, q relay.Quarantine)
@@ -268,7 +258,7 @@ type Stats struct {
 // WebhookStates counts the webhooks that have had deliveries on this node. Each is counted once, in the first state that
 // applies.
 type WebhookStates struct {
-	Held        int // paused, disabled or quarantined
+	Held        int // paused, off or quarantined
 	BreakerOpen int
 	Backlog     int // some of its deliveries are on disk only
 	Delivering  int

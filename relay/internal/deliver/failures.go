@@ -18,19 +18,13 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 	if !o.LaterInBatch {
 		health = ep.record(dl, o, result)
 	}
-	checkDisable := result.sent && o.Error != "" && e.opt.DisableAfter > 0 &&
-		now.Sub(ep.disableCheckedAt) >= disableCheckEvery
-	if checkDisable {
-		ep.disableCheckedAt = now
-	}
 	e.mu.Unlock()
 
-	if checkDisable {
-		dl.lane.d.maybeDisable(o, webhook, now)
-	}
 	if s := health.Streak; health.RaiseFailing {
 		addSystemEvent(o, systemevent.Failing(e.opt.Registry, webhook, o, s.Failures, s.First, now))
-		e.noteDown(webhook, s.First)
+		if e.opt.Down != nil {
+			e.opt.Down(webhook, s.First)
+		}
 	}
 	if o.State == relay.Dead {
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
@@ -79,54 +73,6 @@ func (d *Dispatcher) restoreBreakers() {
 			ep.limits.OpenBreaker(time.UnixMilli(since))
 			ep.schedule()
 		}
-	}
-}
-
-// disableCheckEvery is how often a failing webhook is checked for being disabled.
-const disableCheckEvery = time.Minute
-
-// maybeDisable disables a webhook that has failed for too long without a success. The time before the webhook was last
-// changed or enabled, or before deliveries were resumed, doesn't count.
-func (d *Dispatcher) maybeDisable(o *relay.Outcome, w *relay.Webhook, now time.Time) {
-	e := d.engine
-	if e.opt.Expiry != nil {
-		aged, ok := e.opt.Expiry()
-		if !ok {
-			return
-		}
-		now = aged
-	}
-
-	changed := max(w.UpdatedAt*1000, e.opt.Resumed())
-	latest := now.Add(-e.opt.DisableAfter).UnixMilli()
-	if changed > latest {
-		return
-	}
-
-	first, err := d.partition.FailingSince(w.Ordinal, latest)
-	if err != nil {
-		e.opt.Logger.Warn("failed to find out how long a webhook has been failing", "webhook", w.ID, "error", err)
-	}
-	if first == 0 || first > latest {
-		return
-	}
-
-	since := time.UnixMilli(max(first, changed))
-	reason := "every attempt since " + relay.FormatTime(since.Unix()) + " has failed" + relay.DisabledAdvice
-	e.disable(o, w, reason, since, now)
-}
-
-// disable disables a webhook that has been down since a time, and adds webhook.disabled to the outcome.
-func (e *Engine) disable(o *relay.Outcome, w *relay.Webhook, reason string, since, now time.Time) {
-	if e.opt.Disable(w.Ordinal, reason) && !relay.Reserved(o.EventType) {
-		addSystemEvent(o, systemevent.Disabled(e.opt.Registry, w, reason, now))
-		e.noteDown(w, since)
-	}
-}
-
-func (e *Engine) noteDown(w *relay.Webhook, since time.Time) {
-	if e.opt.Down != nil {
-		e.opt.Down(w, since)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
@@ -143,85 +142,6 @@ func TestFailingWebhookRaisesOneEvent(t *testing.T) {
 	s.awaitState(id, relay.Succeeded)
 	if s.engine.Quotas.Health(webhook.Ordinal).Status != "" {
 		t.Error("the webhook is unhealthy after a success")
-	}
-}
-
-func TestDisablingRaisesEvent(t *testing.T) {
-	s := newTestNode(t)
-	gone := newReceiver(t, status(410))
-	systemEvents := newSystemEventReceiver(t)
-	w := s.subscribe(gone.URL, nil)
-	s.subscribe(systemEvents.URL, func(w *relay.Webhook) { w.Events = []string{"webhook.disabled"} })
-	s.publish(1, w)
-	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 1 })
-	if n := systemEvents.ofType("webhook.disabled")[0]; n["webhook_id"] != w.ID ||
-		n["reason"] != "the receiver answered 410 Gone" {
-		t.Errorf("wrong data: %v", n)
-	}
-}
-
-// A webhook that has only failed for DisableAfter is disabled, also if the node was restarted meanwhile. After it is
-// enabled again, the time starts from zero. A success ends the streak.
-func TestWebhookIsDisabledAfterConstantFailures(t *testing.T) {
-	const day = 24 * time.Hour
-	s := newTestNode(t)
-	var healthy atomic.Bool
-	down := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {
-		if !healthy.Load() {
-			w.WriteHeader(500)
-		}
-	})
-	systemEvents := newSystemEventReceiver(t)
-	began := time.Now().Add(-time.Minute).Unix()
-	webhook := s.subscribe(down.URL, func(webhook *relay.Webhook) { webhook.MaxRetries, webhook.UpdatedAt = 1, began })
-	s.subscribe(systemEvents.URL, func(webhook *relay.Webhook) { webhook.Events = []string{"webhook.disabled"} })
-	still := func() bool { return s.engine.Stats().InFlight == 0 }
-	// fail makes n attempts fail at a time and reports whether the webhook was disabled. If the breaker is open, n must
-	// be 1, for the probe.
-	fail := func(at time.Duration, n int) bool {
-		t.Helper()
-		before := s.engine.Stats().Failed
-		s.clockOffset.Store(int64(at))
-		s.publish(n, webhook)
-		s.eventually(func() bool { return s.engine.Stats().Failed >= before+uint64(n) && still() })
-		s.eventually(func() bool {
-			row, err := partitionstate.LoadStreak(replicatest.Readers(s.Service.Partitions)[0], webhook.Ordinal)
-			return row.Failures == partitionstate.MaxStreakCount && err == nil
-		})
-		return !s.Registry.Webhook(webhook.Ordinal).AcceptsEvents()
-	}
-	if fail(0, 20) {
-		t.Fatal("20 failures disable the webhook at once")
-	}
-	s.resumed.Store(time.Now().Add(5 * day).UnixMilli())
-	if fail(6*day, 1) {
-		t.Fatal("disabled a day after deliveries were resumed")
-	}
-	s.resumed.Store(0)
-	if !fail(6*day+time.Hour/2, 1) {
-		t.Fatal("20 failures over 6 days do not disable the webhook")
-	}
-	if reason := <-s.disabled; !strings.Contains(reason, "every attempt since ") {
-		t.Errorf("the reason: %q", reason)
-	}
-	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 1 })
-	on := *s.Registry.Webhook(webhook.Ordinal)
-	on.DisabledReason, on.UpdatedAt = "", s.now().Unix()
-	webhook = s.put(&on)
-	if fail(6*day+time.Hour, 1) || fail(10*day, 1) {
-		t.Error("disabled 4 days after it was enabled")
-	}
-	s.Close(t) // before the clock moves, because a running node would probe and disable the webhook itself
-	s.clockOffset.Store(int64(11*day + time.Hour))
-	s.open() // waiting deliveries are tried again
-	s.eventually(func() bool { return len(systemEvents.ofType("webhook.disabled")) == 2 && still() })
-	on = *s.Registry.Webhook(webhook.Ordinal)
-	on.DisabledReason = ""
-	healthy.Store(true) // first, because a waiting delivery is tried at once
-	s.Registry.Put(&on)
-	s.awaitState(s.publish(1, webhook)[0], relay.Succeeded)
-	if row, err := partitionstate.LoadStreak(replicatest.Readers(s.Service.Partitions)[0], webhook.Ordinal); row != (partitionstate.FailureStreak{}) || err != nil {
-		t.Errorf("a success leaves %+v, %v", row, err)
 	}
 }
 

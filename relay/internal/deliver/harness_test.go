@@ -58,7 +58,6 @@ func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Opti
 		MaxRetryAfter:        time.Hour,
 		Logger:               opt.Logger,
 		Now:                  opt.Clock.Now,
-		Disable:              func(uint32, string) bool { return false },
 		Quarantine:           func(*relay.Webhook, relay.Quarantine) {},
 	}
 	change(&o)
@@ -80,13 +79,11 @@ type testNode struct {
 	t             testing.TB
 	fs            vfs.FS
 	engine        *Engine
-	disabled      chan string
 	quarantined   chan string
 	plugins       script
 	bounds        *bounds
 	wrapPartition func(partitionstate.Leader) partitionstate.Leader
 	clockOffset   atomic.Int64 // clock error of the node, in ns
-	resumed       atomic.Int64 // Options.Resumed, in unix ms
 	published     atomic.Int64
 	revisions     atomic.Uint32
 	client        sender.Client // replaces the network; nil: real requests
@@ -105,7 +102,6 @@ func closedNode(t testing.TB, fs vfs.FS) *testNode {
 	s := &testNode{
 		t:             t,
 		fs:            fs,
-		disabled:      make(chan string, 10),
 		quarantined:   make(chan string, 10),
 		plugins:       script{},
 		wrapPartition: func(partition partitionstate.Leader) partitionstate.Leader { return partition },
@@ -128,14 +124,6 @@ func (t *testNode) attachEngine(opt *replica.Options, _ *replica.Service, using 
 	})
 	t.engine = newEngine(opt, using, func(o *Options) {
 		o.Client, o.Plugins, o.Now = client, t.plugins, t.now
-		o.DisableAfter, o.Resumed = 5*24*time.Hour, t.resumed.Load
-		o.Disable = func(ordinal uint32, reason string) bool {
-			off := *t.Registry.Webhook(ordinal)
-			off.DisabledReason, off.UpdatedAt = reason, t.now().Unix()
-			t.Registry.Put(&off)
-			t.disabled <- reason
-			return true
-		}
 		o.Quarantine = func(webhook *relay.Webhook, q relay.Quarantine) {
 			paused := *webhook
 			paused.Quarantined = []relay.Quarantine{q}

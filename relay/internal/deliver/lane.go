@@ -21,7 +21,7 @@ type lane struct {
 	queued     bool       // it is in workers.ready
 	awaitsPass bool       // it is in burstPace.lanes
 	wokenBy    *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
-	paused     bool       // the webhook is paused, inactive, disabled or quarantined
+	paused     bool       // the webhook is paused, off or quarantined
 	waitsFor   relay.Wait // the last result of obstacle
 	deleted    bool       // the webhook was deleted
 

@@ -69,7 +69,7 @@ func (l *life) changeOne() {
 		case 2:
 			w.Active = !w.Active
 		case 3:
-			w.Active, w.Paused, w.DisabledReason = true, false, ""
+			w.Active, w.Paused = true, false
 		case 4:
 			w.RateLimit = limit
 		case 5:

@@ -30,9 +30,6 @@ func TestDay(t *testing.T) {
 			}
 			usage = append(usage, l.footprint())
 			l.replaySome()
-			for _, ordinal := range l.webhooks { // enable those that answered 410
-				l.change(ordinal, func(w *relay.Webhook) { w.DisabledReason = "" })
-			}
 			l.model.compare(replicatest.Readers(l.Service.Partitions)[0])
 		}
 		early, late := most(usage[3:9]), most(usage[len(usage)-6:])

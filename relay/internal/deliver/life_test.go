@@ -83,7 +83,7 @@ func (l *life) join(o *Options, lead starter) starter {
 	defer m.mu.Unlock()
 	m.node++
 	node := m.node
-	o.Client, o.Disable = receivers{l, node}, l.disable
+	o.Client = receivers{l, node}
 	return func(partition partitionstate.Leader, term uint64) partitionstate.Dispatcher {
 		m.mu.Lock()
 		m.begin(partition.Reader())
@@ -323,21 +323,6 @@ func (l *life) syncModel(ordinal uint32) {
 	h.mostTried = max(h.mostTried, h.MaxRetries)
 }
 
-// disable is Options.Disable.
-func (l *life) disable(ordinal uint32, reason string) bool {
-	l.model.mu.Lock()
-	l.model.webhooks[ordinal].changing = true
-	l.model.mu.Unlock()
-	w := l.Registry.Webhook(ordinal)
-	if w == nil || !w.AcceptsEvents() {
-		return false
-	}
-	off := *w
-	off.DisabledReason = reason
-	_, err := l.Service.Changes.PutWebhook(context.Background(), &off)
-	return err == nil
-}
-
 func (l *life) one() uint32 { return l.webhooks[l.rng.IntN(len(l.webhooks))] }
 
 // stop restarts the node in an orderly way.
@@ -396,11 +381,10 @@ func (l *life) end() {
 		l.model.webhooks[ordinal].receiver = "well"
 		l.model.mu.Unlock()
 	}
-	time.Sleep(5 * time.Second) // the last answer may have been 410
 	for _, ordinal := range l.webhooks {
 		l.change(
 			ordinal,
-			func(w *relay.Webhook) { w.Active, w.Paused, w.DisabledReason, w.RateLimit = true, false, "", nil },
+			func(w *relay.Webhook) { w.Active, w.Paused, w.RateLimit = true, false, nil },
 		)
 	}
 	for range 60 {

@@ -117,13 +117,13 @@ func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ [
 	r.mu.Unlock()
 }
 
-// A receiver that was down or disabled, with a large backlog and some failures, gets its events as fast as it answers
+// A receiver that was down or switched off, with a large backlog and some failures, gets its events as fast as it answers
 // and no faster. The backlog is read about once.
 func TestRecovery(t *testing.T) {
 	longtest.Skip(t)
 	for name, away := range map[string]func(s *testNode, rc *receiver, w *relay.Webhook) (waiting int){
-		"breaker":  openBreaker,
-		"disabled": switchOff,
+		"breaker": openBreaker,
+		"off":     switchOff,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newTestNode(t)
@@ -154,7 +154,7 @@ func TestRecovery(t *testing.T) {
 			watch.mu.Unlock()
 			began := time.Now()
 			back := *s.Registry.Webhook(w.Ordinal)
-			back.URL, back.DisabledReason = rc.URL+"/back", "" // the breaker sends a probe at once to a new URL
+			back.URL, back.Active = rc.URL+"/back", true // the breaker sends a probe at once to a new URL
 			s.put(&back)
 			for at := uint64(0); at < uint64(before+n); at = s.engine.Stats().Succeeded {
 				s.eventually(func() bool { return s.engine.Stats().Succeeded > at })
@@ -202,7 +202,7 @@ func openBreaker(s *testNode, rc *receiver, w *relay.Webhook) (waiting int) {
 
 func switchOff(s *testNode, _ *receiver, w *relay.Webhook) (waiting int) {
 	off := *w
-	off.DisabledReason = "the receiver answered 410 Gone"
+	off.Active = false
 	s.put(&off)
 	return 0
 }

@@ -61,17 +61,6 @@ func TestRetryAfterIsRespected(t *testing.T) {
 	s.awaitState(id, relay.Succeeded)
 }
 
-func TestStatus410DisablesWebhook(t *testing.T) {
-	s := newTestNode(t)
-	rc := newReceiver(t, status(410))
-	w := s.subscribe(rc.URL, nil)
-	s.publish(1, w)
-	<-s.disabled
-	if s.Registry.Webhook(w.Ordinal).AcceptsEvents() {
-		t.Error("the webhook still accepts events")
-	}
-}
-
 // A receiver that refuses every request gets them at a limited rate, so that it costs other webhooks no CPU time. The
 // first success ends the limit.
 func TestRefusingReceiverIsPaced(t *testing.T) {

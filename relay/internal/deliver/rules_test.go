@@ -30,7 +30,7 @@ func TestEffectsOfRules(t *testing.T) {
 		{"body.ok", "", 200, effects{}, "rule_success: the rule success" + notJSON},
 		{"false", "", 500, effects{replays: true}, "status_500: the rule success is false"},
 		{"false", "true", 200, effects{}, gaveUp + "; the rule success is false"},
-		{"", "true", 410, effects{disables: true}, gaveUp},
+		{"", "true", 410, effects{}, gaveUp},
 		{"", "true", 503, effects{slows: true, pauses: true}, gaveUp},
 		{"", "false", 500, effects{replays: true}, "status_500"},
 		{"", "body.fatal", 500, effects{replays: true}, "status_500: the rule give_up" + notJSON},

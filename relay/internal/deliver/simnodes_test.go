@@ -141,7 +141,7 @@ func (s *sim) begin(l *clustertest.Process) *simNode {
 	n.Attach = func(opt *replica.Options, service *replica.Service, using *replica.Consumers) (detach func()) {
 		n.engine = newEngine(opt, using, func(o *Options) {
 			o.Client, o.Peers, o.Plugins = simClient{s, n}, service.Quotas, script{"sieve": sieve}
-			o.MaxInFlight, o.MaxPerHost, o.Expiry = 64, 64, opt.Clock.Expiry
+			o.MaxInFlight, o.MaxPerHost = 64, 64
 			o.EgressPeers = replica.EgressPeers{Metadata: service.Metadata}
 		})
 		n.engine.bounds = s.bounds

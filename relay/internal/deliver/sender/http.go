@@ -62,14 +62,8 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Duration:      resp.Duration,
 		ResponseBytes: len(resp.Body),
 	}
-	switch resp.Status {
-	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+	if resp.Status == http.StatusTooManyRequests || resp.Status == http.StatusServiceUnavailable {
 		r.RetryAfter = resp.RetryAfter
-	case http.StatusGone:
-		r.GoneReason = "the receiver answered 410 Gone"
-		if m.Path != "" { // only the resource of this event is gone
-			r.Class &^= relay.ClassGone
-		}
 	}
 	return r
 }

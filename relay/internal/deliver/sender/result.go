@@ -17,7 +17,6 @@ import (
 type Result struct {
 	Class      relay.Class
 	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
-	GoneReason string // with relay.ClassGone: why the webhook is disabled
 
 	StatusCode    int                // in the sender's protocol; 0: there was no response
 	Error         relay.AttemptError // zero with relay.ClassAccepted
@@ -105,7 +104,7 @@ type Cause int
 const (
 	// CauseReceiver means that any other message would have failed too.
 	CauseReceiver Cause = iota
-	// CauseUnknown means that an event may be the cause, but more often is not, as with 403, 404, 500 or a timeout.
+	// CauseUnknown means that an event may be the cause, but more often is not, as with 404, 410, 500 or a timeout.
 	CauseUnknown
 	// CauseEvent means that the receiver refuses at least one of the events.
 	CauseEvent
@@ -132,7 +131,9 @@ func (r Result) BatchCause() Cause {
 		return CauseEvent
 	case askedToWait:
 		return CauseReceiver
-	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusNotFound, r.unreadable != "":
+	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusNotFound, r.StatusCode == http.StatusGone:
+		return CauseUnknown
+	case r.unreadable != "":
 		return CauseUnknown
 	case r.Class.Has(relay.ClassRejected):
 		return CauseEvent
@@ -151,7 +152,7 @@ func (r Result) BatchCause() Cause {
 func refusesRequest(status int) bool {
 	switch status {
 	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusMethodNotAllowed, http.StatusNotAcceptable,
-		http.StatusProxyAuthRequired, http.StatusGone, http.StatusLengthRequired, http.StatusRequestURITooLong,
+		http.StatusProxyAuthRequired, http.StatusLengthRequired, http.StatusRequestURITooLong,
 		http.StatusUnsupportedMediaType, http.StatusMisdirectedRequest, http.StatusUpgradeRequired,
 		http.StatusPreconditionRequired, http.StatusRequestHeaderFieldsTooLarge, http.StatusNotImplemented,
 		http.StatusHTTPVersionNotSupported, http.StatusNetworkAuthenticationRequired:

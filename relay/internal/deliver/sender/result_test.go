@@ -17,7 +17,7 @@ func TestCauseOfABatchWithAResponse(t *testing.T) {
 		{401, CauseReceiver, CauseReceiver},
 		{404, CauseUnknown, CauseEvent},
 		{408, CauseUnknown, CauseEvent},
-		{410, CauseReceiver, CauseReceiver},
+		{410, CauseUnknown, CauseEvent},
 		{413, CauseSize, CauseSize},
 		{429, CauseReceiver, CauseEvent},
 		{500, CauseUnknown, CauseEvent},

@@ -13,12 +13,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-const (
-	// downSinceTimeout is short, because a new leader reads no backlog meanwhile.
-	downSinceTimeout = 250 * time.Millisecond
-	// failingSinceTimeout allows for one frozen node. One failed attempt waits meanwhile.
-	failingSinceTimeout = 2 * frozenAfter
-)
+// downSinceTimeout is short, because a new leader reads no backlog meanwhile.
+const downSinceTimeout = 250 * time.Millisecond
 
 // DownSince returns since when webhooks have been down by the metadata group, in unix ms. That learns of a recovery
 // some seconds late, and also counts rejections. So the last attempts decide whether a webhook is left out.
@@ -113,47 +109,3 @@ func readLastAttempts(r state.Reader, webhooks []uint32) map[uint32]lastAttempt 
 	}
 	return last
 }
-
-// FailingSince implements partitionstate.Leader. It fails unless all partitions answer, because any of them may have
-// a success.
-func (w *outcomeWriter) FailingSince(webhook uint32, latest int64) (int64, error) {
-	if at, err := partitionstate.LastSuccess(w.Reader(), webhook); at > latest || err != nil {
-		return 0, err // most webhooks fail only now and then, and need no other node for that answer
-	}
-
-	ctx, cancel := context.WithTimeout(w.p.ctx, failingSinceTimeout)
-	defer cancel()
-
-	successes, err := lastSuccessQuery.Complete(ctx, w.p.partitions, webhook)
-	if err != nil {
-		return 0, err
-	}
-	args := streakArgs{Webhook: webhook}
-	for at := range successes.Values {
-		args.Success = max(args.Success, at)
-	}
-
-	streaks, err := streakQuery.In(ctx, w.p.partitions, args, query.Scope{})
-	var sum partitionstate.FailureStreak
-	for streak := range streaks.Values {
-		sum.Add(streak)
-	}
-	if sum.Failures < partitionstate.MaxStreakCount {
-		return 0, err
-	}
-	return sum.Since, nil
-}
-
-var lastSuccessQuery = query.Define("receiver.last_success", func(s query.Source, webhook uint32) (int64, error) {
-	return partitionstate.LastSuccess(s, webhook)
-})
-
-type streakArgs struct {
-	Webhook uint32
-	Success int64 // unix ms
-}
-
-var streakQuery = query.Define("receiver.streak",
-	func(s query.Source, args streakArgs) (partitionstate.FailureStreak, error) {
-		return partitionstate.StreakAfter(s, args.Webhook, args.Success)
-	})

@@ -33,12 +33,8 @@ type Leader interface {
 	WantedCursor() uint64
 	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
 	HasLease() bool
-	// DownSince returns since when webhooks have been failing or disabled without a success, in unix ms.
+	// DownSince returns since when webhooks have been failing without a success, in unix ms.
 	DownSince() (map[uint32]int64, error)
-	// FailingSince returns when a webhook first failed after its last success in any partition, in unix ms. It returns
-	// 0 if fewer than MaxStreakCount attempts have failed since. It may wait two seconds for other nodes.
-	// It may return 0 for a time after latest.
-	FailingSince(webhook uint32, latest int64) (int64, error)
 	// MakeDue commits TryNow with a stamp for the retries that ScheduledRetries returns. The call may take long.
 	MakeDue(ctx context.Context, acceptedAfter map[uint32]int64, stamp int64) error
 	// JobRate returns the deliveries per second of a webhook's replay job, or 0 if it has no limit or is not known.

@@ -1,9 +1,7 @@
 package partitionstate
 
 import (
-	"cmp"
 	"encoding/binary"
-	"math"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -68,107 +66,4 @@ func (a *applier) updateStreak(stamp int64, o *relay.Outcome) {
 func (a *applier) endStreak(webhook uint32) {
 	delete(a.fsm.streaks, webhook)
 	a.delete(keyStreak(webhook))
-}
-
-// Add adds the failures of another partition.
-func (s *FailureStreak) Add(other FailureStreak) {
-	if other.Failures > 0 {
-		s.Since = min(cmp.Or(s.Since, other.Since), other.Since)
-		s.Failures = min(s.Failures+other.Failures, MaxStreakCount)
-	}
-}
-
-// maxAttemptsToSuccess bounds the attempts that LastSuccess reads.
-const maxAttemptsToSuccess = 100
-
-// LastSuccess returns when an attempt of a webhook last succeeded in this partition (unix ms), or 0 if no success is
-// stored. If many attempts have followed, the time comes from the statistics and may be up to a bucket too late.
-func LastSuccess(r state.Reader, webhook uint32) (at int64, err error) {
-	streak, err := LoadStreak(r, webhook)
-	if err != nil {
-		return 0, err
-	}
-	latest := cmp.Or(streak.Since, math.MaxInt64)
-
-	read := 0
-	err = Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
-		if a.State == relay.Succeeded && !a.Test {
-			at = a.StartedAt
-		}
-		read++
-		return at == 0 && read < maxAttemptsToSuccess
-	})
-	if err == nil && at == 0 {
-		err = eachBucketBetween(r, webhook, 0, latest, func(b StatsBucket) {
-			if b.SucceededAttempts() > 0 {
-				at = b.Start + StatsBucketMS
-			}
-		})
-	}
-	return min(at, latest), err
-}
-
-// StreakAfter returns the part of a webhook's streak that follows the LastSuccess of all partitions. If the streak
-// began earlier, the statistics tell that part, without the failures in the bucket of the success.
-func StreakAfter(r state.Reader, webhook uint32, success int64) (FailureStreak, error) {
-	whole, err := LoadStreak(r, webhook)
-	if err != nil || whole.Failures == 0 {
-		return whole, err
-	}
-
-	// A few failures whose statistics have expired don't count, because a later success may have expired too.
-	if whole.Since >= success {
-		first, err := Stats(r, webhook, whole.Since, whole.Since)
-		if err != nil || len(first) > 0 || whole.Failures == MaxStreakCount {
-			return whole, err
-		}
-	}
-
-	var part FailureStreak
-	err = eachBucketBetween(r, webhook, success, math.MaxInt64, func(b StatsBucket) {
-		part.Add(FailureStreak{Since: b.Start + StatsBucketMS, Failures: int(b.Counters[Counter{Kind: CountAttempts}])})
-	})
-	if err != nil || part.Failures == 0 {
-		return part, err
-	}
-
-	// The statistics also count the failures of plugins and filters, which must not disable a webhook.
-	part.Failures = min(part.Failures, whole.Failures)
-	for _, until := range []int64{part.Since, math.MaxInt64} {
-		if failed, err := senderFailedBetween(r, webhook, success, until); failed || err != nil {
-			return FailureStreak{}, err
-		}
-	}
-	return part, nil
-}
-
-// senderFailedBetween reports whether a plugin or filter has failed one of the last attempts in about a time range
-// (unix ms).
-func senderFailedBetween(r state.Reader, webhook uint32, since, until int64) (failed bool, _ error) {
-	_, before, err := AttemptRange(r, 0, until)
-	if err != nil {
-		return false, err
-	}
-
-	read := 0
-	err = Attempts(r, webhook, 0, before, func(a *relay.Attempt) bool {
-		failed = !a.Test && a.StartedAt >= since && relay.ParseAttemptError(a.Error).AtSender()
-		read++
-		return !failed && read < maxAttemptsToSuccess
-	})
-	return failed, err
-}
-
-// eachBucketBetween calls fn for a webhook's statistics buckets that start in [from, to] (unix ms), oldest first.
-func eachBucketBetween(r state.Reader, webhook uint32, from, to int64, fn func(StatsBucket)) error {
-	return eachStoredBucket(r, webhook, func(start int64, v []byte) error {
-		if start < from || start > to {
-			return nil
-		}
-
-		b := StatsBucket{Start: start, Counters: Counters{}}
-		err := b.addEncoded(v)
-		fn(b)
-		return err
-	})
 }

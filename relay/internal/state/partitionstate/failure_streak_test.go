@@ -51,45 +51,6 @@ func TestFailureStreakEndsWithASuccess(t *testing.T) {
 	}
 }
 
-func TestLastSuccessIsFoundBehindManyFailures(t *testing.T) {
-	r := newRig(t)
-	r.accept(r.event("a", 3), r.event("b", 3))
-	success := r.outcome(1, 3, relay.Succeeded, 1)
-	success.StartedAt = r.stamp
-	r.record(0, success)
-
-	r.stamp += 3 * StatsBucketMS
-	for failures := range maxAttemptsToSuccess + 2 {
-		at, err := LastSuccess(r.rows, 3)
-		late := at - success.StartedAt
-		if err != nil || late < 0 || late > StatsBucketMS || late > 0 && failures < maxAttemptsToSuccess {
-			t.Fatalf("after %d failures, the success seems %d ms later: %v", failures, late, err)
-		}
-		r.record(0, r.outcome(2, 3, relay.Dead, 1))
-	}
-}
-
-func TestSuccessInAnotherPartitionShortensAStreak(t *testing.T) {
-	r := newRig(t)
-	r.accept(r.event("a", 3))
-	r.stamp += StatsBucketMS - r.stamp%StatsBucketMS
-	begin := r.stamp
-	for range 3 {
-		r.record(0, r.outcome(1, 3, relay.Dead, 1))
-		r.stamp += 10 * StatsBucketMS
-	}
-
-	for success, want := range map[int64]FailureStreak{
-		begin - 1: {begin, 3},
-		begin + 1: {begin + 11*StatsBucketMS, 2},
-		r.stamp:   {},
-	} {
-		if got, err := StreakAfter(r.rows, 3, success); err != nil || got != want {
-			t.Errorf("after a success at %d: %+v, want %+v: %v", success-begin, got, want, err)
-		}
-	}
-}
-
 func TestNodeFaultsStartNoStreakOnceAllNodesKnowThem(t *testing.T) {
 	for format, want := range map[int]int{state.Format8: 1, state.Format9: 0} {
 		r := newRig(t)
@@ -108,22 +69,5 @@ func TestNodeFaultsStartNoStreakOnceAllNodesKnowThem(t *testing.T) {
 		if got := r.p.streaks[3].Failures; got != want {
 			t.Errorf("format %d: the streak has %d failures, want %d", format, got, want)
 		}
-	}
-}
-
-func TestPluginFailuresDoNotContinueAnOldStreak(t *testing.T) {
-	r := newRig(t)
-	r.accept(r.event("a", 3))
-	r.record(0, r.outcome(1, 3, relay.Dead, 1))
-	success := r.stamp + 1
-
-	r.stamp += 10 * StatsBucketMS
-	inPlugin := r.outcome(1, 3, relay.Dead, 1)
-	inPlugin.StartedAt = r.stamp
-	inPlugin.Error = relay.AttemptError{Code: relay.AttemptPlugin, Plugin: "cents@1", Detail: "trapped"}.String()
-	r.record(0, inPlugin)
-
-	if got, err := StreakAfter(r.rows, 3, success); err != nil || got.Failures != 0 {
-		t.Errorf("%+v, %v", got, err)
 	}
 }
