@@ -25,24 +25,62 @@ func Backoff(r relay.Retry, attempt int, u float64) time.Duration {
 }
 
 // ParseRetryAfter parses a Retry-After header (RFC 9110, 10.2.3): seconds or an HTTP date. Some rate limiters send a
-// fraction of a second, which is rounded up. The wait is limited to MaxRetryAfter. ok is false if the value is invalid.
+// Unix time in seconds or milliseconds instead, or a fraction of a second, which is rounded up. The wait is limited to
+// MaxRetryAfter. ok is false if the value is invalid.
 func ParseRetryAfter(value string, now time.Time) (wait time.Duration, ok bool) {
 	value = strings.TrimSpace(value)
-	whole, fraction, _ := strings.Cut(value, ".")
-	if digits := whole + fraction; digits != "" && strings.Trim(digits, "0123456789") == "" {
-		const most = uint64(MaxRetryAfter / time.Second)
-		seconds, err := strconv.ParseUint("0"+whole, 10, 64)
-		if err != nil { // out of range
-			seconds = most
-		}
-		if strings.Trim(fraction, "0") != "" {
-			seconds = min(seconds, most) + 1
-		}
-		return time.Duration(min(seconds, most)) * time.Second, true
-	}
 	at, err := http.ParseTime(value)
 	if err != nil {
-		return 0, false
+		at, ok = parseNumber(value, now)
+		if !ok {
+			return 0, false
+		}
 	}
 	return min(max(at.Sub(now), 0), MaxRetryAfter), true
+}
+
+// A number from minUnixSeconds on would be a wait of over 30 years, so it is a Unix time. One from minUnixMillis on
+// would be 30,000 years away as seconds.
+const (
+	minUnixSeconds = 1e9
+	minUnixMillis  = 1e12
+)
+
+// parseNumber returns the time that a numeric Retry-After names.
+func parseNumber(value string, now time.Time) (at time.Time, ok bool) {
+	whole, fraction, _ := strings.Cut(value, ".")
+	if digits := whole + fraction; digits == "" || strings.Trim(digits, "0123456789") != "" {
+		return time.Time{}, false
+	}
+
+	n, err := strconv.ParseInt("0"+whole, 10, 56)
+	if err != nil { // out of range
+		return now.Add(MaxRetryAfter), true
+	}
+	if strings.Trim(fraction, "0") != "" {
+		n++
+	}
+
+	switch {
+	case n >= minUnixMillis:
+		return time.UnixMilli(n), true
+	case n >= minUnixSeconds:
+		return time.Unix(n, 0), true
+	}
+	return now.Add(time.Duration(n) * time.Second), true
+}
+
+// RelativeRetryAfter returns a response's Retry-After in seconds from its header Date, so that it doesn't matter how
+// the sender's clock is set. If either header is missing or invalid, it returns value.
+func RelativeRetryAfter(value, date string) string {
+	sent, err := http.ParseTime(strings.TrimSpace(date))
+	if err != nil {
+		return value
+	}
+
+	wait, ok := ParseRetryAfter(value, sent)
+	if !ok {
+		return value
+	}
+	return strconv.Itoa(int(math.Ceil(wait.Seconds())))
 }

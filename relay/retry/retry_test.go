@@ -48,6 +48,29 @@ func TestRetryAfterIsSecondsOrADate(t *testing.T) {
 	}
 }
 
+func TestRetryAfterIsReadByTheReceiversClock(t *testing.T) {
+	now := time.Unix(1737023400, 0)
+	const behind, ahead = "Thu, 16 Jan 2025 09:30:00 GMT", "Thu, 16 Jan 2025 11:30:00 GMT"
+	for _, c := range []struct {
+		value, date string
+		seconds     float64
+	}{
+		{"1737023405", "", 5},
+		{"1737023404.2", "", 5},
+		{"1737023404500", "today", 4.5},
+		{"1737023300", "", 0},
+		{"1737019805", behind, 5},
+		{"1737027004500", ahead, 5},
+		{"Thu, 16 Jan 2025 09:30:05 GMT", behind, 5},
+		{"Thu, 16 Jan 2025 11:30:05 GMT", ahead, 5},
+		{"5", ahead, 5},
+	} {
+		if got, ok := ParseRetryAfter(RelativeRetryAfter(c.value, c.date), now); !ok || got.Seconds() != c.seconds {
+			t.Errorf("%+v: %v %v", c, got, ok)
+		}
+	}
+}
+
 func FuzzParseRetryAfter(f *testing.F) {
 	now := time.Date(2025, 1, 16, 10, 30, 0, 0, time.UTC)
 	for _, seed := range []string{"7", "2.5", ".", "Thu, 16 Jan 2025 10:31:00 GMT", "99999999999999999999.9"} {

@@ -58,11 +58,12 @@ type Webhook struct {
 	MaxRetries int `json:"max_retries"`
 	// The retry schedule of failed deliveries.
 	Retry Retry `json:"retry"`
-	// A rule that decides which responses are a success; null accepts every 2xx status.
+	// A rule that decides which responses are a success; null accepts every 2xx status for which back_off and give_up
+	// are not true.
 	Success string `json:"success"`
-	// A rule that is evaluated for a response that is not a success.
+	// A rule that is evaluated for every response that success has not accepted.
 	GiveUp string `json:"give_up"`
-	// A rule that is evaluated for a response that is not a success, before give_up.
+	// A rule that is evaluated before give_up, for the same responses.
 	BackOff string `json:"back_off"`
 	// Maximum rate of attempts; null for no limit.
 	RateLimit *RateLimit `json:"rate_limit"`

@@ -188,14 +188,13 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		if items != nil {
 			own = items[i]
 		}
-		refusedItem := items != nil && !accepted(own)
 
 		a.o.Node = cmp.Or(r.Via, a.o.Node)
 		a.o.StatusCode = own.StatusCode
 		a.o.Error = own.Error.String()
 		a.o.ResponseBytes = own.ResponseBytes
 		a.o.DurationUS = min(own.Duration.Microseconds(), math.MaxInt32)
-		a.o.Judged = judged && webhook.Success != "" || refusedItem
+		a.o.Judged = judged && (webhook.Success != "" || own.FailedByRule())
 		a.o.AcceptedFault = judged && own.AcceptedFault()
 		a.o.LaterInBatch = i != counted
 	}

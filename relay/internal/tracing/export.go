@@ -88,7 +88,8 @@ func (e *exporter) post(ctx context.Context, body []byte) (temporary bool, err e
 	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // without it, the status still counts
 	switch resp.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		wait, _ := retry.ParseRetryAfter(resp.Header.Get("Retry-After"), time.Now())
+		after := retry.RelativeRetryAfter(resp.Header.Get("Retry-After"), resp.Header.Get("Date"))
+		wait, _ := retry.ParseRetryAfter(after, time.Now())
 		temporary, e.askedUntil = true, time.Now().Add(wait)
 	}
 	if resp.StatusCode/100 != 2 {

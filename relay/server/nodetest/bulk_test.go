@@ -87,6 +87,20 @@ func TestThousandProductsWithThreeBadOnesTakeTenRequests(t *testing.T) {
 	})
 }
 
+func TestItemIsGivenUpWithoutARuleForSuccess(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		api := &bulkAPI{arrivals: map[int]int{}, status: func(n, _ int) int { return []int{200, 400}[n%2] }}
+		settings := strings.Replace(bulkSettings, `"item_success":"body[index].code == 200",`, "", 1)
+		path := "/api/webhooks/" + n.Subscribe(t, servertest.NewServer(t, api).URL, settings).ID
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(4, func(int) string { return "" }))
+
+		awaitText(t, n, path, `"pending":0,"failed_deliveries":2,`)
+		awaitText(t, n, path+"/stats", `"succeeded":2,`)
+		awaitText(t, n, path+"/logs", `"rule":"item_give_up"`)
+	})
+}
+
 func TestBadItemsAtTheEndOfABatchLeaveTheWebhookActive(t *testing.T) {
 	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {

@@ -234,7 +234,9 @@ export interface BatchLimits {
    * from 0, and `item` is what was sent for it. Only events for which it is not true are retried.
    */
   item_success?: string | null;
-  /** A rule like `give_up` for an event that `item_success` has not accepted. */
+  /**
+   * A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the event.
+   */
   item_give_up?: string | null;
 }
 
@@ -267,7 +269,9 @@ export interface BatchLimitsInput {
    * from 0, and `item` is what was sent for it. Only events for which it is not true are retried.
    */
   item_success?: string | null;
-  /** A rule like `give_up` for an event that `item_success` has not accepted. */
+  /**
+   * A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the event.
+   */
   item_give_up?: string | null;
 }
 
@@ -1608,19 +1612,20 @@ export interface NewWebhook {
   max_retries?: number;
   retry?: RetryInput;
   /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * set this, and doesn't see it.
+   * A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up`
+   * are not true. The key of a portal link can't set this, and doesn't see it.
    */
   success?: string | null | '';
   /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't set this, and doesn't see it.
+   * A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+   * without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+   * reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
    */
   give_up?: string | null | '';
   /**
-   * A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt counts
-   * like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this,
-   * and doesn't see it.
+   * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+   * doesn't see it.
    */
   back_off?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -3296,19 +3301,20 @@ export interface Webhook {
   max_retries: number;
   retry: Retry;
   /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * set this, and doesn't see it.
+   * A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up`
+   * are not true. The key of a portal link can't set this, and doesn't see it.
    */
   success: string | null;
   /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't set this, and doesn't see it.
+   * A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+   * without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+   * reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
    */
   give_up: string | null;
   /**
-   * A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt counts
-   * like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this,
-   * and doesn't see it.
+   * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+   * doesn't see it.
    */
   back_off: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -3473,19 +3479,20 @@ export interface WebhookChange {
   max_retries?: number;
   retry?: RetryInput;
   /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * set this, and doesn't see it.
+   * A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up`
+   * are not true. The key of a portal link can't set this, and doesn't see it.
    */
   success?: string | null | '';
   /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't set this, and doesn't see it.
+   * A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+   * without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+   * reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
    */
   give_up?: string | null | '';
   /**
-   * A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt counts
-   * like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this,
-   * and doesn't see it.
+   * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+   * doesn't see it.
    */
   back_off?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -3654,19 +3661,20 @@ export interface WebhookWithSecret {
   max_retries: number;
   retry: Retry;
   /**
-   * A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-   * set this, and doesn't see it.
+   * A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up`
+   * are not true. The key of a portal link can't set this, and doesn't see it.
    */
   success: string | null;
   /**
-   * A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-   * attempts. The key of a portal link can't set this, and doesn't see it.
+   * A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+   * without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+   * reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
    */
   give_up: string | null;
   /**
-   * A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt counts
-   * like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this,
-   * and doesn't see it.
+   * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+   * doesn't see it.
    */
   back_off: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */

@@ -156,7 +156,8 @@ func waitAfter(resp *http.Response) time.Duration {
 	if resp.StatusCode != http.StatusTooManyRequests && resp.StatusCode < 500 || resp.StatusCode == http.StatusNotImplemented {
 		return -1
 	}
-	wait, _ := retry.ParseRetryAfter(resp.Header.Get("Retry-After"), time.Now())
+	after := retry.RelativeRetryAfter(resp.Header.Get("Retry-After"), resp.Header.Get("Date"))
+	wait, _ := retry.ParseRetryAfter(after, time.Now())
 	return wait
 }
 

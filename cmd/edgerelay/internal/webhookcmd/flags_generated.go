@@ -21,7 +21,7 @@ type settingFlags struct {
 	TimeoutSeconds      cli.Seconds  `name:"timeout" placeholder:"DURATION" help:"Timeout of a request (${timeout_seconds})."`
 	Success             *string      `name:"success" placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
 	GiveUp              *string      `name:"give-up" placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
-	BackOff             *string      `name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as text.contains(\"Throttling\")."`
+	BackOff             *string      `name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."`
 	MaxInFlight         cli.Positive `name:"max-in-flight" placeholder:"N" help:"Maximum concurrent requests."`
 	Ordered             *bool        `name:"ordered" negatable:"" help:"Deliver events with the same ordering key one at a time, in order (the default)."`
 	AutoReplay          *bool        `name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it (the default)."`

@@ -203,7 +203,7 @@ components:
         success:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
           default: null
-          description: "A rule that decides which responses are a success; null accepts every 2xx status."
+          description: "A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up` are not true."
           x-customers: none
           x-generate:
             own-code: true
@@ -211,7 +211,7 @@ components:
         give_up:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
           default: null
-          description: "A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further attempts."
+          description: "A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule reads only `status` and is true for all of them."
           x-customers: none
           x-generate:
             own-code: true
@@ -219,11 +219,11 @@ components:
         back_off:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
           default: null
-          description: "A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt counts like the status 503: the receiver is in trouble, and no event is at fault."
+          description: "A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the status 503: the receiver is in trouble, and no event is at fault."
           x-customers: none
           x-generate:
             own-code: true
-            flag: {placeholder: CEL, help: "Responses that count like 503, such as text.contains(\"Throttling\")."}
+            flag: {placeholder: CEL, help: "Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."}
         rate_limit:
           anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}]
           default: null
@@ -470,7 +470,7 @@ components:
         body: {type: [string, 'null'], maxLength: 4096, description: "The request's body, in which `{items}` stands for the array or the lines. It is not secret.", examples: ['{"records":{items}}']}
         path: {type: [string, 'null'], maxLength: 1024, description: "Appended to the URL, after a plugin's path. It must contain `{id}`, which is the same only for batches of the same events. `{date}` and `{time}` are those of the attempt in UTC, as in `2027-01-04` and `20270104T213005.123Z`. It is not secret.", examples: ['/{date}/{time}-{id}.ndjson']}
         item_success: {type: [string, 'null'], maxLength: 4096, description: "A rule like `success` for each event of a request that has succeeded. `index` is the event's place in the request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.", examples: ['body[index].ok']}
-        item_give_up: {type: [string, 'null'], maxLength: 4096, description: "A rule like `give_up` for an event that `item_success` has not accepted.", examples: ['body[index].status == 400']}
+        item_give_up: {type: [string, 'null'], maxLength: 4096, description: "A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the event.", examples: ['body[index].status == 400']}
       examples: [{max_events: 100, max_bytes: 102400, max_wait_ms: 1000}]
     LatestOnly: {allOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {required: [wait_ms, by]}]}
     LatestOnlyInput:

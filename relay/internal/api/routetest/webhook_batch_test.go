@@ -52,7 +52,6 @@ func TestInvalidBatchIsRefused(t *testing.T) {
 			{`{"body":{"records":{"items":null}}}`, "batch.body", "single quotes"},
 			{`{},"item_success":"true"`, "item_success", "move it into batch"},
 			{`{"item_success":"ok"}`, "batch.item_success", "body[index].ok"},
-			{`{"item_give_up":"true"}`, "batch.item_give_up", "set batch.item_success too"},
 			{`{"path":"/{time}"}`, "batch.path", "must contain {id}"},
 			{`{"path":"/{hour}/{id}"}`, "batch.path", "use only {date}, {time} and {id}"},
 			{`{"path":"{id}"}`, "batch.path", `must start with "/"`},

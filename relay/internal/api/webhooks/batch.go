@@ -67,9 +67,6 @@ func (in *Input) readBatch(raw []byte) error {
 		return err
 	}
 
-	if b.ItemGiveUp != "" && b.ItemSuccess == "" {
-		return relay.Invalid("batch.item_give_up", "only applies to items that have failed; set batch.item_success too")
-	}
 	return cmp.Or(checkEnvelope(&b), checkBatchPath(&b))
 }
 

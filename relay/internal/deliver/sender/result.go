@@ -90,6 +90,9 @@ func (r Result) AcceptedFault() bool {
 	return r.Class.Has(relay.ClassAccepted) && relay.HTTPFault(r.StatusCode)
 }
 
+// FailedByRule reports whether a rule has made the response a failure, or has decided its kind.
+func (r Result) FailedByRule() bool { return r.Error.Code == relay.AttemptRule }
+
 // FinalReason returns why a delivery with relay.ClassFinal is not retried.
 func (r Result) FinalReason() string {
 	if r.Error.GaveUp() {

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/filter"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/retry"
 )
 
 // Rules are the compiled rules of a webhook.
@@ -21,6 +22,7 @@ type ruleSet struct{ success, backOff, giveUp namedRule }
 type namedRule struct {
 	*filter.Rule // nil: the webhook lacks this rule
 	name         string
+	skips2xx     bool // see skips2xx
 }
 
 // compileRules returns nil if a webhook has no rules.
@@ -32,8 +34,9 @@ func compileRules(w *relay.Webhook) (_ *Rules, err error) {
 		rule, invalid := with(source)
 		if invalid != nil {
 			err = fmt.Errorf("%s %w", name, invalid)
+			return namedRule{}
 		}
-		return namedRule{rule, name}
+		return namedRule{rule, name, skips2xx(rule)}
 	}
 
 	var r Rules
@@ -49,6 +52,22 @@ func compileRules(w *relay.Webhook) (_ *Rules, err error) {
 		return nil, err
 	}
 	return &r, nil
+}
+
+// skips2xx reports whether a rule has the same result for every 2xx response. If that is true, as for status != 500,
+// the rule is meant for failures, because otherwise no event could be delivered.
+func skips2xx(rule *filter.Rule) bool {
+	if !rule.StatusOnly() || rule.ReadsItem() {
+		return false
+	}
+
+	first, _ := rule.Holds(&filter.Response{Status: http.StatusOK})
+	for status := http.StatusCreated; status < http.StatusMultipleChoices; status++ {
+		if holds, _ := rule.Holds(&filter.Response{Status: status}); holds != first {
+			return false
+		}
+	}
+	return true
 }
 
 // NeedWholeResponse reports whether a rule reads more than the status. r may be nil.
@@ -69,11 +88,17 @@ func (r *Rules) bodyLimit() int {
 
 // Apply decides whether a request has succeeded, and if not, whether the receiver is in trouble or the request is the
 // last one. It changes the class and the error of the result.
-func (r *Rules) Apply(result *Result, response *filter.Response) { r.request.apply(result, response) }
+func (r *Rules) Apply(result *Result, response *filter.Response) {
+	// A rule about the whole response may match the error of one item, and would then repeat the accepted ones.
+	leftToItems := r.request.success.Rule == nil && r.item.success.Rule != nil && result.Class.Has(relay.ClassAccepted)
+	if !leftToItems {
+		r.request.apply(result, response)
+	}
+}
 
 // JudgeItems reports whether each item of a request has a result of its own.
 func (r *Rules) JudgeItems(request Result) bool {
-	return r.item.success.Rule != nil && request.Class.Has(relay.ClassAccepted)
+	return r.item != ruleSet{} && request.Class.Has(relay.ClassAccepted)
 }
 
 // ApplyToItem returns the result of the response's current item.
@@ -117,11 +142,9 @@ func (s ruleSet) apply(result *Result, response *filter.Response) {
 			result.unreadable, _ = errors.AsType[filter.Unreadable](err)
 		}
 	}
-	if result.Class.Has(relay.ClassAccepted) {
-		return
-	}
+	accepted := result.Class.Has(relay.ClassAccepted) // by its status, so only without a rule for success
 
-	if rule := s.backOff; rule.Rule != nil {
+	if rule := s.backOff; rule.appliesTo(accepted) {
 		holds, err := rule.Holds(response)
 		backOffFault = err
 		if holds {
@@ -131,13 +154,20 @@ func (s ruleSet) apply(result *Result, response *filter.Response) {
 		}
 	}
 
-	if rule := s.giveUp; rule.Rule != nil {
+	if rule := s.giveUp; rule.appliesTo(accepted) {
 		holds, err := rule.Holds(response)
 		giveUpFault = err
 		if holds {
+			if accepted {
+				result.Class = relay.ClassRejected | relay.ClassUp
+			}
 			result.Class = result.Class&^relay.ClassUnavailable | relay.ClassFinal
 			result.Error = rule.newError().WithNote("the rule " + rule.name + " is true")
 		}
+	}
+
+	if result.Class.Has(relay.ClassAccepted) {
+		return // a rule for errors often fails on a good response, which lacks the fields that it reads
 	}
 
 	if successFault != nil {
@@ -158,12 +188,13 @@ func (r *Result) backOff(response *filter.Response) {
 	r.Class = relay.HTTPClass(http.StatusServiceUnavailable)
 	r.unreadable = ""
 
-	response.VisitHeader(func(name, value []byte) {
-		if bytes.EqualFold(name, []byte("Retry-After")) {
-			r.RetryAfter = string(value)
-		}
-	})
+	header := http.Header{}
+	response.VisitHeader(func(name, value []byte) { header.Add(string(name), string(value)) })
+	r.RetryAfter = retry.RelativeRetryAfter(header.Get("Retry-After"), header.Get("Date"))
 }
+
+// appliesTo reports whether back_off or give_up is evaluated for a response.
+func (r namedRule) appliesTo(accepted bool) bool { return r.Rule != nil && !(accepted && r.skips2xx) }
 
 func (r namedRule) newError() relay.AttemptError {
 	return relay.AttemptError{Code: relay.AttemptRule, Rule: r.name}

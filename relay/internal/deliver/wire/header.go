@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/retry"
 	"golang.org/x/net/http/httpguts"
 )
 
@@ -113,8 +114,8 @@ func (e *exchange) readHeader() (whole bool) {
 	if whole = e.readFields(&budget); whole || !e.restLimited {
 		r.Duration = time.Since(e.start)
 	}
-	if after := r.header("Retry-After"); len(after) <= maxRetryAfter {
-		r.RetryAfter = string(after)
+	if after := r.header("Retry-After"); len(after) > 0 && len(after) <= maxRetryAfter {
+		r.RetryAfter = retry.RelativeRetryAfter(string(after), string(r.header("Date")))
 	}
 	return whole
 }

@@ -72,7 +72,7 @@ type Response struct {
 	// Duration is the time from the call of Do to the end of the response's header, or to the error. If the header is
 	// incomplete, it ends at the status code.
 	Duration   time.Duration
-	RetryAfter string // as sent, up to 64 bytes; "" if missing
+	RetryAfter string // see retry.RelativeRetryAfter; "" if missing or too long
 
 	fields []byte  // names and values of all header fields, without separators
 	ends   []field // where the name and the value of each field end

@@ -293,7 +293,9 @@ class BatchLimits(TypedDict):
     request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.
     """
     item_give_up: NotRequired[str | None]
-    """A rule like `give_up` for an event that `item_success` has not accepted."""
+    """A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the
+    event.
+    """
 
 
 class BatchLimitsInput(TypedDict):
@@ -323,7 +325,9 @@ class BatchLimitsInput(TypedDict):
     request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.
     """
     item_give_up: NotRequired[str | None]
-    """A rule like `give_up` for an event that `item_success` has not accepted."""
+    """A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the
+    event.
+    """
 
 
 class Certificate(TypedDict):
@@ -1597,17 +1601,18 @@ class NewWebhook(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     success: NotRequired[str | None | Literal[""]]
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    set this, and doesn't see it.
+    """A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and
+    `give_up` are not true. The key of a portal link can't set this, and doesn't see it.
     """
     give_up: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't set this, and doesn't see it.
+    """A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+    without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+    reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
     """
     back_off: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt
-    counts like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set
-    this, and doesn't see it.
+    """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+    doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3181,17 +3186,18 @@ class Webhook(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: Retry
     success: str | None
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    set this, and doesn't see it.
+    """A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and
+    `give_up` are not true. The key of a portal link can't set this, and doesn't see it.
     """
     give_up: str | None
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't set this, and doesn't see it.
+    """A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+    without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+    reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
     """
     back_off: str | None
-    """A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt
-    counts like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set
-    this, and doesn't see it.
+    """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+    doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3334,17 +3340,18 @@ class WebhookChange(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: NotRequired[RetryInput]
     success: NotRequired[str | None | Literal[""]]
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    set this, and doesn't see it.
+    """A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and
+    `give_up` are not true. The key of a portal link can't set this, and doesn't see it.
     """
     give_up: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't set this, and doesn't see it.
+    """A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+    without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+    reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
     """
     back_off: NotRequired[str | None | Literal[""]]
-    """A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt
-    counts like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set
-    this, and doesn't see it.
+    """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+    doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3492,17 +3499,18 @@ class WebhookWithSecret(TypedDict):
     """Maximum number of attempts, **including the first** (3 means 2 retries)."""
     retry: Retry
     success: str | None
-    """A rule that decides which responses are a success; null accepts every 2xx status. The key of a portal link can't
-    set this, and doesn't see it.
+    """A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and
+    `give_up` are not true. The key of a portal link can't set this, and doesn't see it.
     """
     give_up: str | None
-    """A rule that is evaluated for a response that is not a success. If it is true, the delivery fails without further
-    attempts. The key of a portal link can't set this, and doesn't see it.
+    """A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails
+    without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule
+    reads only `status` and is true for all of them. The key of a portal link can't set this, and doesn't see it.
     """
     back_off: str | None
-    """A rule that is evaluated for a response that is not a success, before `give_up`. If it is true, the attempt
-    counts like the status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set
-    this, and doesn't see it.
+    """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
+    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
+    doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.

@@ -398,7 +398,7 @@ const BatchRules = ({form}) => html`
   <${BatchText} form=${form} name="path" label="Path of each batch"
     hint=${'Appended to the URL, for example /{date}/{time}-{id}.ndjson. Leave empty to use only the URL.'}/>
   <${BatchText} form=${form} name="item_success" label="An item has succeeded if"
-    hint="For example body[index].ok. Only the other items are retried. Leave empty to judge the whole batch."/>
+    hint="For example body[index].ok. Only the other items are retried. Leave empty to retry no single item."/>
   <${BatchText} form=${form} name="item_give_up" label="An item fails at once if"
     hint="For example body[index].status == 400."/>`;
 
