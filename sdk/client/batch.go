@@ -48,8 +48,9 @@ func (e *BatchError) Unwrap() error { return e.First }
 
 // PublishBatch publishes events in requests of up to 1 MiB, one after the other. It returns one result per event,
 // in the same order, also if it returns an error, which is a *BatchError. Events that a node had no time or room for
-// are sent again. They are then accepted after later events, even if those have the same ordering key. If no node
-// responds or the key is rejected, the remaining events are not sent. A request that is too large for a proxy is split.
+// are sent again, and the events of an ordering key keep their order. If the retries for an event are used up, the
+// later events of its ordering key fail too. If no node responds or the API key is rejected, the remaining events are
+// not sent. A request that is too large for a proxy is split.
 func (c *Client) PublishBatch(ctx context.Context, events []NewEvent) ([]Result, error) {
 	results := make([]Result, 0, len(events))
 	b := batch{client: c, limit: maxBatchBytes, done: func(r Result) { results = append(results, r) }}
@@ -78,6 +79,7 @@ func failed(results []Result) error {
 // item is an event as a line of NDJSON, or the reason why it is invalid.
 type item struct {
 	id   string
+	key  string // ordering key
 	line []byte
 	err  *Error
 
@@ -92,13 +94,14 @@ func newItem(e NewEvent) item {
 	if err != nil {
 		return item{id: e.ID, err: invalid(err)}
 	}
-	return item{id: e.ID, line: line}
+	return item{id: e.ID, key: e.OrderingKey, line: line}
 }
 
 // rawItem returns an item for an event that is already JSON. If the event has no id, it gets one.
 func rawItem(text []byte) item {
 	var known struct {
-		ID json.RawMessage `json:"id"`
+		ID  json.RawMessage `json:"id"`
+		Key string          `json:"ordering_key"`
 	}
 	var b bytes.Buffer
 	if len(text) == 0 || text[0] != '{' {
@@ -107,9 +110,9 @@ func rawItem(text []byte) item {
 	if err := json.Compact(&b, text); err != nil {
 		return item{err: invalid(err)}
 	}
-	_ = json.Unmarshal(text, &known) // text is a valid object
+	_ = json.Unmarshal(text, &known) // text is a valid object, and the node rejects a key that is not a string
 	if known.ID != nil && string(known.ID) != "null" {
-		it := item{line: b.Bytes()}
+		it := item{key: known.Key, line: b.Bytes()}
 		_ = json.Unmarshal(known.ID, &it.id) // the node rejects an id that is not a string
 		return it
 	}
@@ -119,13 +122,13 @@ func rawItem(text []byte) item {
 		_ = json.Unmarshal(text, &fields)
 		fields["id"] = json.RawMessage(`"` + id + `"`)
 		line, _ := encode(fields)
-		return item{id: id, line: line}
+		return item{id: id, key: known.Key, line: line}
 	}
 	line := append([]byte(`{"id":"`+id+`",`), b.Bytes()[1:]...)
 	if b.Len() == 2 {
 		line = []byte(`{"id":"` + id + `"}`)
 	}
-	return item{id: id, line: line}
+	return item{id: id, key: known.Key, line: line}
 }
 
 // batch collects items into requests of a size that the API accepts. It calls done with each result, in order.
@@ -136,6 +139,8 @@ type batch struct {
 	limit  int // bytes of a request with several events; lowered if a proxy takes less
 	done   func(Result)
 	stop   *Error // an error that later requests would get, too
+	// held has the ordering keys of valid events that were given up, each with the first such error.
+	held map[string]*Error
 }
 
 func (b *batch) add(ctx context.Context, it item) {
@@ -171,7 +176,12 @@ func (b *batch) publish(ctx context.Context) []Result {
 // send sends the items with the given indexes until each one is accepted or permanently rejected, or the retries are
 // used up.
 func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Result) {
-	for len(left) > 0 {
+	for {
+		left = b.failHeld(left, results)
+		if len(left) == 0 {
+			return
+		}
+
 		size := b.sizeOf(left)
 		if len(left) > 1 && size > b.limit {
 			half := len(left) / 2
@@ -190,6 +200,9 @@ func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Resu
 			left = b.record(left, answers, results)
 			i := slices.IndexFunc(left, func(i int) bool { return mayPassLater(results[i].Err.Code) })
 			if i >= 0 && !r.again(ctx, results[left[i]].Err, maxRetryAfter) {
+				for _, i := range left {
+					b.hold(i, results[i].Err)
+				}
 				return
 			}
 			continue
@@ -202,6 +215,41 @@ func (b *batch) send(ctx context.Context, r *retrier, left []int, results []Resu
 		}
 		b.limit = size / 2
 	}
+}
+
+// hold keeps later events from overtaking an item that is given up.
+func (b *batch) hold(i int, err *Error) {
+	key := b.items[i].key
+	if key == "" || b.held[key] != nil {
+		return
+	}
+
+	if b.held == nil {
+		b.held = map[string]*Error{}
+	}
+	b.held[key] = err
+}
+
+// failHeld fails the items whose ordering key is held, and returns the indexes of the others.
+func (b *batch) failHeld(named []int, results []Result) []int {
+	if len(b.held) == 0 || b.stop != nil {
+		return named
+	}
+
+	var others []int
+	for _, i := range named {
+		cause := b.held[b.items[i].key]
+		switch {
+		case cause == nil:
+			others = append(others, i)
+		case results[i].Err == nil || !results[i].Err.Temporary(): // its own error may say that it was stored
+			own := *cause
+			own.ID = b.items[i].id
+			own.Message = "an earlier event with this ordering key was not accepted: " + cause.Message
+			results[i].Err = &own
+		}
+	}
+	return others
 }
 
 func (b *batch) sizeOf(named []int) (size int) {
@@ -217,7 +265,12 @@ func (b *batch) fail(named []int, err *Error, results []Result) {
 		b.stop = err
 	}
 
+	eventAtFault := len(named) == 1 && err.Status < http.StatusInternalServerError
 	for _, i := range named {
+		if !eventAtFault {
+			b.hold(i, err)
+		}
+
 		own := *err
 		own.ID = b.items[i].id
 		results[i].Err = &own
@@ -240,6 +293,8 @@ func (b *batch) record(named []int, answers []batchAnswer, results []Result) (ag
 		needsSmallerBatch := n > 0 && e.Reason == reasonBatchTooCostly
 		if needsSmallerBatch || mayPassLater(e.Code) && !b.client.tooBusy(it.refusals) {
 			again = append(again, i)
+		} else if mayPassLater(e.Code) {
+			b.hold(i, e)
 		}
 	}
 	return again

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,6 +109,39 @@ func TestEventsOfACostlyBatchAreSentAgainWithoutUsingUpRetries(t *testing.T) {
 	if _, err := batchClient(t, acceptFirst).PublishBatch(t.Context(), events); err != nil || requests != len(events) {
 		t.Errorf("%d requests, error %v", requests, err)
 	}
+}
+
+func TestEventThatIsGivenUpIsNotOvertakenInALaterRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		event := func(id, key string, fail ...string) NewEvent {
+			return NewEvent{ID: id, Event: "order.created", OrderingKey: key, Data: map[string]any{"fail": fail}}
+		}
+		events := []NewEvent{event("a", "busy", slices.Repeat([]string{"overloaded"}, 9)...), event("b", "bad", "invalid")}
+		events = append(events, slices.Repeat([]NewEvent{event("", "")}, maxBatchEvents-2)...)
+		events = append(events, event("c", "busy"), event("d", "bad"))
+
+		var text bytes.Buffer
+		for _, e := range events {
+			json.NewEncoder(&text).Encode(e)
+		}
+
+		for name, publish := range map[string]func(*Client) []Result{
+			"batch": func(c *Client) []Result {
+				results, _ := c.PublishBatch(t.Context(), events)
+				return results
+			},
+			"lines": func(c *Client) (results []Result) {
+				c.PublishNDJSON(t.Context(), &text, func(l Line) { results = append(results, l.Result) })
+				return results
+			},
+		} {
+			handler, sent := batches()
+			held := publish(batchClient(t, handler))[maxBatchEvents].Err
+			if last := (*sent)[len(*sent)-1]; fmt.Sprint(last) != "[d]" || held.ID != "c" || !held.Temporary() {
+				t.Errorf("%s: the last request has %v, and c has the error %v", name, last, held)
+			}
+		}
+	})
 }
 
 // If a whole batch is rejected permanently, each of its events gets the error.

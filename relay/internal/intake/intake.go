@@ -29,7 +29,7 @@ import (
 // Acceptor stores events in their partitions, which may be on other nodes. partition.Publisher implements it.
 type Acceptor interface {
 	// Accept returns a result for each event, in order. If only some events were accepted, the error is a
-	// *relay.PartialError that says which.
+	// *relay.PartialError that says which. An event with an error is not overtaken by a later one of its ordering key.
 	Accept(ctx context.Context, events []partitionstate.NewEvent) ([]partitionstate.Accepted, error)
 	// PrefersID reports whether id is a good choice for an event without an ordering key: the event need not be
 	// forwarded to another node, or no other id would avoid that.
@@ -129,6 +129,8 @@ func withID(err error, id string) *relay.Error {
 // if the event was rejected. The returned error is about the whole request. If there is an idempotencyKey, events
 // without an id get one that is derived from the key and their index. So if the request is sent again, they are
 // duplicates, whatever happened the first time. All events get the trace of ctx.
+//
+// If an event is refused for a reason that passes, so are the later events with its ordering key.
 func (i *Intake) PublishBatch(
 	ctx context.Context, tenant uint32, body []byte, ndjson bool, idempotencyKey string,
 ) ([]relay.PublishResult, error) {
@@ -154,9 +156,11 @@ func (i *Intake) PublishBatch(
 	events := make([]partitionstate.NewEvent, 0, len(raws))
 	trace := relay.TraceFromContext(ctx)
 	var checks schema.Budget
+	var held heldKeys
 	for position, raw := range raws {
 		turn.Yield()
 		p, parseErr := i.parse(tenant, raw, "", &checks)
+		parseErr = held.check(p.Event.OrderingKey, parseErr)
 		if parseErr != nil {
 			results[position] = relay.PublishResult{ID: p.givenID, Err: parseErr}
 			continue
@@ -190,6 +194,33 @@ func (i *Intake) PublishBatch(
 		results[positions[j]] = p.result(accepted[j])
 	}
 	return results, nil
+}
+
+// heldKeys has the ordering keys of a batch's events that there was no time to check. The zero value is ready for use.
+type heldKeys map[string]bool
+
+// errKeyHeld ends like the error of the earlier event, because older readers know that error by its sentence.
+var errKeyHeld = &relay.Error{
+	Code:   relay.CodeInvalid,
+	Reason: relay.ReasonBatchTooCostly,
+	Field:  "ordering_key",
+	Message: "an earlier event with this ordering_key could not be checked in time, and this one must not overtake it; " +
+		"send fewer events in a batch or simplify the schema",
+}
+
+// check returns the error of the batch's next event, whose own error is err.
+func (h *heldKeys) check(key string, err *relay.Error) *relay.Error {
+	if err == nil && (*h)[key] {
+		return errKeyHeld
+	}
+
+	if err != nil && err.Reason == relay.ReasonBatchTooCostly && key != "" {
+		if *h == nil {
+			*h = heldKeys{}
+		}
+		(*h)[key] = true
+	}
+	return err
 }
 
 // keyEventID returns the id of a single event for an Idempotency-Key.

@@ -109,6 +109,22 @@ class PublishTest(NodeTest):
         receipts = self.node.client(accept_first, retries=0).publish_batch(event(id) for id in "abc")
         self.assertEqual([r["id"] for r in receipts], ["a", "b", "c"])
 
+    def test_event_that_is_given_up_is_not_overtaken_in_a_later_request(self) -> None:
+        events: list[NewEvent] = [
+            {**event("a", fail=9 * ["overloaded"]), "ordering_key": "busy"},
+            {**event("b", fail=["invalid"]), "ordering_key": "bad"},
+            *(event() for _ in range(998)),
+            {**event("c"), "ordering_key": "busy"},
+            {**event("d"), "ordering_key": "bad"},
+        ]
+        for retries in (None, 1):
+            batches = Batches()
+            with self.assertRaises(BatchError) as caught:
+                self.node.client(batches, retries=retries).publish_batch(events)
+
+            self.assertEqual(batches.requests[-1], ["d"])
+            self.assertEqual(getattr(caught.exception.results[1000], "code", None), "overloaded")
+
     def test_only_events_in_an_outage_get_more_than_four_retries(self) -> None:
         batches = Batches()
         with self.assertRaisesRegex(BatchError, "1 of 2 .* overloaded"):

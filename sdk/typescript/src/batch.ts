@@ -15,6 +15,7 @@ const limitGrowth = 1.03;
 /** An event as a line of NDJSON. `result` is undefined as long as the event may still be accepted. */
 interface Item {
   id: string;
+  orderingKey?: string | null | undefined;
   line: Uint8Array;
   result?: Receipt | EdgerelayError;
   /** How often a node was too busy for the event. */
@@ -43,6 +44,8 @@ export class Batch {
   #limit = maxBytes;
   /** An error that later requests would get, too. */
   #stop: EdgerelayError | undefined;
+  /** The ordering keys of valid events that were given up, each with the first such error. */
+  readonly #held = new Map<string, EdgerelayError>();
 
   constructor(post: (parts: Parts) => Promise<Answer>, servers: Servers, signal: AbortSignal | undefined) {
     this.#post = post;
@@ -68,12 +71,15 @@ export class Batch {
     this.#bytes = 0;
 
     const valid = items.filter(item => !item.result);
-    if (valid.length > 0) await this.#settle(new Tries(this.#servers, this.#signal, true), valid);
+    await this.#settle(new Tries(this.#servers, this.#signal, true), valid);
     this.#results.push(...items.map(item => item.result!));
   }
 
   /** Sends the items until each one is accepted or permanently rejected, or the retries are used up. */
   async #settle(tries: Tries, left: Item[]): Promise<void> {
+    left = this.#failHeld(left);
+    if (left.length === 0) return;
+
     const mustSplit = () => left.length > 1 && sizeOf(left) > this.#limit;
     const send = async () => {
       if (mustSplit()) return;
@@ -92,8 +98,13 @@ export class Batch {
         if (!(item.result instanceof EdgerelayError)) return false;
         if (i > 0 && item.result.reason === 'batch_too_costly') return true; // it needs a smaller batch, and no pause
         if (item.result.code === 'overloaded') item.refusals = (item.refusals ?? 0) + 1;
-        return item.result.temporary && !tooBusy(this.#servers, item.refusals ?? 0);
+        if (!item.result.temporary) return false;
+
+        const givenUp = tooBusy(this.#servers, item.refusals ?? 0);
+        if (givenUp) this.#hold(item);
+        return !givenUp;
       });
+      left = this.#failHeld(left);
       const errors = left.map(item => item.result as EdgerelayError).filter(error => error.temporary);
       if (errors.length > 0) throw errors.find(error => error.code === 'outcome_unknown') ?? errors[0];
     };
@@ -103,11 +114,12 @@ export class Batch {
       await tries.repeat(send);
     } catch (error) {
       if (!(error instanceof EdgerelayError)) throw error;
-      if (!left.some(item => item.result === error)) this.#failAll(left, error);
+      if (left.some(item => item.result === error)) left.forEach(item => this.#hold(item));
+      else this.#failAll(left, error);
       return;
     }
     if (mustSplit()) await this.#settleHalves(tries, left);
-    else if (left.length > 0) await this.#settle(tries, left);
+    else await this.#settle(tries, left);
   }
 
   async #settleHalves(tries: Tries, items: Item[]): Promise<void> {
@@ -131,16 +143,38 @@ export class Batch {
 
   #failAll(items: Item[], error: EdgerelayError): void {
     if (error.temporary || error.status === 401 || error.status === 403) this.#stop = error;
+
+    const eventAtFault = items.length === 1 && (error.status ?? 0) < 500;
     for (const item of items) {
       item.result = new EdgerelayError(error.code, error.message, {...error, cause: error.cause, id: item.id});
+      if (!eventAtFault) this.#hold(item);
     }
+  }
+
+  /** Keeps later events from overtaking an item that is given up. */
+  #hold({orderingKey, result}: Item): void {
+    if (orderingKey && !this.#held.has(orderingKey)) this.#held.set(orderingKey, result as EdgerelayError);
+  }
+
+  /** Fails the items whose ordering key is held, and returns the others. */
+  #failHeld(items: Item[]): Item[] {
+    if (this.#stop) return items;
+    return items.filter(item => {
+      const cause = this.#held.get(item.orderingKey ?? '');
+      if (!cause) return true;
+
+      const mayBeStored = item.result instanceof EdgerelayError && item.result.temporary;
+      const message = `an earlier event with this ordering key was not accepted: ${cause.message}`;
+      if (!mayBeStored) item.result = new EdgerelayError(cause.code, message, {...cause, id: item.id});
+      return false;
+    });
   }
 }
 
 function itemOf(event: NewEvent): Item {
   const id = event.id ?? newId();
   try {
-    return {id, line: new TextEncoder().encode(toJson({...event, id}) + '\n')};
+    return {id, orderingKey: event.ordering_key, line: new TextEncoder().encode(toJson({...event, id}) + '\n')};
   } catch (cause) {
     const result = new EdgerelayError('invalid', `is not JSON: ${(cause as Error).message}`, {id, cause});
     return {id, line: new Uint8Array(), result};

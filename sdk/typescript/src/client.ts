@@ -45,8 +45,9 @@ export class Client extends Routes {
    * Publishes any number of events in requests of up to 1 MiB, one after the other. It returns a receipt for each
    * event, in the same order. If some events were not accepted, it throws a `BatchError` with all results.
    *
-   * Events that a busy node refused are sent again. They are then accepted after later events, even if those have the
-   * same ordering key. If no node responds or the key is rejected, the remaining events are not sent.
+   * Events that a busy node refused are sent again. The events of an ordering key keep their order: if the retries for
+   * one are used up, the later ones fail too. If no node responds or the API key is rejected, the remaining events are
+   * not sent.
    */
   publishBatch(events: Iterable<NewEvent> | AsyncIterable<NewEvent>, options?: CallOptions): Promise<Receipt[]> {
     const timeoutMs = Math.max(this.timeoutMs, 60_000);

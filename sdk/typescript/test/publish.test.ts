@@ -92,6 +92,25 @@ test('events of a costly batch are sent again without using up retries', async t
   assert.equal(receipts.map(r => r.id).join(''), 'abc');
 });
 
+test('an event that is given up is not overtaken in a later request', async t => {
+  const {reply, requests} = batches();
+  const {client} = scripted(t, [reply], {retries: 0});
+  const events = [
+    {...event('a', {fail: ['overloaded']}), ordering_key: 'busy'},
+    {...event('b', {fail: ['invalid']}), ordering_key: 'bad'},
+    ...Array.from({length: 998}, () => event(undefined)),
+    {...event('c'), ordering_key: 'busy'},
+    {...event('d'), ordering_key: 'bad'},
+  ];
+
+  await assert.rejects(client.publishBatch(events), (error: BatchError) => {
+    const held = error.results[1_000] as EdgerelayError;
+    assert.deepEqual([held.id, held.code], ['c', 'overloaded']);
+    return true;
+  });
+  assert.deepEqual(requests.at(-1), ['d']);
+});
+
 test('a large batch is split by number and by size', async t => {
   for (const [events, bytes, sizes] of [
     [2_500, 10, [1_000, 1_000, 500]],

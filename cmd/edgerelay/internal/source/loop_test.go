@@ -142,7 +142,7 @@ func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
 				if log, err := records.publish(ctx, readerFlags{Servers: []string{proxy}}); err != nil || changed == 0 {
 					t.Fatalf("%d changed errors: %v\n%s", changed, err, log)
 				}
-				records.want(t, append(slices.Repeat([]outcome{accepted}, 12), refused, accepted)...)
+				records.want(t, slices.Repeat([]outcome{accepted}, 14)...)
 			})
 		})
 	}
@@ -163,8 +163,8 @@ func costlyRecords(t *testing.T, n *servertest.Node) list {
 		r.event.Event = "order.slow"
 		r.event.Data = json.RawMessage(`{"items":[0` + strings.Repeat(",0", 31) + `]}`)
 	}
-	records[12].event.OrderingKey = "overtaken"
-	records[13].event.OrderingKey = "overtaken"
+	records[12].event.OrderingKey = "shared"
+	records[13].event.OrderingKey = "shared"
 	return records
 }
 

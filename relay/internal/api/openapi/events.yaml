@@ -63,7 +63,7 @@ paths:
       operationId: publishBatch
       tags: [Events]
       summary: Publish many events
-      description: "Publishes up to 1,000 events in up to 8 MiB, as a JSON array or as NDJSON with one event per line. Each event is accepted or rejected individually, even if it isn't valid JSON; the results are in the same order. If the server can't accept any events at the moment, the whole batch is rejected with 429 or 503."
+      description: "Publishes up to 1,000 events in up to 8 MiB, as a JSON array or as NDJSON with one event per line. Each event is accepted or rejected individually, even if it isn't valid JSON; the results are in the same order. If an event is rejected for a reason that passes, so are the later events with its ordering key. If the server can't accept any events at the moment, the whole batch is rejected with 429 or 503."
       parameters:
         - name: Idempotency-Key
           in: header

@@ -48,6 +48,7 @@ class _Item:
 
     id: str
     line: bytes = b""
+    ordering_key: str = ""
     result: Receipt | EdgerelayError | None = None
     refusals: int = 0
     """How often a node was too busy for the event."""
@@ -65,6 +66,8 @@ class Batch:
         """The bytes of a request with several events. It is lowered if a proxy takes less."""
         self._stop: EdgerelayError | None = None
         """An error that later requests would get, too."""
+        self._held: dict[str, EdgerelayError] = {}
+        """The ordering keys of valid events that were given up, each with the first such error."""
 
     def publish(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
         items: list[_Item] = []
@@ -90,7 +93,7 @@ class Batch:
 
     def _settle(self, left: list[_Item], tries: Tries) -> Steps[None]:
         """Sends the items until each one is accepted or permanently rejected, or the retries are used up."""
-        while left:
+        while left := self._fail_held(left):
             if self._stop:
                 self._fail(left, self._stop)
                 return
@@ -111,11 +114,13 @@ class Batch:
             self._limit = min(int(self._limit * _LIMIT_GROWTH), MAX_BYTES)
             left = [it for i, it in enumerate(left) if _may_pass_later(it) or (i > 0 and _needs_smaller_batch(it))]
             if self._retries is None:
-                left = [item for item in left if item.refusals <= RETRIES]
+                self._hold(item for item in left if item.refusals > RETRIES)
+                left = self._fail_held([item for item in left if item.refusals <= RETRIES])
             if first := next(filter(_may_pass_later, left), None):
                 try:
                     yield tries.failed(cast("EdgerelayError", first.result))
                 except EdgerelayError:
+                    self._hold(left)
                     return
 
     def _settle_halves(self, items: list[_Item], tries: Tries) -> Steps[None]:
@@ -141,6 +146,29 @@ class Batch:
             self._stop = error
         for item in items:
             item.result = error._with_id(item.id)
+
+        event_at_fault = len(items) == 1 and error.status < 500
+        if not event_at_fault:
+            self._hold(items)
+
+    def _hold(self, items: Iterable[_Item]) -> None:
+        """Keeps later events from overtaking items that are given up."""
+        for item in items:
+            if item.ordering_key:
+                self._held.setdefault(item.ordering_key, cast("EdgerelayError", item.result))
+
+    def _fail_held(self, items: list[_Item]) -> list[_Item]:
+        """Fails the items whose ordering key is held, and returns the others."""
+        if self._stop:
+            return items
+        for item in items:
+            cause = self._held.get(item.ordering_key)
+            if cause and not _may_pass_later(item):  # its own error may say that it was stored
+                message = f"an earlier event with this ordering key was not accepted: {cause.message}"
+                item.result = EdgerelayError(
+                    cause.code, message, status=cause.status, reason=cause.reason, field=cause.field, id=item.id
+                )
+        return [item for item in items if item.ordering_key not in self._held]
 
     def _send(self, items: list[_Item], tries: Tries) -> Steps[None]:
         """Sends one request, and sets the results of its items."""
@@ -170,6 +198,6 @@ def _size(items: list[_Item]) -> int:
 def _item(event: NewEvent) -> _Item:
     id = id_of(event)
     try:
-        return _Item(id, encoded({**event, "id": id}) + b"\n")
+        return _Item(id, encoded({**event, "id": id}) + b"\n", str(event.get("ordering_key") or ""))
     except (TypeError, ValueError) as error:
         return _Item(id, result=EdgerelayError("invalid", f"is not JSON: {error}", id=id))
