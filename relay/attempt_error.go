@@ -49,8 +49,9 @@ const (
 	AttemptInternal           AttemptCode = "internal"
 
 	// A delivery can also fail without an attempt.
-	AttemptGivenUp AttemptCode = "given_up"
-	AttemptExpired AttemptCode = "expired"
+	AttemptGivenUp     AttemptCode = "given_up"
+	AttemptExpired     AttemptCode = "expired"
+	AttemptBacklogFull AttemptCode = "backlog_full"
 )
 
 // HasKnownCode reports whether the code is one of those above, with the status or rule that belongs to it.
@@ -62,7 +63,7 @@ func (e AttemptError) HasKnownCode() bool {
 		return slices.Contains(ruleNames, e.Rule)
 	case AttemptPlugin, AttemptToken, AttemptTimeout, AttemptConnectionRefused, AttemptConnectionReset,
 		AttemptConnectionFailed, AttemptDNS, AttemptTLS, AttemptDestinationRefused, AttemptProtocol, AttemptProxy,
-		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptFilter:
+		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptBacklogFull, AttemptFilter:
 		return true
 	}
 	return false

@@ -19,6 +19,7 @@ var failureTexts = map[AttemptCode]struct {
 	AttemptFilter:             {"the filter failed", true},
 	AttemptGivenUp:            {"somebody stopped its retries", false},
 	AttemptExpired:            {"the retention ended before it was delivered", false},
+	AttemptBacklogFull:        {"the receiver was down, and too many deliveries were waiting", false},
 	AttemptInternal:           {"internal error", true},
 	AttemptPlugin:             {"a plugin failed", true},
 	AttemptProtocol:           {"the response was not valid HTTP", true},

@@ -18,6 +18,8 @@ type deliveryCounter struct {
 	mu       sync.Mutex
 	pending  share.Pool // with the reservations of events that are being committed
 	all      pendingCounter
+	down     map[uint32]bool           // webhooks whose receivers are down: see Counts.SetDown
+	forDown  share.Pool                // the deliveries of those webhooks, which are not in pending
 	webhooks map[uint32]webhookPending // by webhook
 	tenants  map[uint32]*pendingCounter
 	rejected uint64
@@ -62,8 +64,8 @@ func (d *deliveryCounter) reset(byTenant map[uint32]int, now time.Time) {
 	defer d.mu.Unlock()
 
 	d.dropUncounted()
-	for _, w := range d.webhooks {
-		d.pending.Add(w.owner, -int(w.n))
+	for webhook, w := range d.webhooks {
+		d.poolOf(webhook).Add(w.owner, -int(w.n))
 	}
 	d.all = pendingCounter{}
 	d.webhooks = map[uint32]webhookPending{}
@@ -186,7 +188,7 @@ func (d *deliveryCounter) add(owner relay.Owner, webhook, n uint32, now time.Tim
 	}
 	s.add(int(n), now)
 	d.all.add(int(n), now)
-	d.pending.Add(w.owner, int(n))
+	d.poolOf(webhook).Add(w.owner, int(n))
 }
 
 func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
@@ -197,7 +199,7 @@ func (d *deliveryCounter) finish(webhook uint32, now time.Time) {
 		}
 		return
 	}
-	d.pending.Add(o.owner, -1)
+	d.poolOf(webhook).Add(o.owner, -1)
 	d.tenants[o.owner.Tenant].finish(now)
 	d.all.finish(now)
 	if o.n--; o.n == 0 {

@@ -43,7 +43,7 @@ func (c *Counts) Release(r *Reservation) {
 
 // ReserveEvents reserves the deliveries of a tenant's events. If they exceed the tenant's share, the error refuses all
 // events. Otherwise it names those that exceed a customer's share, and later ones with their ordering keys, which must
-// not overtake them. The caller must release r in either case.
+// not overtake them. Deliveries to receivers that are down need no room. The caller must release r in either case.
 func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent) *relay.Error {
 	limit := c.pendingLimit()
 	now := c.opt.Now()
@@ -57,8 +57,10 @@ func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent)
 	all, own, heldKeys := 0, 0, map[string]bool{}
 	for i := range events {
 		e := events[i].Event
-		if n, ok := c.reserveForCustomer(r, e, limit, heldKeys[e.OrderingKey]); ok {
-			all, own = all+len(e.Targets), own+len(e.Targets)-n
+		targets := d.withoutDown(e.Targets)
+		if n, ok := c.reserveForCustomer(r, e, targets, limit, heldKeys[e.OrderingKey]); ok {
+			all += len(targets)
+			own += len(targets) - n
 		} else {
 			refused, heldKeys[e.OrderingKey] = append(refused, e.ID), e.OrderingKey != ""
 		}
@@ -79,9 +81,11 @@ func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent)
 
 // reserveForCustomer reserves an event's deliveries to the webhooks of its customer, and returns their number. ok is
 // false if the event is held or exceeds the customer's share. The caller holds mu.
-func (c *Counts) reserveForCustomer(r *Reservation, e *relay.Event, limit share.Limit, held bool) (n int, ok bool) {
-	for i := 0; e.Customer != "" && i < len(e.Targets); i++ {
-		if ownerOf(c.opt.Registry, e, e.Targets[i]).Customer != "" {
+func (c *Counts) reserveForCustomer(
+	r *Reservation, e *relay.Event, targets []relay.Target, limit share.Limit, held bool,
+) (n int, ok bool) {
+	for i := 0; e.Customer != "" && i < len(targets); i++ {
+		if ownerOf(c.opt.Registry, e, targets[i]).Customer != "" {
 			n++
 		}
 	}
@@ -170,7 +174,7 @@ func (c *Counts) ReserveAgain(r *Reservation, webhook uint32, n int) error {
 	owner, d := c.ownerOfWebhook(webhook), &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if who, exceeds := c.pendingLimit().Exceeds(owner, d.pending.Usage(owner), n); exceeds {
+	if who, exceeds := c.pendingLimit().Exceeds(owner, d.poolOf(webhook).Usage(owner), n); exceeds {
 		c.opt.Refusals.Note(who, relay.ResourceBacklog)
 		return d.overloaded(owner, "the owner of this webhook", n, c.opt.Now())
 	}
@@ -183,7 +187,7 @@ func (c *Counts) RoomForJob(webhook uint32) int {
 	owner, limit, d := c.ownerOfWebhook(webhook), c.pendingLimit(), &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	used := d.pending.Usage(owner)
+	used := d.poolOf(webhook).Usage(owner)
 	if who, exceeds := limit.Exceeds(owner, used, 1); exceeds {
 		c.opt.Refusals.Note(who, relay.ResourceBacklog)
 	}

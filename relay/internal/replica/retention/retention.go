@@ -81,6 +81,7 @@ func (k *Keeper) Run() {
 	var wg sync.WaitGroup
 	wg.Go(func() { k.repeat(recordEvery, k.keepLimitsRecorded) })
 	wg.Go(k.keepWithinSize)
+	wg.Go(func() { k.repeat(shedEvery, k.limitBacklogs) })
 	wg.Go(k.reportDeletedUnsent)
 	wg.Go(k.adoptOldErrors)
 	defer wg.Wait()
@@ -238,7 +239,9 @@ func (k *Keeper) proposeExpiry(p *partition.Partition, c partitionstate.Expire, 
 	if err != nil {
 		return err
 	}
-	return k.withTimeout(func(ctx context.Context) error { return k.notifyExpired(ctx, p, result.Outcomes) })
+	return k.withTimeout(func(ctx context.Context) error {
+		return k.notifyFailed(ctx, p, result.Outcomes, "it waited longer than the retention")
+	})
 }
 
 // deleteReplayed deletes expired events that were kept only for a dead letter which has since been replayed. It waits
@@ -293,9 +296,9 @@ func (k *Keeper) dropDeleted(p *partition.Partition) error {
 	return nil
 }
 
-// notifyExpired publishes delivery.dead for deliveries that were held past the retention. These are known only after
-// the expiry command is applied, so a node that dies in between publishes none. The dead letters exist in any case.
-func (k *Keeper) notifyExpired(ctx context.Context, p *partition.Partition, outcomes []*relay.Outcome) error {
+// notifyFailed publishes delivery.dead for deliveries that a command has turned into failures. These are known only
+// after the command is applied, so a node that dies in between publishes none. The dead letters exist in any case.
+func (k *Keeper) notifyFailed(ctx context.Context, p *partition.Partition, outcomes []*relay.Outcome, why string) error {
 	var events []*relay.Event
 	for _, o := range outcomes {
 		w := k.Registry.Webhook(o.Webhook)
@@ -309,7 +312,7 @@ func (k *Keeper) notifyExpired(ctx context.Context, p *partition.Partition, outc
 		if e == nil {
 			continue
 		}
-		if n := systemevent.Dead(k.Registry, w, o, e, "it waited longer than the retention", time.UnixMilli(o.StartedAt)); n != nil {
+		if n := systemevent.Dead(k.Registry, w, o, e, why, time.UnixMilli(o.StartedAt)); n != nil {
 			events = append(events, n)
 		}
 	}

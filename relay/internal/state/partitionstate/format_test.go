@@ -72,6 +72,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command select chain":   (&SelectChain{Stamp: 7, Sequence: 300, Webhook: 3, Revision: 5}).Encode(),
 		"command try now":        (&TryNow{Stamp: 7, Webhook: 3, Sequences: []uint64{300, 302}}).Encode(),
 		"command dismiss":        (&Dismiss{Stamp: 7, Deliveries: []DeliveryKey{{300, 3}}}).Encode(),
+		"command shed":           (&Shed{Stamp: 7, Webhook: 3, Sequences: []uint64{3, 300}}).Encode(),
 		"command release kept":   (&ReleaseKept{Stamp: 7, Sequences: []uint64{3, 300}}).Encode(),
 		"command accept kept":    (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e"}, Kept: []byte("k")}}}).Encode(),
 		"command adopt errors":   (&AdoptErrors{Stamp: 7, Errors: []OldError{{300, 3, 2, true}}, Complete: true}).Encode(),

@@ -32,6 +32,7 @@ const (
 	kindDismiss
 	kindAdoptErrors
 	kindReleaseKept
+	kindShed
 )
 
 // commands has, by kind, the format that introduced a command and the function that applies its body.
@@ -62,6 +63,7 @@ var commands = [256]struct {
 	kindDismiss:          {state.Format9, applyWith(readDismiss, (*applier).dismiss)},
 	kindAdoptErrors:      {state.Format11, applyWith(readAdoptErrors, (*applier).adoptErrors)},
 	kindReleaseKept:      {state.Format11, applyWith(readReleaseKept, (*applier).releaseKept)},
+	kindShed:             {state.Format12, applyWith(readShed, (*applier).shed)},
 	state.KindCheckpoint: {state.Format9, applyWith(state.ReadCheckpoint, (*applier).checkpoint)},
 }
 

@@ -2,6 +2,7 @@
 import {duration} from '../kit.js';
 
 const texts = {
+  backlog_full: 'No room to wait',
   connection_failed: 'Connection failed',
   connection_refused: 'Connection refused',
   connection_reset: 'Connection closed by the receiver',
