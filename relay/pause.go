@@ -18,14 +18,6 @@ type Pause struct {
 // Paused reports whether deliveries are paused now.
 func (p *Pauses) Paused() bool { return p != nil && p.Since != 0 }
 
-// Resumed returns when deliveries were last resumed, unix ms; 0: never.
-func (p *Pauses) Resumed() int64 {
-	if p == nil || len(p.Past) == 0 {
-		return 0
-	}
-	return p.Past[len(p.Past)-1].To
-}
-
 // Back returns the time that is d before now, not counting pauses. So a pause doesn't make waiting deliveries older.
 func (p *Pauses) Back(now time.Time, d time.Duration) time.Time {
 	if p == nil {

@@ -9,7 +9,7 @@ type Subscription struct {
 	Channels []string `json:"channels,omitempty"`
 	Filter   string   `json:"filter,omitempty"`
 	Off      bool     `json:"off,omitempty"`
-	// OffReason is set if the gateway switched the webhook off.
+	// OffReason was set by 0.6.0 and older, and is not used.
 	OffReason string `json:"off_reason,omitempty"`
 }
 
@@ -25,7 +25,7 @@ func (w *Webhook) Subscription() Subscription {
 	if since == 0 { // any change by an older release may have changed the subscription
 		since = w.UpdatedAt*1000 + 999
 	}
-	return Subscription{since, w.Events, w.Channels, w.Filter, !w.AcceptsEvents(), w.DisabledReason}
+	return Subscription{Since: since, Events: w.Events, Channels: w.Channels, Filter: w.Filter, Off: !w.Active}
 }
 
 // Subscriptions returns all known subscriptions of the webhook, oldest first. The last one is the current one.
@@ -47,7 +47,7 @@ func (w *Webhook) RecordSubscription(was *Webhook, now int64) {
 	}
 	old, next := was.Subscription(), w.Subscription()
 	if slices.Equal(old.Events, next.Events) && slices.Equal(old.Channels, next.Channels) && old.Filter == next.Filter &&
-		old.Off == next.Off && old.OffReason == next.OffReason {
+		old.Off == next.Off {
 		w.SubscribedAt, w.Earlier = old.Since, was.Earlier
 		return
 	}

@@ -6,7 +6,6 @@ type Wait string
 
 // The reasons, the most important first.
 const (
-	WaitDisabled      Wait = "disabled" // switched off by the gateway
 	WaitSwitchedOff   Wait = "switched_off"
 	WaitPluginStopped Wait = "plugin_stopped"
 	WaitLogin         Wait = "login_needed"
@@ -47,8 +46,6 @@ type Obstacle struct {
 // HeldBy returns which of its settings makes the webhook's pending deliveries wait, or "".
 func (w *Webhook) HeldBy() Wait {
 	switch {
-	case w.DisabledReason != "":
-		return WaitDisabled
 	case !w.Active:
 		return WaitSwitchedOff
 	case len(w.Quarantined) > 0:

@@ -46,9 +46,10 @@ type Webhook struct {
 	// OffByTenant and PausedByTenant are set if the webhook's customer may not switch it on, or resume it.
 	OffByTenant    bool `json:"off_by_tenant,omitempty" since:"9,gateway"`
 	PausedByTenant bool `json:"paused_by_tenant,omitempty" since:"9,gateway"`
-	// DisabledReason is set if the gateway disabled the webhook.
+	// DisabledReason and DisabledAt are only in the rows of webhooks that 0.6.0 or older has switched off. In memory,
+	// Active is false instead: see package metadata.
 	DisabledReason string `json:"disabled_reason,omitempty"`
-	DisabledAt     int64  `json:"disabled_at,omitempty" since:"5,gateway"` // unix seconds; 0 from older releases
+	DisabledAt     int64  `json:"disabled_at,omitempty" since:"5,gateway"`
 	// SubscribedAt is when the current Subscription began, in unix ms; 0 from older releases. Earlier has the last ones
 	// before it, oldest first. They tell why an event was not sent.
 	SubscribedAt int64          `json:"subscribed_at,omitempty" since:"8,gateway"`
@@ -195,23 +196,18 @@ const (
 	DefaultMaxInFlight    = setting.DefaultMaxInFlight
 )
 
-// AcceptsEvents reports whether new events can match the webhook. They can't while it is inactive or disabled.
-func (w *Webhook) AcceptsEvents() bool { return w.Active && w.DisabledReason == "" }
+// AcceptsEvents reports whether new events can match the webhook. They can't while it is switched off.
+func (w *Webhook) AcceptsEvents() bool { return w.Active }
 
 // DeliveriesPaused reports whether the webhook's pending deliveries wait.
 func (w *Webhook) DeliveriesPaused() bool { return w.HeldBy() != "" }
 
-// Stopped reports whether the gateway has stopped the webhook: it disabled it, a plugin is in quarantine, or it needs
-// a new login.
-func (w *Webhook) Stopped() bool {
-	return w.DisabledReason != "" || len(w.Quarantined) > 0 || w.NeedsLogin()
-}
+// Stopped reports whether the gateway has stopped the webhook: a plugin is in quarantine, or it needs a new login.
+func (w *Webhook) Stopped() bool { return len(w.Quarantined) > 0 || w.NeedsLogin() }
 
 // Status returns the status that the API shows, and the reason if the webhook isn't active.
 func (w *Webhook) Status() (status, reason string) {
 	switch {
-	case w.DisabledReason != "":
-		return "disabled", w.DisabledReason
 	case !w.Active:
 		return "disabled", "is_active is false. Set it to true to resume deliveries"
 	case len(w.Quarantined) > 0:
@@ -250,6 +246,3 @@ type DeliveryHealth struct {
 
 // Timeout returns the timeout of one attempt.
 func (w *Webhook) Timeout() time.Duration { return time.Duration(w.TimeoutSeconds) * time.Second }
-
-// DisabledAdvice may end a webhook's stored DisabledReason. It is for users of the API.
-const DisabledAdvice = ": fix the receiver, then set is_active to true"

@@ -73,7 +73,8 @@ data-dir: /var/lib/edgerelay
 #cache-bytes:
 
 # Maximum waiting deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a
-# quarter. Beyond its share, publishing returns 429. The limit shrinks as the disk fills.
+# quarter. Beyond its share, publishing returns 429, except that a receiver that is down has its oldest deliveries
+# turned into failures. The limit shrinks as the disk fills.
 #max-backlog: 20000000
 
 # How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures
@@ -91,9 +92,6 @@ data-dir: /var/lib/edgerelay
 
 # Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h.
 #max-retry-after: 24h
-
-# Switch a webhook off after it has failed continuously for this long, such as 5d or 36h. 0s: never.
-#disable-after: 5d
 
 # Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow,
 # such as 4096 with 2 GiB and 2 cores.

@@ -15,7 +15,10 @@ import (
 )
 
 func TestUpgrade_ErrorsOfFiltersAndPluginsBecomeFailures(t *testing.T) {
-	old, err := child.StartCluster(t.Context(), previousRelease(t), t.TempDir(), 1)
+	previousRelease(t) // stops checking responses against the API description of this release
+
+	const release050 = 4 // its place among the older releases; it is the last one that counts these errors as unsent
+	old, err := child.StartCluster(t.Context(), olderReleases(t)[release050], t.TempDir(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

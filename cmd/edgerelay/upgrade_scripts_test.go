@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
-	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 // doctor names a script of the previous release exactly if uploading it again makes a version with another engine.
@@ -41,35 +40,4 @@ func TestUpgrade_DoctorNamesScriptsOfThePreviousRelease(t *testing.T) {
 	if out := command(t, node.URL, "doctor").Out; strings.Contains(out, finding) {
 		t.Errorf("after the upload:\n%s", out)
 	}
-}
-
-// A node of the previous release would tell a plugin that an event has no ordering key, customer and channels.
-func TestUpgrade_PluginsThatReadTheOrderingKeyWaitForAllNodes(t *testing.T) {
-	r := startTrioOf(t, previousRelease(t))
-	if formatOf(t, r.at(0)) >= 11 {
-		t.Skip("the previous release has these keys of meta")
-	}
-
-	upgrade := func(i int) {
-		r.at(i).Stop()
-		r.Program = ""
-		r.again(i)
-	}
-	push := func(want int) {
-		t.Helper()
-		const source = "export default (event, ctx) => ctx.orderingKey"
-		apiOf(r.at(0)).Must(t, want, "POST", "/api/plugins?name=script", source, "Content-Type: text/javascript")
-		if answer := apiOf(r.at(0)).Push(t, "name=module", servertest.Module(t, "request")); answer.Status != want {
-			t.Errorf("the upload of a module gives %s, want %d", answer.Raw, want)
-		}
-	}
-
-	upgrade(0)
-	upgrade(1)
-	push(503)
-	apiOf(r.at(0)).Pushed(t, "review", "set_field")
-
-	upgrade(2)
-	servertest.Eventually(t, "the new format", func() bool { return formatOf(t, r.at(0)) >= 11 })
-	push(201)
 }

@@ -22,9 +22,9 @@ func resolve(r *Registry, tenant uint32, event string, channels ...string) []uin
 
 func TestEventsMatchWebhooksByPatternAndChannel(t *testing.T) {
 	r := New()
-	inactive, disabled, paused, channelled := hook(6, 1, "*"), hook(7, 1, "*"), hook(8, 1, "order.created"), hook(9, 1, "*")
-	inactive.Active, disabled.DisabledReason, paused.Paused, channelled.Channels = false, "gone", true, []string{"eu", "us"}
-	r.Reset(Snapshot{Webhooks: []*relay.Webhook{hook(1, 1, "order.created"), hook(2, 1, "order.*"), hook(3, 1, "*", "order.*", "order.created"), hook(4, 2, "*"), hook(5, 1, "payment.*"), inactive, disabled, paused, channelled}})
+	inactive, paused, channelled := hook(6, 1, "*"), hook(8, 1, "order.created"), hook(9, 1, "*")
+	inactive.Active, paused.Paused, channelled.Channels = false, true, []string{"eu", "us"}
+	r.Reset(Snapshot{Webhooks: []*relay.Webhook{hook(1, 1, "order.created"), hook(2, 1, "order.*"), hook(3, 1, "*", "order.*", "order.created"), hook(4, 2, "*"), hook(5, 1, "payment.*"), inactive, paused, channelled}})
 	for _, c := range []struct {
 		store    uint32
 		event    string

@@ -43,12 +43,11 @@ type Config struct {
 	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum waiting deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429, except that a receiver that is down has its oldest deliveries turned into failures. The limit shrinks as the disk fills."`
 	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures don't count toward it."`
 
-	DefaultRetry    retrySchedule      `group:"Deliveries" default:"guide" placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}; or your own, such as max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. The preset guide is the schedule of the shop platform OmniSales. Must be the same on every node."`
-	MaxRetryAfter   time.Duration      `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`
-	DisableAfter    userinput.Duration `group:"Deliveries" default:"5d" help:"Switch a webhook off after it has failed continuously for this long, such as 5d or 36h. 0s: never."`
-	MaxInFlight     int                `group:"Deliveries" placeholder:"N" help:"Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow, such as 4096 with 2 GiB and 2 cores."`
-	MaxInFlightHost int                `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests of this node to one host."`
-	DrainTimeout    time.Duration      `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
+	DefaultRetry    retrySchedule `group:"Deliveries" default:"guide" placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}; or your own, such as max_retries=8,initial_delay_ms=5000,max_delay_ms=1800000,multiplier=3,jitter=0.1. The preset guide is the schedule of the shop platform OmniSales. Must be the same on every node."`
+	MaxRetryAfter   time.Duration `group:"Deliveries" default:"24h" help:"Longest delay that a receiver can request with Retry-After (on 429 and 503), up to 24h."`
+	MaxInFlight     int           `group:"Deliveries" placeholder:"N" help:"Maximum concurrent requests to receivers. Default: as many as memory, CPU cores and the limit of open files allow, such as 4096 with 2 GiB and 2 cores."`
+	MaxInFlightHost int           `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests of this node to one host."`
+	DrainTimeout    time.Duration `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
 
 	RequireHTTPS      bool     `group:"Reaching receivers" name:"require-https" help:"Reject webhook URLs that do not start with https://."`
 	AllowDestinations networks `group:"Reaching receivers" help:"Private networks that webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default."`
@@ -99,7 +98,6 @@ func (c *Config) wrongFlags() (all []error) {
 		{c.MaxBacklog < 1000, "--max-backlog must be 1000 or more"},
 		{c.MaxRetryAfter < 0 || c.MaxRetryAfter > retry.MaxRetryAfter, "--max-retry-after must be from 0s to 24h"},
 		{span > max(time.Duration(c.Retention), time.Hour), fmt.Sprintf("--default-retry lasts %s, but deliveries are kept for --retention %s only: shorten the schedule or lengthen the retention", span.Round(time.Minute), time.Duration(c.Retention))},
-		{c.DisableAfter != 0 && c.DisableAfter < userinput.Duration(time.Minute), "--disable-after must be 1m or more, or 0s for never"},
 		{badHTTPURL(c.PublicURL) || !isServable, "--public-url must be a URL such as https://example.com/hooks; " +
 			"its path may have only A-Z a-z 0-9 . _ ~ - and must not begin with " + strings.Join(api.ReservedPaths, ", ")},
 		{badHTTPURL(c.OTLPEndpoint), "--otlp-endpoint must be a URL such as http://127.0.0.1:4318"},

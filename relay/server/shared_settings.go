@@ -36,7 +36,6 @@ func (c *Config) sharedSettings() map[string]string {
 		"evidence-bytes":        strconv.Itoa(c.EvidenceBytes),
 		"default-retry":         scheduleText(retry.Schedule(c.DefaultRetry)),
 		"max-retry-after":       durationText(c.MaxRetryAfter),
-		"disable-after":         durationText(time.Duration(c.DisableAfter)),
 		"require-https":         strconv.FormatBool(c.RequireHTTPS),
 		"allow-destinations":    networksText(c.AllowDestinations),
 		"egress-proxy-resolves": strconv.FormatBool(c.EgressResolves),

@@ -77,8 +77,6 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 
 	switch held := w.HeldBy(); held {
 	case "":
-	case relay.WaitDisabled:
-		add(relay.Obstacle{Wait: held, Since: w.DisabledAt * 1000})
 	case relay.WaitLogin:
 		add(relay.Obstacle{Wait: held, Since: w.Auth.Login.RefusedAt})
 	case relay.WaitPluginStopped:

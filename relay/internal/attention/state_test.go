@@ -79,7 +79,6 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 		severity relay.Severity
 		reason   string
 	}{
-		relay.WaitDisabled:    {func(w *relay.Webhook, _ *Facts) { w.DisabledReason = "the receiver answered 410 Gone" }, "problem", "because the receiver answered 410 Gone."},
 		relay.WaitSwitchedOff: {func(w *relay.Webhook, _ *Facts) { w.Active = false }, "notice", "is switched off."},
 		relay.WaitPluginStopped: {func(w *relay.Webhook, _ *Facts) {
 			w.Quarantined = []relay.Quarantine{{Name: "redact", Version: 2, Reason: "wasm trap"}}

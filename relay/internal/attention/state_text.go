@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
@@ -49,12 +48,6 @@ const (
 
 // stateKinds has an entry for each relay.Wait, the most important first.
 var stateKinds = []StateKind{
-	{wait: relay.WaitDisabled, name: "switched_off", Summary: summaryOff, label: "Switched off",
-		Severity: relay.SeverityProblem, problem: "disabled",
-		Waiting: WaitsInactive, describe: func(_ *access.Principal, c *Condition) (string, string) {
-			return "The webhook was switched off because " + disabledBecause(c.Webhook) + ".",
-				"New events are skipped. Repair the receiver, switch the webhook on, then resend them."
-		}},
 	{wait: relay.WaitSwitchedOff, Summary: summaryOff, label: "Switched off", Severity: relay.SeverityNotice,
 		ByPerson: true, Waiting: WaitsInactive,
 		describe: says("The webhook is switched off.",
@@ -106,9 +99,6 @@ var stateKinds = []StateKind{
 		problem:     "failing",
 		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
-			if c.OnError != relay.OnErrorDeliverOriginal {
-				effect[1] += OrderCaution(c.Webhook)
-			}
 			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".",
 				effect[1]
 		}},
@@ -116,7 +106,7 @@ var stateKinds = []StateKind{
 		problem: "failing",
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".",
-				"Remove the cause, then resend the failed events." + OrderCaution(c.Webhook)
+				"Remove the cause, then resend the failed events."
 		}},
 	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: relay.SeverityProblem,
 		problem: "key_blocked",
@@ -227,12 +217,6 @@ func (c *Condition) cause(r *access.Principal) string {
 		a.Error = e.FullCode()
 	}
 	return WithCause(a)
-}
-
-// disabledBecause returns why the gateway has switched a webhook off, without the advice for users of the API.
-func disabledBecause(w *relay.Webhook) string {
-	reason, _, _ := strings.Cut(w.DisabledReason, relay.DisabledAdvice)
-	return strings.TrimSuffix(reason, ".")
 }
 
 // ShownLimit returns which limit holds a webhook back. Only an admin learns which of the node's limits it is, because a

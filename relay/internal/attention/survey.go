@@ -12,7 +12,7 @@ import (
 
 // problemOrder has the values of Problem.Kind, the worst first.
 var problemOrder = []string{
-	"on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", KindFailed, KindUnsent, KindLate,
+	"on_hold", "plugin_stopped", "failing", "key_blocked", KindFailed, KindUnsent, KindLate,
 	"limited",
 }
 

@@ -8,34 +8,13 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 )
 
-// A change of a disabled webhook doesn't move the time since when it has been disabled. Older releases didn't store it.
-func TestDisabledWebhookIsAProblemSinceItWasDisabled(t *testing.T) {
-	r := newJudge(t)
-	for disabledAt, since := range map[int64]int64{1_700_000_000: 1_700_000_000_000, 0: 0} {
-		w := webtest.NewWebhook()
-		w.Ordinal = 7
-		w.Store = 1
-		w.DisabledReason = "gone"
-		w.DisabledAt = disabledAt
-		w.UpdatedAt = 1_800_000_000
-		r.Registry.Put(w)
-		all := r.Find(1)
-		if len(all) != 1 {
-			t.Fatalf("%d problems", len(all))
-		}
-		if p := all[0]; p.Since != since {
-			t.Errorf("since %v, want %v", p.Since, since)
-		}
-	}
-}
-
 func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
 	r := newJudge(t)
 	for _, ordinal := range []uint32{7, 8} {
 		w := webtest.NewWebhook()
 		w.Ordinal = ordinal
 		w.Store = 1
-		w.DisabledReason = "gone"
+		w.Quarantined = []relay.Quarantine{{Name: "mask", Version: 1}}
 		r.Registry.Put(w)
 	}
 	if own := r.Find(1, 8); len(own) != 1 || own[0].Webhook.Ordinal != 8 {

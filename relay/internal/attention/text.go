@@ -49,14 +49,6 @@ func eventsWere(n int) string { return Counted(n, "event was", "events were") }
 // TimeInText formats a time (unix ms) for a sentence.
 func TimeInText(ms int64) string { return relay.FormatTime(time.UnixMilli(ms).Unix()) }
 
-// OrderCaution returns the sentence that follows any advice to send old events, or "" if the webhook is not ordered.
-func OrderCaution(w *relay.Webhook) string {
-	if !w.Ordered {
-		return ""
-	}
-	return " The webhook is ordered, so check first that old events can't overwrite newer data at the receiver."
-}
-
 // DescribeUnsent returns a sentence about the unsent events of a webhook, or "" if there are none.
 func DescribeUnsent(u relay.Unsent) string {
 	if u.Count == 0 {

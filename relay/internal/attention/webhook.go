@@ -105,7 +105,7 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 
 	addFailed := func(n int) {
 		add(KindFailed, n, Counted(n, "delivery has", "deliveries have")+" failed.",
-			"Remove the cause, then resend or dismiss the events."+OrderCaution(w), failuresPage(w))
+			"Remove the cause, then resend or dismiss the events.", failuresPage(w))
 	}
 	if !p.isAllOwn() {
 		addFailed(p.Counts.FailedAtSender)
@@ -128,7 +128,7 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 	}
 	if p.Unsent > 0 {
 		add(KindUnsent, p.Unsent, DescribeUnsent(p.Counts.Unsent),
-			"Resend or dismiss the events."+OrderCaution(w), webhookPage(w))
+			"Resend or dismiss the events.", webhookPage(w))
 	}
 	if p.Late > 0 {
 		add(KindLate, p.Counts.Pending, p.DescribeLate(), "The webhook's page says why they wait.", webhookPage(w))
@@ -143,7 +143,6 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 // briefReasons has a reason for each state that can be a problem. Unlike Condition.Describe, they quote no event and
 // no response, because they are sent to chats.
 var briefReasons = map[relay.Wait]string{
-	relay.WaitDisabled:      "It was switched off automatically.",
 	relay.WaitPluginStopped: "A plugin was stopped because it kept failing.",
 	relay.WaitLogin:         "It needs a new login.",
 	relay.WaitOnHold:        "Deliveries wait until an attempt succeeds.",

@@ -61,7 +61,7 @@ func TestPausedDeliveriesWait(t *testing.T) {
 		if got := waiting(r); got != 8 || delivering(r) {
 			t.Errorf("%d of 8 deliveries are pending", got)
 		}
-		if since := n.Service.Metadata.Pauses().Since; since == 0 || n.Service.Metadata.Pauses().Resumed() != 0 {
+		if since := n.Service.Metadata.Pauses().Since; since == 0 || len(n.Service.Metadata.Pauses().Past) != 0 {
 			t.Errorf("paused since %d", since)
 		}
 		r.Pause("n3", false)
@@ -123,7 +123,7 @@ func TestRestoredBackupIsPaused(t *testing.T) {
 			disk, _ := restoredDisk(t, b, deliver)
 			s := replicatest.OpenService(t, disk)
 			defer s.Close(t)
-			if got := s.Service.Metadata.Pauses(); got.Paused() != deliver.IsZero() || got.Resumed() == 0 {
+			if got := s.Service.Metadata.Pauses(); got.Paused() != deliver.IsZero() || len(got.Past) == 0 {
 				t.Errorf("%+v", got)
 			}
 			if !deliver.IsZero() {

@@ -145,16 +145,6 @@ func DescribeStreak(failures int, since time.Time) string {
 	return fmt.Sprintf("%d attempts in a row have failed since %s", failures, relay.FormatTime(since.Unix()))
 }
 
-// Disabled returns a webhook.disabled event: the gateway has disabled a webhook.
-func Disabled(to Matcher, w *relay.Webhook, reason string, at time.Time) *relay.Event {
-	return newEvent(to, w, "webhook.disabled", at, func() any {
-		return struct {
-			subject
-			At string `json:"disabled_at"`
-		}{subjectOf(w, reason), relay.FormatTime(at.Unix())}
-	})
-}
-
 // Summary summarizes the deliveries of a webhook that failed in a window.
 type Summary struct {
 	Count       int

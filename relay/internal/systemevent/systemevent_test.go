@@ -28,7 +28,7 @@ func all(to Matcher) map[string]*relay.Event {
 	e := &relay.Event{Store: 1, ID: "evt_1", Type: "order.created", OrderingKey: "k"}
 	failure := relay.Failure{ID: "fail_1", EventID: "evt_1", EventType: "order.created", StatusCode: 500, Error: "status_500"}
 	summary := &Summary{Count: 3, First: at, Last: at, Cause: failure, CauseCount: 2, Examples: []relay.Failure{failure}, Page: "https://ui.example/"}
-	return map[string]*relay.Event{"delivery.dead": Dead(to, about1, o, e, "because", at), "webhook.failing": Failing(to, about1, o, 20, at, at), "webhook.disabled": Disabled(to, about1, "gone", at),
+	return map[string]*relay.Event{"delivery.dead": Dead(to, about1, o, e, "because", at), "webhook.failing": Failing(to, about1, o, 20, at, at),
 		"webhook.recovered": Recovered(to, about1, at, at.Add(time.Minute), "https://ui.example/"), "webhook.deliveries_failed": DeliveriesFailed(to, about1, summary, at)}
 }
 

@@ -100,49 +100,6 @@ func TestOutageBeginsAndEndsForAllPartitions(t *testing.T) {
 	})
 }
 
-func TestFailuresOfAllPartitionsDisableAWebhookAfterARestart(t *testing.T) {
-	withTenPartitions(t, func(t *testing.T, c *tenPartitions) {
-		accepting := func(eventType string) string {
-			rc := servertest.Receive(t, func(r *http.Request) int {
-				if r.Header.Get("X-Webhook-Event") == eventType {
-					return 200
-				}
-				return 400
-			})
-			return c.Node(0).Subscribe(t, rc.URL, `,"max_retries":1`).ID
-		}
-		broken := accepting("order.updated")
-		working := accepting("order.completed")
-		c.publish(1, "order.updated")
-		c.publish(15, "order.created")
-		c.publish(1, "order.completed")
-		c.publish(5, "order.created")
-
-		// An attempt that the crash loses is repeated at the restart, and uses up the only check of that minute.
-		servertest.Eventually(t, "all failures to be stored", func() bool {
-			var s client.Stats
-			c.Node(0).Must(t, 200, "GET", "/api/webhooks/"+broken+"/stats", "").Into(t, &s)
-			return s.Failed == 21
-		})
-
-		var all []int
-		for i := range c.size {
-			c.Node(i).Kill()
-			all = append(all, i)
-		}
-		<-time.After(time.Minute)
-		c.Restart(all...)
-		c.Node(0).Settled(t, min(c.size, 3))
-
-		c.publish(3, "order.created")
-		const reason = "every attempt since"
-		servertest.Eventually(t, "the webhook to be disabled", func() bool { return c.webhookHas(broken, reason) })
-		if c.webhookHas(working, reason) {
-			t.Error("failures before a success in another partition have disabled a webhook")
-		}
-	}, "--disable-after", "1m")
-}
-
 func TestFiveCrashesInAnyPartitionsQuarantineAPlugin(t *testing.T) {
 	withTenPartitions(t, func(t *testing.T, c *tenPartitions) {
 		// The plugin traps if its input has more than 255 bytes.

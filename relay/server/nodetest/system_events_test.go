@@ -57,7 +57,7 @@ func TestSystemEvents(t *testing.T) {
 			return len(n.Must(t, 200, "GET", "/api/webhooks/"+listening.ID+"/logs?event=delivery.dead&status=succeeded", "").IDs(t)) == 1
 		})
 		// They have samples for test deliveries.
-		for i, name := range []string{"webhook.failing", "webhook.disabled", "webhook.recovered", "webhook.deliveries_failed", "delivery.dead"} {
+		for i, name := range []string{"webhook.failing", "webhook.recovered", "webhook.deliveries_failed", "delivery.dead"} {
 			n.Must(t, 200, "POST", "/api/webhooks/"+listening.ID+"/test", `{"event":"`+name+`"}`)
 			if h := ear.Wait(t, i+2)[i+1].Header.Get("X-Webhook-Event"); h != name {
 				t.Errorf("a test of %s sent %s", name, h)
@@ -65,31 +65,6 @@ func TestSystemEvents(t *testing.T) {
 		}
 		if got := all.Wait(t, 1); len(got) != 1 || got[0].Header.Get("X-Webhook-Event") != "order.created" {
 			t.Errorf("* gets %d events", len(got))
-		}
-	})
-}
-
-// A webhook.disabled event is sent if the gateway disables a webhook, but not if a user does.
-func TestSystemEventOfADisabledWebhook(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		gone := servertest.Receive(t, func(*http.Request) int { return 410 })
-		ear := servertest.Receive(t, servertest.OK)
-		w := n.Subscribe(t, gone.URL, "")
-		off := n.Subscribe(t, gone.URL, "")
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"ear","url":"`+ear.URL+`","events":["webhook.disabled"]}`)
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+off.ID, `{"is_active":false}`)
-		n.Must(t, 202, "POST", "/api/events", servertest.Order)
-		got := ear.Wait(t, 1)[0]
-		var e struct{ Data map[string]any }
-		if err := json.Unmarshal(got.Body, &e); err != nil || e.Data["webhook_id"] != w.ID || e.Data["reason"] != "the receiver answered 410 Gone" {
-			t.Errorf("%s, %v", got.Body, err)
-		}
-		if s := n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "").Object(t); s["status"] != "disabled" {
-			t.Errorf("the webhook is %v", s["status"])
-		}
-		if got := ear.Wait(t, 1); len(got) != 1 {
-			t.Errorf("%d notices", len(got))
 		}
 	})
 }

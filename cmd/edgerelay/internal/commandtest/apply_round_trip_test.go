@@ -103,7 +103,7 @@ func (g generator) webhook(i, versions int) object {
 		toJSON(g.t, g.text()), toJSON(g.t, g.text()), secret("MARK_TOKEN"))
 	w := g.some(object{
 		"description": g.text(), "method": g.pick("PUT", "PATCH"), "channels": []any{g.pick("eu", "007")},
-		"is_active": g.IntN(4) > 0, "ordered": true, "auto_replay": true, "signing": []string{"v1", "v1a"},
+		"is_active": g.IntN(4) > 0, "ordered": false, "auto_replay": false, "signing": []string{"v1", "v1a"},
 		"filter":  g.pick("data.total > 30", "!(data.total > 70)", "event == 'bill.paid' ||\n  data.total == 0"),
 		"success": "status < 300", "give_up": "status == 410", "timeout_seconds": 7, "max_in_flight": g.pick(1, 64),
 		"retry": g.pick(object{"preset": "1d"}, object{"jitter": 0.25}), "max_retries": 5, "tls": g.tls,

@@ -166,7 +166,12 @@ func parseConfig(text []byte) (*ConfigFile, error) {
 				c.set(f, m, lines[min(m.value.Line, len(lines))-1])
 				continue
 			}
-			c.unknown = append(c.unknown, mistake{m.line, "there is no flag " + m.key + suggestion(model, flags, m.key)})
+
+			message := "there is no flag " + m.key + suggestion(model, flags, m.key)
+			if m.key == removedSetting {
+				message = m.key + removedAdvice
+			}
+			c.unknown = append(c.unknown, mistake{m.line, message})
 		}
 
 		if i == 0 {

@@ -90,7 +90,7 @@ func TestErrorsOfNodeFlags(t *testing.T) {
 	for _, one := range []struct{ flag, value, want string }{
 		{"--log-level", "verbose", "must be debug, info, warn or error"},
 		{"--retention", "3 days", "such as 7d or 36h"},
-		{"--disable-after", "3", "such as 7d or 36h"},
+		{"--retention", "3", "such as 7d or 36h"},
 		{"--retention-bytes", "5G", "a unit such as 500GB"},
 		{"--retention-bytes", "100MB", "must be 512MiB or more"},
 	} {

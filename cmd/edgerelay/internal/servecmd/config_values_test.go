@@ -111,7 +111,7 @@ func TestSettingIsReadAsMeantOrGetsAWarning(t *testing.T) {
 		"smtp-from: $AVE A$AP <a@${RACK}>":  "smtp-from: $AVE A$AP <a@west> #",
 		"smtp-from: $RACK":                  "smtp-from: west #",
 		"smtp-url: ${RACK}://a:b$CD@e":      "smtp-url: west://***@e #",
-		"EDGERELAY_DISABLE_AFTER=${NO:-}":   "disable-after: 5d #",
+		"EDGERELAY_RETENTION=${NO:-}":       "retention: 7d #",
 		"max-in-flight: ${NO:-}":            "max-in-flight: #",
 		"admin-key-file: ${NO:-}":           "no file is used",
 		"--max-streams=0100":                "max-streams: 64 #",

@@ -17,6 +17,12 @@ import (
 
 var errEmptyPath = errors.New("the path is empty; write one, or remove the setting")
 
+// removedSetting is a setting of 0.6.0 and older. removedAdvice follows its name in messages.
+const (
+	removedSetting = "disable-after"
+	removedAdvice  = " is no longer a setting, because edgerelay switches no webhook off; remove it"
+)
+
 // finish completes the parsed settings of serve. It chooses the data directory, and collects the warnings.
 func (c *ConfigFile) finish(k *kong.Context) error {
 	for _, f := range Settings(k.Model.Node) {
@@ -77,6 +83,11 @@ func (c *ConfigFile) warnOfMisspelledVariables() error {
 		hasPrefix := strings.HasPrefix(strings.ToUpper(userinput.TrimString(name)), "EDGERELAY_")
 		isServiceLink := strings.HasPrefix(value, "tcp://") // Kubernetes sets NAME_PORT for each Service
 		if !hasPrefix || value == "" || isServiceLink {
+			continue
+		}
+
+		if name == cli.Variable(removedSetting) {
+			c.warnings = append(c.warnings, mistake{message: "the environment variable " + name + removedAdvice})
 			continue
 		}
 

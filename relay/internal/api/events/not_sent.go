@@ -100,9 +100,6 @@ func (j *eventJSON) newNotSentJSON(w *relay.Webhook, e *relay.Event, reason regi
 	switch reason {
 	case registry.SwitchedOff:
 		s.Message = "The webhook was switched off when the event arrived."
-		if then.OffReason != "" {
-			s.Message = "The gateway had switched the webhook off: " + strings.TrimSuffix(then.OffReason, ".") + "."
-		}
 	case registry.FilterFailed:
 		s.Message = "The webhook's filter failed on the event."
 		i := slices.IndexFunc(j.FilterErrors, func(f filterErrorJSON) bool { return f.WebhookID == w.ID })

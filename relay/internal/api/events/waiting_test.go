@@ -30,7 +30,6 @@ func TestWaitingNamesTheFirstObstacle(t *testing.T) {
 		{"plugin_stopped", "Plugin redact@2 was stopped because it kept failing: wasm trap. Deliveries wait until the webhook uses a corrected version, or the same version is tried again.", func(webhook *relay.Webhook) {
 			webhook.Quarantined = []relay.Quarantine{{Name: "redact", Version: 2, Reason: "wasm trap"}}
 		}},
-		{"inactive", "The webhook was switched off because it is gone. New events are skipped. Repair the receiver, switch the webhook on, then resend them.", func(webhook *relay.Webhook) { webhook.DisabledReason = "it is gone" }},
 	} {
 		webhook := webtest.NewWebhook()
 		webhook.Ordinal = 7

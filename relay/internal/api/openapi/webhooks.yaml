@@ -131,7 +131,7 @@ paths:
       operationId: changeWebhook
       tags: [Webhooks]
       summary: Change a webhook
-      description: "Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off."
+      description: "Changes the given fields."
       requestBody: *change
       responses:
         "200": {$ref: '#/components/responses/Webhook'}

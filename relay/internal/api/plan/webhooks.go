@@ -128,7 +128,9 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 
 	step.Changes = w.changes
 	if w.changes == nil {
-		aboutChange := func(w relay.Warning) bool { return w.Code != webhooks.WarningTokenKept }
+		aboutChange := func(w relay.Warning) bool {
+			return w.Code != webhooks.WarningTokenKept && w.Code != webhooks.WarningTypeRemoved
+		}
 		p.warn(item.field, slices.DeleteFunc(in.Warnings, aboutChange)...)
 		return w, nil
 	}
@@ -145,7 +147,6 @@ func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 	w := webhooks.New(old.Store, old.ID, 0)
 	w.Ordinal = old.Ordinal
 	w.Active = old.Active
-	w.DisabledReason = old.DisabledReason
 	w.Paused = old.Paused
 	for key := range item.members {
 		switch key {

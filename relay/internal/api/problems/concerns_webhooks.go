@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
@@ -43,7 +44,23 @@ func (r *report) addWebhooks(webhooks attention.Survey) error {
 
 	r.addNotices(webhooks.Facts)
 	r.addLimits(webhooks.Limited())
+	r.addRemovedType()
 	return nil
+}
+
+// addRemovedType names the tenant's own webhooks that wait for a system event which never comes.
+func (r *report) addRemovedType() {
+	for _, ordinal := range r.Node.Registry.OfTenant(r.Tenant).Ordinals {
+		w := r.Node.Registry.Webhook(ordinal)
+		if w == nil || w.Customer != "" || !slices.Contains(w.Events, catalogue.RemovedType) {
+			continue
+		}
+
+		r.items = append(r.items, concernJSON{
+			Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID,
+			Message: w.Name + " subscribes to " + catalogue.RemovedType + ", which " + catalogue.RemovedTypeAdvice + ".",
+		})
+	}
 }
 
 func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]relay.Outage, error) {
@@ -114,7 +131,7 @@ func (r *report) explainState(item *concernJSON, c attention.Condition) {
 
 // addFailures adds one item for the deliveries that failed in an outage of the receiver, and one for the others.
 func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, outage relay.Outage) {
-	item.Remedy = strings.TrimSpace(attention.OrderCaution(w)) // the commands replace the rest of the remedy
+	item.Remedy = "" // the commands replace it
 	more := ""
 	if outage.Deliveries > 0 {
 		r.addOutage(item, w, outage)
@@ -124,7 +141,7 @@ func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, out
 	if n := failed - outage.Deliveries; n > 0 && (!outage.More || outage.Deliveries == 0) {
 		item.Message = attention.Counted(n, more+"failed delivery", more+"failed deliveries") + " to " + w.Name +
 			" can be resent."
-		item.Remedy = strings.TrimSpace("Remove the cause first. " + item.Remedy)
+		item.Remedy = "Remove the cause first."
 		item.Command = "To see them, run " + remedy.Failures(w.ID, r.tenant)
 		r.items = append(r.items, item)
 	}

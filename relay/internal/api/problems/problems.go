@@ -177,8 +177,6 @@ func (h Handler) newJSON(p *attention.Problem, stored history) *problemJSON {
 
 	s.NextAttemptAt = web.TimeOfMS(p.Until)
 	switch p.Wait {
-	case relay.WaitDisabled:
-		s.Message = attention.Sentence(w.DisabledReason)
 	case relay.WaitKeyBlocked:
 		s.EventID, s.OrderingKey = p.EventID, p.OrderingKey
 	case relay.WaitLimit:

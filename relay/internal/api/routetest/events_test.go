@@ -48,7 +48,7 @@ func TestEventList(t *testing.T) {
 		for query, want := range map[string][]string{
 			"": newest, "&event=order.created": {"e3", "e0"}, "&webhook_id=" + w.ID: {"e6", "e4", "e3", "e1", "e0"}, "&webhook_id=" + held.ID: {"e6", "e4", "e0"},
 			"&status=dead": {"e6", "e1"}, "&status=pending": {"e6", "e4", "e0"}, "&status=succeeded&event=order.created": {"e3", "e0"}, "&status=dead&webhook_id=" + held.ID: {},
-			"&status=cancelled": {}, "&since=2999-01-01T00:00:00Z": {}, "&since=1000000000&until=32503680000": newest, "&until=1000000000": {}, "&event=webhook.disabled": {},
+			"&status=cancelled": {}, "&since=2999-01-01T00:00:00Z": {}, "&since=1000000000&until=32503680000": newest, "&until=1000000000": {}, "&event=webhook.failing": {},
 		} {
 			servertest.Eventually(t, "the events of "+query, func() bool {
 				return slices.Equal(walk(t, &n, "/api/events?limit=2"+query, func() {}), want)

@@ -148,7 +148,7 @@ func TestMistakes(t *testing.T) {
 			{"POST", "/api/events", data(`{"a":"` + strings.Repeat("x", 2000) + `"}`), "", 413, "too_large", "data"},
 			{"POST", "/api/events", data(`{"a":"` + strings.Repeat("x", 100_000) + `"}`), "", 413, "too_large", ""},
 			{"POST", "/api/events", `{"event":"no.such","data":{}}`, "", 400, "invalid", "event"},
-			{"POST", "/api/events", `{"event":"webhook.disabled","data":{}}`, "", 400, "invalid", "event"},
+			{"POST", "/api/events", `{"event":"webhook.failing","data":{}}`, "", 400, "invalid", "event"},
 			{"POST", "/api/events", `{"event":"order.created","data":{},"id":"a b"}`, "", 400, "invalid", "id"},
 			{"POST", "/api/events", `{"event":"order.created","data":{},"id":"a"}`, "Idempotency-Key: b", 400, "invalid", "id"},
 			{"POST", "/api/events", servertest.Order, "Idempotency-Key: " + strings.Repeat("k", 256), 400, "invalid", "Idempotency-Key"},

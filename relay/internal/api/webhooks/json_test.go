@@ -138,7 +138,7 @@ func TestFailingStatusNeedsAnActiveWebhook(t *testing.T) {
 	r := newHandler(t)
 	r.Judge.Receivers = sick{}
 	for want, change := range map[string]func(w *relay.Webhook){
-		"failing": func(*relay.Webhook) {}, "paused": func(w *relay.Webhook) { w.Paused = true }, "disabled": func(w *relay.Webhook) { w.DisabledReason = "gone" },
+		"failing": func(*relay.Webhook) {}, "paused": func(w *relay.Webhook) { w.Paused = true }, "disabled": func(w *relay.Webhook) { w.Active = false },
 	} {
 		w := webtest.NewWebhook()
 		change(w)
@@ -164,7 +164,6 @@ func TestEachProbableMistakeCausesOneWarning(t *testing.T) {
 		{webhook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["8.8.8.0/24"]`), ""},
 		{webhook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["9.9.9.9"]`), "destination_refused ip_whitelist"},
 		{webhook("https://a.example/", `"*"`, `,"ip_whitelist":["192.168.1.100","8.8.8.8"]`), "ip_unreachable ip_whitelist"},
-		{webhook("https://a.example/", `"*"`, `,"max_retries":9,"ordered":true,"retry":{"max_delay_ms":3600000,"multiplier":10}`), "ordered_waits ordered"},
 		{webhook("https://hooks.slack.com/services/a", `"*"`, ""), "format_refused format"},
 		{webhook("https://hooks.slack.com/services/a", `"*"`, `,"format":"slack"`), ""},
 		{webhook("https://a.example/", `"*"`, `,"rate_limit":{"per_second":1000,"burst":1}`), "rate_unreachable rate_limit.burst"},

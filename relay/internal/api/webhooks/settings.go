@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
@@ -20,16 +21,7 @@ func (in *Input) readName(raw []byte) error {
 }
 
 func (in *Input) readIsActive(raw []byte) error {
-	w := in.Webhook
-	if err := decode.Bool(raw, "is_active", &w.Active); err != nil {
-		return err
-	}
-
-	if w.Active {
-		w.DisabledReason = ""
-		w.DisabledAt = 0
-	}
-	return nil
+	return decode.Bool(raw, "is_active", &in.Webhook.Active)
 }
 
 func (in *Input) readTimeoutSeconds(raw []byte) error {
@@ -116,6 +108,9 @@ func readPatterns(raw []byte, field string, to *[]string) error {
 	return nil
 }
 
+// WarningTypeRemoved is the code of the warning about a system event that is no longer raised.
+const WarningTypeRemoved = "type_removed"
+
 // checkPatterns returns an error for a new entry of a field that matches no type which the webhook can get. That
 // depends on its customer, so all fields must have been read. was has the entries before the change.
 func (in *Input) checkPatterns(field string, patterns, was []string) error {
@@ -123,6 +118,8 @@ func (in *Input) checkPatterns(field string, patterns, was []string) error {
 	for _, e := range patterns {
 		switch {
 		case types.Covered(e):
+		case e == catalogue.RemovedType:
+			in.warn(WarningTypeRemoved, field, field+" contains "+e+", which "+catalogue.RemovedTypeAdvice)
 		case types.Expected(e):
 			if _, topic, _ := strings.Cut(e, "."); topic != "*" {
 				in.warn("type_unknown", field, "no event of "+e+" has arrived yet, so its spelling can't be checked")

@@ -22,10 +22,8 @@ func TestSystemEventsAreReadable(t *testing.T) {
 	for _, c := range []struct{ event, data, want string }{
 		{"webhook.failing", `"reason":"20 attempts in a row have failed since 2025-01-16T10:30:00Z","last_error":"status_503"}`,
 			"Orders is failing\n20 attempts in a row have failed since 2025-01-16 10:30:00 UTC.\nLast error: status_503\nhttps://webhooks.example.com/webhooks/w1\n"},
-		{"webhook.disabled", `"reason":"the receiver answered 410 Gone"}`,
-			"Orders was switched off\nThe receiver answered 410 Gone.\nhttps://webhooks.example.com/webhooks/w1\n"},
-		{"webhook.disabled", `"customer":"cus_1","reason":"the receiver answered 410 Gone"}`,
-			"Orders (customer cus_1) was switched off\nThe receiver answered 410 Gone.\nhttps://webhooks.example.com/webhooks/w1\n"},
+		{"webhook.failing", `"customer":"cus_1","reason":"the receiver answered 410 Gone"}`,
+			"Orders (customer cus_1) is failing\nThe receiver answered 410 Gone.\nhttps://webhooks.example.com/webhooks/w1\n"},
 		{"webhook.recovered", `"reason":"x","down_since":"2025-01-16T10:30:00Z","down_seconds":754}`,
 			"Orders works again\nIt was down for 12 min 34 s, since 2025-01-16 10:30:00 UTC.\nhttps://webhooks.example.com/webhooks/w1\n"},
 		{"webhook.deliveries_failed", `"reason":"10 of 12 failed with status_503","failed_deliveries":12,"first_failed_at":"2025-01-16T10:30:00Z","last_failed_at":"2025-01-16T10:34:00Z","examples":[{"event":"order.created","event_id":"evt_2"}]}`,
@@ -86,7 +84,7 @@ func TestMessagesHaveNoControlCharacters(t *testing.T) {
 	const text = `a\u001b\u009b\u202e\u2066\r\nb`
 	for _, body := range [][]byte{
 		event(text, `{"`+text+`":"`+text+`","list":["`+"\u202e"+`"]}`),
-		event("webhook.disabled", `{"webhook_id":"`+text+`","webhook_name":"`+text+`","reason":"`+text+`"}`),
+		event("webhook.failing", `{"webhook_id":"`+text+`","webhook_name":"`+text+`","reason":"`+text+`"}`),
 	} {
 		m := Read(body, ui)
 		if all := m.Title + strings.Join(m.Lines, " ") + m.Link; strings.ContainsAny(all, "\x1b\u009b\u202e\u2066\r\n") {
@@ -98,7 +96,7 @@ func TestMessagesHaveNoControlCharacters(t *testing.T) {
 func TestMessagesOfTestEventsSaySo(t *testing.T) {
 	for name, data := range map[string]string{
 		"order.created":    `{"order_id":"ord_789"}`,
-		"webhook.disabled": `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`,
+		"webhook.failing": `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`,
 	} {
 		published := event(name, data)
 		test := []byte(strings.Replace(string(published), "evt_1", "evt_test_1", 1))
@@ -116,7 +114,7 @@ func TestMessagesOfTestEventsSaySo(t *testing.T) {
 
 // A customer of the tenant can't open the admin UI.
 func TestMessagesToCustomersHaveNoLink(t *testing.T) {
-	data := event("webhook.disabled", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)
+	data := event("webhook.failing", `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`)
 	for customer, linked := range map[string]bool{"": true, "acme": false} {
 		for _, format := range setting.Fields["format"].Values[1:] {
 			body := string(Body(&relay.Webhook{Format: format, Customer: customer}, data, ui))

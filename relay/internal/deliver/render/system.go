@@ -95,8 +95,6 @@ func describe(event string, d *systemData) *Message {
 		return &Message{Title: "Events need attention", Lines: strings.Split(sentence(d.Reason), "\n")}
 	case "webhook.failing":
 		return &Message{Title: d.Name + " is failing", Lines: nonEmpty(sentence(d.Reason), after("Last error: ", d.Error))}
-	case "webhook.disabled":
-		return &Message{Title: d.Name + " was switched off", Lines: nonEmpty(sentence(d.Reason))}
 	case "webhook.recovered":
 		down := time.Duration(d.DownFor) * time.Second
 		return &Message{Title: d.Name + " works again", Lines: []string{"It was down for " + Duration(down) + ", since " + clock(d.Since) + "."}}

@@ -65,7 +65,7 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 
 	was := stored
 	if was != nil {
-		was = c.group.opt.Keyring.OpenMasked(was)
+		was = c.group.inMemory(was)
 	}
 	requests := w.NextRequestHistory(was, stamp, destination.MaskURL)
 
@@ -73,12 +73,12 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 		return nil, err
 	}
 	w.Requests = requests
-	w.RecordSubscription(stored, stamp)
+	w.RecordSubscription(was, stamp)
 	result, err := c.group.Propose(ctx, &metastate.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
 	if err != nil {
 		return nil, err
 	}
-	return c.group.opt.Keyring.OpenMasked(result.Webhook), nil
+	return c.group.inMemory(result.Webhook), nil
 }
 
 // DeleteWebhook deletes a tenant's webhook.

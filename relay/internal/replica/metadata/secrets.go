@@ -38,7 +38,22 @@ func (g *Group) open(stored *relay.Webhook) *relay.Webhook {
 	if access.HasPlainSecrets(stored) {
 		g.notePlainText()
 	}
-	return g.opt.Keyring.OpenMasked(stored)
+	return g.inMemory(stored)
+}
+
+// inMemory decrypts a stored webhook's masked secrets. If 0.6.0 or older has switched the webhook off, the result is
+// simply not active. The next change stores it in that form, which these releases understand too.
+func (g *Group) inMemory(stored *relay.Webhook) *relay.Webhook {
+	w := g.opt.Keyring.OpenMasked(stored)
+	if w.DisabledReason == "" {
+		return w
+	}
+
+	off := *w
+	off.Active = false
+	off.DisabledReason = ""
+	off.DisabledAt = 0
+	return &off
 }
 
 // DecryptAgain reloads the in-memory copies, after the node has got keys that it lacked.

@@ -136,7 +136,6 @@ func (l *outageLog) begin(w *relay.Webhook, message string, since int64, lastErr
 	l.failing[w.Ordinal] = since
 
 	switch {
-	case w.DisabledReason != "": // the node that disabled the webhook has logged that
 	case w.NeedsLogin():
 		l.write(w, message, since, "error", relay.WaitLogin)
 	default: // only the code, because the rest of an error may quote an event or a response

@@ -78,7 +78,7 @@ func New(opt Options) *Reporter {
 	}
 }
 
-// Down notes that webhook.failing or webhook.disabled was raised for a webhook, so that its recovery is reported too,
+// Down notes that webhook.failing was raised for a webhook, so that its recovery is reported too,
 // and its breaker stays open after a restart. It doesn't block.
 func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
 	if !r.Metadata.FormatActive(state.Format7) && !systemevent.Wanted(r.Registry, w, recovered) {

@@ -10,7 +10,7 @@ type OutageReport struct {
 	// The last summary covers the deliveries that failed after From, up to Until (unix ms).
 	From  int64 `json:"from,omitempty"`
 	Until int64 `json:"until,omitempty"`
-	// DownSince is when the webhook began to fail or was disabled (unix ms); 0: it works.
+	// DownSince is when the webhook began to fail (unix ms); 0: it works.
 	DownSince int64 `json:"down_since,omitempty"`
 }
 

@@ -76,7 +76,7 @@ func TestEventRowsBelongToTheirTenantAndAnswersToNobody(t *testing.T) {
 }
 
 func TestSystemEventsHaveNoOwner(t *testing.T) {
-	e := &relay.Event{Store: 1, ID: "a", Type: "webhook.disabled", Data: make([]byte, 1000)}
+	e := &relay.Event{Store: 1, ID: "a", Type: "webhook.failing", Data: make([]byte, 1000)}
 	command := (&Accept{Events: []NewEvent{{Event: e}}}).Encode()
 
 	if block := compression.Append(nil, command, CommandSpans(command, 0)); !bytes.Contains(block, command) {

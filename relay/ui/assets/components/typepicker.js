@@ -19,7 +19,6 @@ export function splitByUse(types) {
 const alerts = [
   {name: 'delivery.needs_attention', description: 'Events were refused or skipped, or have waited too long'},
   {name: 'webhook.failing', description: 'A webhook keeps failing'},
-  {name: 'webhook.disabled', description: 'A webhook was switched off automatically'},
   {name: 'webhook.recovered', description: 'A webhook works again'},
   {
     name: 'webhook.deliveries_failed',

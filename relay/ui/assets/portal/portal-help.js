@@ -21,10 +21,6 @@ const Terms = ({rows}) =>
 const responses = [
   ['2xx', 'The event is delivered.'],
   [
-    "410 at the webhook's own URL",
-    'The webhook is switched off, and gets no new events until you switch it on.',
-  ],
-  [
     '429 or 503 with Retry-After',
     'The attempt has failed. The webhook waits as you ask, at most for 24 hours.',
   ],

@@ -2213,14 +2213,14 @@ class Problem(TypedDict):
     webhook_id: str
     webhook_name: str
     url: str
-    problem: Literal["on_hold", "disabled", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries",
+    problem: Literal["on_hold", "plugin_stopped", "failing", "key_blocked", "limited", "failed_deliveries",
     "unsent_events", "late"]
     """A coarser kind than `state`. `on_hold`: the receiver fails constantly, has asked to wait or needs a new login,
-    and its deliveries wait. `disabled`: the gateway has switched the webhook off. `plugin_stopped`: a plugin kept
-    failing, and deliveries wait. `failing`: many attempts in a row have failed, or a plugin or the filter keeps
-    failing. `key_blocked`: events of an ordering key have waited for 30 seconds or more behind one that fails.
-    `limited`, only with `limited=true`: the receiver works, but deliveries have waited for a limit for 10 seconds or
-    more. `failed_deliveries`, `unsent_events` and `late`: see the fields with these names.
+    and its deliveries wait. `plugin_stopped`: a plugin kept failing, and deliveries wait. `failing`: many attempts in a
+    row have failed, or a plugin or the filter keeps failing. `key_blocked`: events of an ordering key have waited for
+    30 seconds or more behind one that fails. `limited`, only with `limited=true`: the receiver works, but deliveries
+    have waited for a limit for 10 seconds or more. `failed_deliveries`, `unsent_events` and `late`: see the fields with
+    these names.
     """
     state: WebhookState
     message: str
@@ -3096,12 +3096,12 @@ class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
     "retry_exceeds_retention", "rate_unreachable", "ordering_key_missing", "out_of_order", "credentials_moved",
     "notices_with_events", "type_in_use", "type_visible", "pattern_not_checked", "sample_removed",
-    "schema_refuses_events", "schema_not_previewed", "type_unknown", "api_closed", "webhook_held", "delivery_waits",
-    "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body", "plugin_unpinned",
-    "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "plugin_on_error_removed",
-    "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use",
-    "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden", "rules_not_previewed",
-    "batch_not_previewed", "nested_array", "same_for_all_items", "latest_only_with_plugins",
+    "schema_refuses_events", "schema_not_previewed", "type_unknown", "type_removed", "api_closed", "webhook_held",
+    "delivery_waits", "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body",
+    "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed",
+    "plugin_on_error_removed", "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept",
+    "refresh_token_in_use", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
+    "rules_not_previewed", "batch_not_previewed", "nested_array", "same_for_all_items", "latest_only_with_plugins",
     "latest_only_not_subscribed", "latest_only_not_previewed", "not_pruned", "url_in_use", "references_missing",
     "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing", "no_recent_event_matches"]
     """For programs; never changes."""
@@ -4440,7 +4440,7 @@ class Routes(Runner):
     def change_webhook(self, id: str, /, **body: Unpack[WebhookChange]) -> Webhook:
         """Change a webhook.
 
-        Changes the given fields. Setting `is_active` to true also switches on a webhook that edgerelay switched off.
+        Changes the given fields.
         """
         return cast("Webhook", self._run(self._one("PATCH", path("/api/webhooks/{id}", id), body=body)))
 

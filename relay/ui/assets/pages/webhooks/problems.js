@@ -67,7 +67,7 @@ function Line({p, isTop}) {
   );
   useInterval(15000, outages.reload, hasFailures && isTop);
   const outage = outages.data?.[0];
-  const cause = p.problem === 'disabled' ? p.state.reason : p.message;
+  const cause = p.message;
   const nextTry = p.pending > 0 && p.next_attempt_at;
   const failed = html`<${Link} href=${base + '/failures'}>${count(p.failed_deliveries)} failed</>`;
   return html`<li data-problem=${p.problem} data-outage=${outage && p.webhook_id}>
@@ -107,10 +107,7 @@ function Actions({p}) {
 /** @param {{p: Problem}} props */
 const TestAndPause = ({p}) => html`
   <${ActionButton} class="mini" action=${() => sendTest(p.webhook_id)} success=${testResult}>Test</>
-  ${
-    p.problem !== 'disabled' &&
-    html`<${ActionButton} class="mini" action=${() => pause(p.webhook_id)} success="Paused">Pause</>`
-  }`;
+  <${ActionButton} class="mini" action=${() => pause(p.webhook_id)} success="Paused">Pause</>`;
 
 const pause = (/** @type {string} */ id) => apiRequest('PATCH', '/api/webhooks/' + id, {paused: true});
 
