@@ -50,7 +50,12 @@ func TestBacklogOfDeadReceiversRefusesNoEvent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				const rounds, perRound = 30, 100
-				n := servertest.StartCluster(t, c.nodes, "--max-backlog", "1000").Node(0)
+				var n *servertest.Node
+				if c.nodes == 1 {
+					n = servertest.Start(t, "--max-backlog", "1000")
+				} else {
+					n = servertest.StartCluster(t, c.nodes, "--max-backlog", "1000").Node(0)
+				}
 
 				var status atomic.Int64
 				status.Store(503)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // withTenPartitions runs a test on one node and on five.

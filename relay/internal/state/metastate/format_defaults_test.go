@@ -5,10 +5,11 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/statetest"
 )
 
 func TestFormat12ChangesTheDefaultsOfStoredWebhooksOnce(t *testing.T) {
-	b := newMeta(t)
+	b := &metaBench{t, statetest.NewMemory(nil), 0}
 	put := func(w *relay.Webhook) *Result { return b.apply((&PutWebhook{Webhook: w}).Encode()) }
 	stored := func(id string) *relay.Webhook {
 		w, err := FindWebhook(b.rows, 1, id)
