@@ -109,7 +109,7 @@ func (w *worker) eventErased(dl *delivery) bool {
 func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 	e, first := w.engine, attempts[0]
 	result := w.send(webhook, attempts...)
-	if e.aborted() {
+	if e.aborted() || result.NoLease {
 		return
 	}
 	if result.RetryAfter != "" {
@@ -172,6 +172,15 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	}
 
 	r := w.route(webhook, m, attempts)
+	if r.NoLease {
+		for _, a := range attempts {
+			a.o.Attempt = 0
+			a.o.Batch = nil
+			a.postpone()
+		}
+		return attemptResult{Result: r}
+	}
+
 	judged := webhook.Rules != nil && r.Answered()
 	var items []sender.Result
 	if judged {
@@ -209,6 +218,7 @@ func (w *worker) route(webhook *sender.Webhook, m sender.Message, attempts []att
 		return egress.Result{Result: webhook.Sender.Send(m, &w.buffers)}
 	}
 
+	m.Lease = attempts[0].dl.lane.d.partition
 	last := slices.ContainsFunc(attempts, func(a attempt) bool { return a.o.Attempt >= webhook.MaxRetries })
 	result := w.engine.Egress.Send(webhook, m, &w.buffers, last)
 	if result.AwaitsLogin() {

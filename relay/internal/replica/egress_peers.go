@@ -24,6 +24,9 @@ func (p EgressPeers) OtherNodes() (nodes []string) {
 	return nodes
 }
 
+// Self returns the id of this node.
+func (p EgressPeers) Self() string { return p.Metadata.Peers.Self() }
+
 // Majority returns how many nodes are more than half of all members.
 func (p EgressPeers) Majority() int { return len(p.Metadata.Members.All())/2 + 1 }
 

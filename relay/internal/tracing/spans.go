@@ -67,7 +67,7 @@ func (t *Tracer) StartAttempt(a *relay.TracedAttempt) (sent *relay.TraceContext,
 	}
 	t.addPlugins(parent, a, delivery)
 	return contextOf(span), func(o *relay.Outcome) {
-		if o.State == relay.Filtered {
+		if o.State == relay.Filtered || o.State == relay.Backlog {
 			return // a span that does not end is not sent
 		}
 

@@ -18,6 +18,7 @@ import (
 // The packages kafka and rabbitmq implement it.
 type Client interface {
 	// Publish returns when the broker has stored the message safely. The receipt is JSON that says where it is.
+	// It doesn't write a message whose lease has ended.
 	Publish(ctx context.Context, m *Message) (receipt string, err *Error)
 	// Connect opens the connections that Publish needs.
 	Connect(ctx context.Context) *Error
@@ -50,7 +51,11 @@ type Message struct {
 	Body               []byte
 	Time               time.Time
 	Test               bool
+	Lease              wire.Lease // may be nil
 }
+
+// ErrNoLease is wire.ErrNoLease. It must not be changed.
+var ErrNoLease = &Error{AttemptError: *wire.ErrNoLease}
 
 // Error says why a message may not have been stored.
 type Error struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // idleTime is how long a client stays without an attempt. The client of a changed or deleted webhook ends that way too.
@@ -70,6 +71,10 @@ func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (receipt str
 
 	var transient *Error // says more than the timeout to which it has led
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+		if wire.Ended(m.Lease) {
+			return "", ErrNoLease
+		}
+
 		receipt, err = within(ctx, func() (string, *Error) { return client.Publish(ctx, m) })
 
 		switch {

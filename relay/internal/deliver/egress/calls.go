@@ -21,14 +21,20 @@ type request struct {
 	Webhook uint32          `json:"webhook"`
 	Version uint64          `json:"version"`
 	Message *sender.Message `json:"message,omitempty"` // nil: only connect
+	// Lease is set if the message needs one. Nodes before 0.7.0 neither set nor read it.
+	Lease *ticket `json:"lease,omitempty"`
+	// Confirm only asks whether the lease of a ticket with this number still holds.
+	Confirm uint64 `json:"confirm,omitempty"`
 }
 
-// response is the answer to a request. It is empty if the node is stopping or can't load the webhook.
+// response is the answer to a request. It is empty if the node is stopping, can't load the webhook, or has got no
+// confirmation of the lease.
 type response struct {
 	Busy      bool           `json:"busy,omitempty"`
 	Tried     bool           `json:"tried,omitempty"` // to connect
 	Connected bool           `json:"connected,omitempty"`
 	Sent      *sender.Report `json:"sent,omitempty"`
+	Confirmed bool           `json:"confirmed,omitempty"`
 }
 
 // A node serves 256 calls at once, which publishing needs too. So receivers may hold only some of them.
@@ -64,7 +70,13 @@ func (r *Router) sendVia(
 
 	body := m.Body
 	m.Body = nil
-	resp, err := r.call(ctx, node, request{Webhook: w.Ordinal, Version: w.Version, Message: &m}, body)
+	req := request{Webhook: w.Ordinal, Version: w.Version, Message: &m}
+	if m.Lease != nil {
+		req.Lease = r.newTicket(m.Lease)
+		defer r.leases.Delete(req.Lease.Number)
+	}
+
+	resp, err := r.call(ctx, node, req, body)
 	if err == nil && resp.Sent != nil {
 		return Result{Result: b.Adopt(w, resp.Sent), Via: node}, !resp.Sent.Result.SetupFailed
 	}
@@ -88,6 +100,10 @@ func (r *Router) serve(encoded []byte) ([]byte, error) {
 	var req request
 	if err := json.Unmarshal(head, &req); err != nil {
 		return nil, err
+	}
+
+	if req.Confirm != 0 {
+		return json.Marshal(response{Confirmed: r.confirms(req.Confirm)})
 	}
 
 	// The detour is counted before the check, so that none starts unseen after StopServing.
@@ -138,10 +154,16 @@ func (r *Router) respond(req request, body []byte) response {
 
 	var b sender.Buffers
 	req.Message.Body = body
+	if req.Lease != nil {
+		req.Message.Lease = remoteLease{r, *req.Lease}
+	}
 	result := w.Sender.Send(*req.Message, &b)
 	b.ReviewToken(result) // only by its status, because the leader applies the rules
 	if result.Busy {
 		return response{Busy: true}
+	}
+	if result.NoLease {
+		return response{}
 	}
 	return response{Sent: b.Report(result)}
 }

@@ -124,6 +124,7 @@ type node struct {
 	router *Router
 }
 
+func (n *node) Self() string                       { return n.name }
 func (*node) Serve(func([]byte) ([]byte, error))   {}
 func (*node) Current(*sender.Webhook, uint64) bool { return true }
 
@@ -148,7 +149,7 @@ func (s fakeSender) Connect(time.Duration) *relay.AttemptError {
 	return s.faults[s.name]
 }
 
-func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
+func (s fakeSender) Send(m sender.Message, _ *sender.Buffers) sender.Result {
 	if err := s.Connect(0); err != nil {
 		if err == errWrongLogin {
 			return sender.Result{Error: *err, StatusCode: 535, SetupFailed: true}
@@ -166,6 +167,9 @@ func (s fakeSender) Send(sender.Message, *sender.Buffers) sender.Result {
 	time.Sleep(min(takes, limit))
 	if takes > limit {
 		return sender.Result{Error: relay.AttemptError{Code: relay.AttemptTimeout}, Duration: limit}
+	}
+	if wire.Ended(m.Lease) {
+		return sender.Result{Error: *wire.ErrNoLease, NoLease: true}
 	}
 	return sender.Result{StatusCode: 200}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
@@ -19,6 +20,8 @@ import (
 type Peers interface {
 	// OtherNodes returns the other members whose release answers calls.
 	OtherNodes() []string
+	// Self returns the id of this node.
+	Self() string
 	// Majority returns how many nodes are more than half of all members.
 	Majority() int
 	// Paused reports whether all deliveries of the cluster are paused.
@@ -64,6 +67,8 @@ type Router struct {
 	hangs   *time.Timer // fires hangsAfter after the start of the last watched attempt
 
 	used atomic.Bool // an attempt has needed a detour since the last survey
+
+	leases sync.Map // wire.Lease by ticket, for each of this node's detours in progress
 
 	// For the requests of other nodes.
 	sending, connecting share.Gate
@@ -141,6 +146,9 @@ func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, la
 	}
 
 	result := Result{Result: r.sendHere(w, m, b)}
+	if result.NoLease {
+		return result
+	}
 	if result.Answered() {
 		r.noteAnswer(w.Ordinal)
 		return result
@@ -160,6 +168,9 @@ func (r *Router) Send(w *sender.Webhook, m sender.Message, b *sender.Buffers, la
 func (r *Router) takeDetour(via string, w *sender.Webhook, m sender.Message, b *sender.Buffers, last bool) Result {
 	r.used.Store(true)
 	result, mayBeSent := r.sendVia(via, w, m, b)
+	if !mayBeSent && wire.Ended(m.Lease) {
+		return Result{Result: sender.Result{NoLease: true}}
+	}
 	if result.Answered() {
 		r.noteAnswer(w.Ordinal)
 		return result

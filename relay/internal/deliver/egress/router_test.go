@@ -145,3 +145,23 @@ func TestSurveysEndWithoutAttemptsAndInAPause(t *testing.T) {
 		})
 	}
 }
+
+type leaseUntil time.Time
+
+func (l leaseUntil) HasLease() bool { return time.Now().Before(time.Time(l)) }
+
+func TestDetourIsNotSentAfterTheLeadersLease(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.send(1)
+		w.locked(func() { w.sendTakes = 5 * time.Second })
+
+		a := w.nodes["a"]
+		ready, _ := a.Prepare(w.webhooks[1])
+		for lasts, wantSent := range map[time.Duration]bool{4 * time.Second: false, 6 * time.Second: true} {
+			m := sender.Message{EventID: "e", Lease: leaseUntil(time.Now().Add(lasts))}
+			if r := a.router.Send(ready, m, new(sender.Buffers), true); r.Answered() != wantSent || r.NoLease == wantSent {
+				t.Errorf("with a lease of %v, the result is %+v", lasts, r)
+			}
+		}
+	})
+}

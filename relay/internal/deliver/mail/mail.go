@@ -30,7 +30,8 @@ type Mail struct {
 	// Timeout applies until the mail is transmitted. From then on the server may deliver it, so giving up would cause a
 	// duplicate, and the reply may take ten minutes.
 	Timeout time.Duration
-	Test    bool // it is not retried and somebody waits, so Timeout also applies to that reply
+	Test    bool       // it is not retried and somebody waits, so Timeout also applies to that reply
+	Lease   wire.Lease // may be nil
 }
 
 // setupError is a failure before the first recipient is named. It concerns the node's settings or the server, and not
@@ -91,7 +92,10 @@ func (s *Server) Connect(timeout time.Duration) *relay.AttemptError {
 	return describe(err, new(wire.Response))
 }
 
-var errNoSlot = errors.New("all connections are in use")
+var (
+	errNoSlot  = errors.New("all connections are in use")
+	errNoLease = errors.New("the lease has ended")
+)
 
 // takeSlot waits until a further connection is allowed. It returns false if ctx ends first. The engine starts no more
 // deliveries than there are slots, but test events, test connections and detours don't pass its queues.
@@ -135,6 +139,9 @@ func (s *Server) send(m *Mail) (taken bool, reply string, err error) {
 	}
 	if err == nil && !m.Test {
 		err = c.conn.SetDeadline(time.Now().Add(s.finalWait))
+	}
+	if err == nil && wire.Ended(m.Lease) { // the server drops a mail without the end that Close writes
+		err = errNoLease
 	}
 	if err == nil {
 		err = data.Close()
@@ -216,6 +223,8 @@ func describe(err error, resp *wire.Response) *relay.AttemptError {
 		return wire.Shorten(relay.AttemptError{Code: relay.AttemptSMTP, Status: reply.Code, Quote: &reply.Msg})
 	case errors.Is(err, errNoSlot):
 		return wire.ErrBusy
+	case errors.Is(err, errNoLease):
+		return wire.ErrNoLease
 	case errors.Is(err, errNoGreeting):
 		return wire.NewError(relay.AttemptTimeout, err.Error())
 	case errors.As(err, &certificate):

@@ -3,6 +3,7 @@ package mail
 import (
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -280,5 +281,24 @@ func TestServerAddresses(t *testing.T) {
 		if _, err := NewServer(Options{URL: c.address, Password: c.password, From: c.from}); (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.address, err)
 		}
+	}
+}
+
+type lease struct{ ended atomic.Bool }
+
+func (l *lease) HasLease() bool { return !l.ended.Load() }
+
+func TestMailIsNotCompletedAfterItsLease(t *testing.T) {
+	var l lease
+	address, received := mailtest.Start(t, func(command string) string {
+		l.ended.CompareAndSwap(false, command == "DATA")
+		return ""
+	})
+
+	m := newMail(t, "ops@example.com", "Subject\ntext")
+	m.Lease = &l
+	_, _, err := unencrypted(t, address).Send(m, &wire.Response{})
+	if got := <-received; err != wire.ErrNoLease || strings.Contains(got, "\r\n.\r\n") {
+		t.Errorf("%v, and the server has got\n%s", err, got)
 	}
 }

@@ -94,6 +94,8 @@ func (s *brokerSender) Send(m Message, b *Buffers) Result {
 	r := Result{Class: relay.ClassAccepted, StatusCode: http.StatusOK, Duration: time.Since(began)}
 	switch {
 	case err == nil:
+	case err == broker.ErrNoLease:
+		return noResponse(wire.ErrNoLease, r.Duration)
 	case err.Answer() != 0:
 		r.Class = relay.HTTPClass(err.Status)
 		r.StatusCode = err.Status
@@ -133,6 +135,7 @@ func newBrokerMessage(m *Message, headerLines []byte) *broker.Message {
 		Body:        append([]byte{}, m.Body...), // not nil, because Kafka would take that for a deletion
 		Time:        m.Time,
 		Test:        m.Test,
+		Lease:       m.Lease,
 	}
 }
 

@@ -38,6 +38,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Path:        m.Path,
 		Whitelist:   h.whitelist,
 		Credentials: h.credentials,
+		Lease:       m.Lease,
 		Body:        m.Body,
 		Timeout:     h.webhook.Timeout(),
 		WaitForBody: h.rules.NeedWholeResponse(),

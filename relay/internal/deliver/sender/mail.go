@@ -44,7 +44,7 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 		return noResponse(errNoMailServer, 0)
 	}
 	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
-	message := &mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test}
+	message := &mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test, Lease: m.Lease}
 	class, setupFailed, err := s.server.Send(message, resp)
 
 	r := Result{Class: class, StatusCode: resp.Status, Duration: resp.Duration, ResponseBytes: len(resp.Body)}

@@ -27,6 +27,9 @@ type Result struct {
 	Busy        bool // the node had no free connection
 	SetupFailed bool // a mail has failed at the connection, the login or the sender
 
+	// NoLease means that the attempt was broken off, because Message.Lease has ended.
+	NoLease bool `json:"-"`
+
 	notAboutEvent bool // no event can have caused the failure, as when dialling fails; only set on this node
 
 	// Rules set these, after the result has reached the leader.
@@ -175,5 +178,5 @@ func (r Result) SizeError(bytes int) relay.AttemptError {
 
 // noResponse returns the result of an attempt that got no response.
 func noResponse(err *relay.AttemptError, took time.Duration) Result {
-	return Result{Class: err.Class(), Error: *err, Duration: took, Busy: err == wire.ErrBusy}
+	return Result{Class: err.Class(), Error: *err, Duration: took, Busy: err == wire.ErrBusy, NoLease: err == wire.ErrNoLease}
 }

@@ -35,6 +35,7 @@ type Message struct {
 	Test        bool
 	BatchSize   int                 // number of events in the body; 0: it is not an array
 	Trace       *relay.TraceContext // nil: the event belongs to no trace
+	Lease       wire.Lease          `json:"-"` // nil: none is needed
 }
 
 // Buffers is the memory that the attempts of one worker reuse. The zero value is ready for use.

@@ -77,6 +77,9 @@ func (e *exchange) run(c *conn) (err *relay.AttemptError, unanswered bool) {
 	e.sent, e.sendErr = time.Time{}, nil
 	e.in.Reset(e)
 	e.resp.Remote = c.remote
+	if Ended(e.req.Lease) {
+		return ErrNoLease, false
+	}
 	if err := c.raw.SetDeadline(e.deadline); err != nil {
 		return ioError(err, "sending the request"), true
 	}

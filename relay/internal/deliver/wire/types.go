@@ -48,6 +48,7 @@ type Request struct {
 	// Credentials contains the CAs and the client certificate for this request. If it is nil, the client's RootCAs and
 	// no certificate are used. An idle connection is only reused for requests with the same pointer.
 	Credentials *destination.TLSConfig
+	Lease       Lease // may be nil
 }
 
 func (r *Request) target() string { return relay.JoinPath(r.Target.RequestURI, r.Path) }

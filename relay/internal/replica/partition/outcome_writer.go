@@ -88,8 +88,9 @@ func (w *outcomeWriter) close() {
 // Reader returns the partition's committed state.
 func (w *outcomeWriter) Reader() state.Reader { return w.p.group.View() }
 
-// HasLease reports whether this node leads the partition and no other node can.
-func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() }
+// HasLease reports whether this node leads the partition in the writer's term, and no other node can. An attempt may
+// outlast its term, and another node may have led in between.
+func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() && w.p.group.Term() == w.term }
 
 // HasPredecessors reports whether there are partitions of older partition sets.
 func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }

@@ -31,7 +31,7 @@ type Leader interface {
 	SetPositions(p *Positions)
 	// WantedCursor returns the event that the cursor must pass soon, because the retention waits for it.
 	WantedCursor() uint64
-	// HasLease reports whether this node leads the partition and no other node can. Attempts start only then.
+	// HasLease reports whether this node leads the partition and no other node can. Attempts start and write only then.
 	HasLease() bool
 	// DownSince returns since when webhooks have been failing without a success, in unix ms.
 	DownSince() (map[uint32]int64, error)

@@ -24,6 +24,7 @@ type client struct {
 	// those of a refused batch go through single, one at a time. So do records that are too large for a batch.
 	shared, single *kgo.Client
 	singleInUse    chan struct{}
+	producing      producing
 	// topicFound is false at first and after a fault. Publish then asks for the topic itself, because the producer
 	// would retry for a while and hide the cause.
 	topicFound atomic.Bool
@@ -37,10 +38,10 @@ func Open(s *broker.Settings) (broker.Client, error) {
 	c := &client{topic: s.Path[0], singleInUse: make(chan struct{}, 1)}
 
 	var err error
-	if c.shared, err = kgo.NewClient(options(s)...); err != nil {
+	if c.shared, err = kgo.NewClient(options(s, &c.producing)...); err != nil {
 		return nil, err
 	}
-	if c.single, err = kgo.NewClient(append(options(s), kgo.ProducerBatchMaxBytes(maxRecord))...); err != nil {
+	if c.single, err = kgo.NewClient(append(options(s, &c.producing), kgo.ProducerBatchMaxBytes(maxRecord))...); err != nil {
 		c.shared.Close()
 		return nil, err
 	}
@@ -83,8 +84,12 @@ func (c *client) produce(ctx context.Context, producer *kgo.Client, m *broker.Me
 	}
 
 	done := make(chan error, 1)
-	producer.Produce(ctx, r, func(_ *kgo.Record, err error) { done <- err })
-	if err := <-done; err != nil {
+	recordCtx, remove := c.producing.add(ctx, m)
+	producer.Produce(recordCtx, r, func(_ *kgo.Record, err error) { done <- err })
+	err := <-done
+	remove()
+
+	if err != nil {
 		return "", c.explain(ctx, producer, r, err)
 	}
 	return fmt.Sprintf(`{"partition":%d,"offset":%d}`, r.Partition, r.Offset), nil

@@ -23,7 +23,7 @@ import (
 const maxResponse = 4 << 20
 
 // options returns the options of a producer.
-func options(s *broker.Settings) []kgo.Opt {
+func options(s *broker.Settings, p *producing) []kgo.Opt {
 	var seeds []string
 	for _, host := range s.Hosts {
 		seeds = append(seeds, host.Addr)
@@ -31,7 +31,7 @@ func options(s *broker.Settings) []kgo.Opt {
 
 	all := []kgo.Opt{
 		kgo.SeedBrokers(seeds...),
-		kgo.Dialer(dialer(s, seeds)),
+		kgo.Dialer(dialer(s, seeds, p)),
 		kgo.ClientID("edgerelay"),
 		kgo.DisableClientMetrics(),
 		kgo.BrokerMaxReadBytes(maxResponse),
@@ -59,7 +59,7 @@ func options(s *broker.Settings) []kgo.Opt {
 }
 
 // dialer returns the function that connects to the URL's hosts, and to those that the brokers name.
-func dialer(s *broker.Settings, seeds []string) func(context.Context, string, string) (net.Conn, error) {
+func dialer(s *broker.Settings, seeds []string, p *producing) func(context.Context, string, string) (net.Conn, error) {
 	return func(_ context.Context, _, address string) (net.Conn, error) {
 		failed := func(err relay.AttemptError) (net.Conn, error) {
 			if !slices.Contains(seeds, address) {
@@ -82,7 +82,7 @@ func dialer(s *broker.Settings, seeds []string) func(context.Context, string, st
 		if err != nil {
 			return failed(*err)
 		}
-		return conn, nil
+		return leasedConn{conn, p}, nil
 	}
 }
 

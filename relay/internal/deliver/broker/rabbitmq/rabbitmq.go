@@ -15,6 +15,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
 // client implements broker.Client.
@@ -95,6 +96,9 @@ func (c *client) Publish(ctx context.Context, m *broker.Message) (string, *broke
 
 	if ctx.Err() != nil { // the attempt has ended while the broker was silent, so its message would be a duplicate
 		return "", broker.TimedOut()
+	}
+	if wire.Ended(m.Lease) {
+		return "", broker.ErrNoLease
 	}
 	routed, err := ch.publish(alarm, c.settings.Path[1], m.EventType, p)
 	if err != nil {
