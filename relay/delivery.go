@@ -57,8 +57,15 @@ type Outcome struct {
 	// AcceptedFault is set if that rule has accepted an HTTPFault. The delivery has succeeded, but the attempt counts
 	// as a failure for the receiver's health. It is not stored or sent to other nodes.
 	AcceptedFault bool `json:"-" since:"-"`
-	// Outage is set with Dead if an automatic replay must send the delivery again.
+	// Outage is set with Dead by releases before format 12, if an automatic replay job must send the delivery again.
 	Outage bool `since:"7,gateway"`
+	// AwaitsResend is set with Retrying if the delivery has used up its attempts. It is listed as a failure, but keeps
+	// its place behind its ordering key, and is resent from NextAt on. Before format 12, it is only retried.
+	AwaitsResend bool `json:",omitempty" since:"12,gateway"`
+	// WasFailed is set by the state machine if the delivery was such a failure, so that it didn't count as pending.
+	WasFailed bool `json:"-" since:"-"`
+	// NewestState is set with Succeeded if older states than the event's must be skipped from now on: see LatestOnly.
+	NewestState bool `json:",omitempty" since:"12,gateway"`
 	// RequestVersion is the RequestHistory.Version of the webhook with which the attempt was made.
 	RequestVersion uint32 `json:",omitempty" since:"9,gateway"`
 	// OrderingGroup is set if the delivery had no row. Otherwise the row has it.
@@ -88,6 +95,14 @@ type Outcome struct {
 	// SystemEvents are events that the gateway raises because of this outcome, without ids. The raft entry that records
 	// the outcome also accepts them, if the outcome takes effect.
 	SystemEvents []*Event `json:"Notices"`
+}
+
+// Fails reports whether the delivery is a listed failure after this outcome.
+func (o *Outcome) Fails() bool { return o.State == Dead || o.AwaitsResend }
+
+// TimedOut reports whether the attempt has timed out here or at a proxy, so that the receiver may still work on it.
+func (o *Outcome) TimedOut() bool {
+	return o.StatusCode == 504 || ParseAttemptError(o.Error).Code == AttemptTimeout
 }
 
 // AttemptDetails are the details of an attempt that is kept in full. The request's path, headers and body are not stored:
@@ -189,12 +204,19 @@ type Failure struct {
 	State      State // Dead, Replaying, or Succeeded ("replayed")
 	CreatedAt  int64 // of the event, unix seconds
 	FailedAt   int64 // unix ms
-	Outage     bool  `since:"7"` // an automatic replay must send it again
-	Dismissed  bool  `since:"9"` // it is Dead, and a user has decided that it needs no attention
+	// Outage is set with Dead if the delivery will be resent automatically, and with Succeeded if that has happened.
+	Outage    bool `since:"7"`
+	Dismissed bool `since:"9"` // it is Dead, and a user has decided that it needs no attention
 }
 
 // Open reports whether the failure was neither replayed nor dismissed.
 func (f *Failure) Open() bool { return f.State == Dead && !f.Dismissed }
+
+// AwaitsResend reports whether the failure will be resent automatically, as long as its webhook has AutoReplay.
+func (f *Failure) AwaitsResend() bool { return f.State == Dead && f.Outage }
+
+// ResentAutomatically reports whether an automatic resend has ended the failure. A replay by its id still sends it.
+func (f *Failure) ResentAutomatically() bool { return f.State == Succeeded && f.Outage }
 
 // GivenUp is the error of a failure that a user has made of a waiting delivery.
 const GivenUp = string(AttemptGivenUp) + ": a user gave it up"

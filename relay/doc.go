@@ -4,8 +4,7 @@
 // relay/DESIGN.md has the glossary, the packages, and the path of an event through them.
 //
 // The states of a delivery, and what leads from one to the next. A probe of an open circuit breaker uses up no attempt,
-// so it never leads to Dead. If a webhook has AutoReplay, some deliveries stay Retrying after their last attempt until an
-// outage is over: see relay/internal/deliver/auto_replay.go.
+// so it never leads to Dead.
 //
 //	from        what happens                              to
 //	-           the event is accepted and matches          Pending
@@ -23,6 +22,7 @@
 //	Backlog     like Retrying
 //	Replaying   like Retrying
 //	Dead        it is replayed or sent again               Replaying
+//	Dead        it is resent automatically                 Succeeded, Filtered, Superseded or Dead
 //	Dead        the event is erased                        Cancelled
 //	Succeeded   it is sent again                           Replaying
 //	Filtered    it is sent again                           Replaying
@@ -30,6 +30,6 @@
 //	Superseded  it is sent again by its id                 Replaying
 //
 // A Pending delivery holds back the cursor; Retrying, Backlog, Replaying and Dead have a row. Users see Backlog as
-// pending and Replaying as retrying. Pausing or disabling a webhook and an open circuit breaker change no state: pending
-// deliveries wait.
+// pending and Replaying as retrying. Pausing a webhook, switching it off and an open circuit breaker change no state:
+// pending deliveries wait.
 package relay

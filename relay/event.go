@@ -62,8 +62,11 @@ func (e *Event) StateTime() int64 {
 	}
 
 	created := e.CreatedAt*1e6 + int64(e.CreatedMicros)
-	return min(created, e.AcceptedAt*1000+maxSourceLead.Microseconds())
+	return min(created, LatestStateTime(e.AcceptedAt))
 }
+
+// LatestStateTime returns the latest StateTime of an event that was accepted at a time in unix ms.
+func LatestStateTime(acceptedAt int64) int64 { return acceptedAt*1000 + maxSourceLead.Microseconds() }
 
 // Target is a webhook that an event goes to. Targets are chosen when the event is accepted.
 type Target struct {

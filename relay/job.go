@@ -30,7 +30,7 @@ type ReplayJob struct {
 	// ErrorDigest is set if Error is stored without its quotes: see DropQuotes.
 	ErrorDigest string `json:"error_digest,omitempty" since:"8"`
 
-	// Automatic selects the failures of an outage that no automatic job has replayed: see Webhook.AutoReplay.
+	// Automatic selects the failures with Failure.Outage. Only those of releases before format 12 need such a job.
 	Automatic bool `json:"automatic,omitempty" since:"7"`
 	// Unsent selects only the events that count as Unsent.
 	Unsent bool `json:"unsent,omitempty" since:"9"`

@@ -70,7 +70,7 @@ type Webhook struct {
 	Ordered bool `json:"ordered,omitempty"`
 	// LatestOnly skips waiting events that newer ones replace. nil: all are sent. It is only set with Ordered.
 	LatestOnly *LatestOnly `json:"latest_only,omitempty" since:"11"`
-	// AutoReplay delivers what failed in an outage of the receiver when it works again.
+	// AutoReplay resends failures when the receiver works again, unless it has blamed their events.
 	AutoReplay  bool       `json:"auto_replay,omitempty" since:"7"`
 	MaxInFlight int        `json:"max_in_flight"`
 	RateLimit   *RateLimit `json:"rate_limit,omitempty"`

@@ -147,6 +147,7 @@ type Delivery struct {
 	Status        string    `json:"status"`        // pending retrying succeeded dead filtered cancelled superseded
 	SupersededBy  string    `json:"superseded_by"` // the id of the event that has replaced this one
 	Dismissed     bool      `json:"dismissed"`
+	WillResend    bool      `json:"will_resend"`   // it is dead, and edgerelay will resend it by itself
 	PluginFailed  bool      `json:"plugin_failed"` // it is filtered because a plugin had an error
 	Attempts      int       `json:"attempts"`
 	NextAttemptAt time.Time `json:"next_attempt_at"`

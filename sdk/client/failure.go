@@ -22,7 +22,8 @@ type Failure struct {
 	Attempts         int    `json:"attempts"`
 	LastResponseCode int    `json:"last_response_code"`
 	LastError        string `json:"last_error"`
-	Status           string `json:"status"` // dead replaying replayed dismissed
+	Status           string `json:"status"`      // dead replaying replayed dismissed
+	WillResend       bool   `json:"will_resend"` // edgerelay will resend it by itself
 	// References has up to three references of the event, unless its data is gone or hidden.
 	References []Reference `json:"references"`
 	// Payload is the request body that was not delivered.
@@ -98,8 +99,9 @@ type FailureCause struct {
 	// ResponseExcerpt is the start of the newest failure's response; "" if it is not stored.
 	ResponseExcerpt string    `json:"response_excerpt"`
 	Count           int       `json:"count"`
-	WebhookCount    int       `json:"webhook_count"` // how many webhooks have such failures
-	WebhookName     string    `json:"webhook_name"`  // if there is only one
+	WillResend      int       `json:"will_resend_count"` // how many of them edgerelay will resend by itself
+	WebhookCount    int       `json:"webhook_count"`     // how many webhooks have such failures
+	WebhookName     string    `json:"webhook_name"`      // if there is only one
 	FirstFailedAt   time.Time `json:"first_failed_at"`
 	LastFailedAt    time.Time `json:"last_failed_at"`
 }

@@ -33,7 +33,7 @@ type Job struct {
 	Error        string `json:"error"`
 
 	AsAccepted bool      `json:"as_accepted"`
-	Automatic  bool      `json:"automatic"`  // started after an outage, because the webhook has AutoReplay
+	Automatic  bool      `json:"automatic"`  // started for failures of an outage from before version 0.7.0
 	PerSecond  int       `json:"per_second"` // maximum rate; 0: no limit
 	CreatedAt  time.Time `json:"created_at"`
 	EndedAt    time.Time `json:"ended_at"`

@@ -104,8 +104,11 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 	}
 
 	addFailed := func(n int) {
-		add(KindFailed, n, Counted(n, "delivery has", "deliveries have")+" failed.",
-			"Remove the cause, then resend or dismiss the events.", failuresPage(w))
+		remedy := "Remove the cause, then resend or dismiss the events."
+		if w.AutoReplay && p.isAllOwn() {
+			remedy = "Remove the cause. Those of an outage are then resent automatically. Resend or dismiss the others."
+		}
+		add(KindFailed, n, Counted(n, "delivery has", "deliveries have")+" failed.", remedy, failuresPage(w))
 	}
 	if !p.isAllOwn() {
 		addFailed(p.Counts.FailedAtSender)

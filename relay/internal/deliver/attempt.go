@@ -64,7 +64,7 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 		w.onFailure(o, webhook, dl, nothingSent)
 		return o, nil
 	}
-	if w.stoppedByFilter(a, ready) {
+	if w.stoppedByNewerState(a, webhook) || w.stoppedByFilter(a, ready) {
 		return o, nil
 	}
 	if !w.runChain(dl, ready) {
@@ -87,6 +87,8 @@ func (w *worker) prevented(a attempt, webhook *relay.Webhook, waited bool) bool 
 	switch l := a.dl.lane; {
 	case waited && w.eventErased(a.dl), webhook == nil && l.d.partition.Deleted(l.webhook):
 		a.o.State = relay.Cancelled
+	case webhook != nil && a.dl.failed && !webhook.AutoReplay:
+		a.o.State = relay.Dead
 	case webhook == nil || webhook.DeliveriesPaused():
 		a.postpone()
 	default:
@@ -138,6 +140,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		if o.State == relay.Retrying {
 			o.OrderingGroup = dl.orderingGroup
 		}
+		o.NewestState = o.State == relay.Succeeded && dl.hasSourceTime(webhook.LatestOnly)
 		w.keepDetails(o, dl, webhook, &result)
 		if o.Error != "" || o.AcceptedFault {
 			w.onFailure(o, webhook.Webhook, dl, &result)

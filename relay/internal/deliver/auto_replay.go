@@ -5,83 +5,59 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// While the receiver is down, a delivery that has used up its attempts is retried after minOutageWait to maxOutageWait.
-// The circuit breaker keeps these retries from the receiver.
+// This file resends failures by itself, if their webhook has AutoReplay: see relay.Outcome.AwaitsResend.
+
 const (
-	minOutageWait = time.Second
-	maxOutageWait = time.Minute
-)
-
-// outageWait returns how long to wait instead of the schedule's delay.
-func outageWait(delay time.Duration) time.Duration {
-	return min(max(delay, minOutageWait), maxOutageWait)
-}
-
-// outlastsOutage reports whether a delivery that has used up its attempts must be retried until the receiver works
-// again. Such a delivery belongs to an ordering key, whose next events would overtake it, or was replayed, which
-// happens automatically only once. It sets Outcome.Outage for other deliveries that fail in an outage. The webhook has
-// AutoReplay, and a request was sent.
-func (dl *delivery) outlastsOutage(o *relay.Outcome, w *relay.Webhook, result *attemptResult) bool {
-	streak := dl.lane.endpoint.limits.Streak()
-
-	// Any failure but a rejection may be the first one of an outage. If a receiver rejects many deliveries in a row, it
-	// is out of order too.
-	if result.Class.Has(relay.ClassRejected) && !streak.Long() && !dl.lane.hasLongStreak() {
-		return false
-	}
-	if !dl.replayed && (!w.Ordered || dl.orderingGroup == 0) {
-		o.Outage = true
-		return false
-	}
-	// If an event that was refused kept its ordering key, the key might never send one that succeeds.
-	return !result.RefusesEvent() && !dl.refusedRepeatedly(streak)
-}
-
-// hasLongStreak reports whether this partition alone has seen an outage. Unlike the breaker, it knows that after a
-// restart.
-func (l *lane) hasLongStreak() bool {
-	streak, err := partitionstate.LoadStreak(l.d.partition.Reader(), l.webhook)
-	if err != nil {
-		l.d.engine.opt.Logger.Error("failed to read how long a webhook has been failing", "error", err)
-	}
-	return streak.Failures >= partitionstate.MaxStreakCount
-}
-
-// A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after
-// maxRefusals failures that are at least refusalsApart apart, each after another delivery has succeeded.
-const (
+	// resendAfter is how long a failure waits at least.
+	resendAfter = 30 * time.Second
+	// A receiver that has just started may accept some deliveries and fail others. So an event is to blame only after
+	// maxRefusals resends have failed, each within refusedWithin after the success of another event.
 	maxRefusals   = 5
-	refusalsApart = 15 * time.Second
+	refusedWithin = 5 * time.Second
 )
 
-// refusalCount counts the failures of a delivery that is retried after its last attempt.
-type refusalCount struct {
-	n         int
-	countedAt time.Time // end of the last failure that counted, or of the first failure
-}
-
-// add records a failed attempt that ran from began until now, and returns the number of refusals of its delivery.
-// streak has the webhook's failures before this one.
-func (c *refusalCount) add(began, now time.Time, streak health.Streak) int {
-	switch {
-	case c.countedAt.IsZero():
-		c.countedAt = now
-	case began.Sub(c.countedAt) >= refusalsApart && streak.SucceededAfter(c.countedAt):
-		c.n++
-		c.countedAt = now
+// resendWait returns when a delivery that has used up its attempts is resent. ok is false if its failure is final.
+func (dl *delivery) resendWait(w *relay.Webhook, result *attemptResult) (wait time.Duration, ok bool) {
+	limits := dl.lane.endpoint.limits
+	othersSucceed := limits.Streak().Failures == 0
+	isGone := result.Class.Has(relay.ClassGone) && othersSucceed && dl.retried && !dl.failed
+	if !w.AutoReplay || !result.sent || result.BlamesEvent() || isGone {
+		return 0, false
 	}
-	return c.n
-}
+	if !dl.failed {
+		return resendAfter, true
+	}
 
-// refusedRepeatedly records a failed attempt, and reports whether the receiver keeps failing this delivery while it
-// accepts others. Then the failure is about the event, which must not hold up its ordering key.
-func (dl *delivery) refusedRepeatedly(streak health.Streak) bool {
 	e := dl.lane.d.engine
+	last := limits.Pace().Latest
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	return dl.past().refusals.add(dl.since, e.opt.Now(), streak) >= maxRefusals
+	p := dl.past()
+	if dl.since.Sub(last.Accepted) < refusedWithin+last.Took {
+		p.refusals++
+	}
+	if p.refusals < maxRefusals {
+		return resendAfter, true
+	}
+
+	// Only a delivery that holds up its ordering key is given up. For the others, the wait doubles to about a day.
+	const maxDoublings = 11
+	return resendAfter << min(1+p.refusals-maxRefusals, maxDoublings), !dl.lane.isOrdered(dl.orderingGroup)
+}
+
+// nextAutoResend returns when a failure may be resent, or zero. Until an attempt has succeeded after it, or while the
+// receiver is down again, one failure at a time is sent as a probe. The caller holds Engine.mu.
+func (ep *endpoint) nextAutoResend(dl *delivery) time.Time {
+	streak := ep.limits.Streak()
+	failedAt := time.UnixMilli(dl.waitsSince).Add(-resendAfter)
+	if !ep.autoReplay || streak.SucceededAfter(failedAt) && !streak.Long() {
+		return time.Time{}
+	}
+
+	ep.resting = true // so that the next success schedules the lanes
+	downFor := max(0, ep.resentAt.Sub(streak.First))
+	return ep.resentAt.Add(min(resendAfter+downFor/2, health.LongestProbeWait))
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
 
 // replayReceiver is the receiver of a webhook with AutoReplay and the default retry schedule.
@@ -156,69 +155,6 @@ func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {
 				time.Sleep(time.Minute)
 				r.awaitAccepted(o, others+1)
 			})
-		})
-	}
-}
-
-// An attempt that began in an outage and times out after it is one refusal, however many others succeed meanwhile.
-func TestRefusalsNeedANewSuccessEach(t *testing.T) {
-	var r refusalCount
-	at := func(second int) time.Time { return time.Unix(1_700_000_000+int64(second), 0) }
-	for _, step := range []struct {
-		what                        string
-		began, ended, success, want int
-	}{
-		{"the last attempt of the schedule", 0, 30, 1, 0},
-		{"no success since", 60, 90, 1, 0},
-		{"its own failure has begun the streak", 100, 110, 31, 0},
-		{"a timeout after the recovery", 120, 150, 149, 1},
-		{"too soon after that", 155, 156, 154, 1},
-		{"later", 170, 171, 169, 2},
-		{"in the next outage", 300, 330, 169, 2},
-	} {
-		streak := health.Streak{Failures: 1, First: at(step.success)}
-		if got := r.add(at(step.began), at(step.ended), streak); got != step.want {
-			t.Errorf("%s: %d refusals, want %d", step.what, got, step.want)
-		}
-	}
-}
-
-func TestRefusalsAreForgottenWhenADeliveryIsGivenUp(t *testing.T) {
-	t.Parallel()
-	keptInOutages := func(w *relay.Webhook) {
-		everyMinute(w)
-		w.Batch = nil
-		w.MaxRetries = 1
-		w.Ordered = true
-		w.AutoReplay = true
-	}
-
-	const attemptTakes = 10 * time.Second
-	for name, at := range map[string]time.Duration{"while it waits": 30 * time.Second, "in an attempt": 75 * time.Second} {
-		withBatches(t, relay.Batch{}, keptInOutages, func(t *testing.T, n *batchNode) {
-			n.status = func([]string) int {
-				<-time.After(attemptTakes)
-				return 503
-			}
-			counted := func() int {
-				n.engine.mu.Lock()
-				defer n.engine.mu.Unlock()
-				return len(n.engine.endpoints[n.webhook.Ordinal].lanes[0].d.past)
-			}
-
-			n.publishOne(n.webhook, "order.created", "key")
-			n.after(at)
-			if counted() != 1 {
-				t.Errorf("%s: the delivery has no count", name)
-			}
-
-			if err := n.Service.Events.EndWait(t.Context(), n.webhook.Ordinal, 0, 1, true); err != nil {
-				t.Fatal(err)
-			}
-			n.after(attemptTakes)
-			if counted() != 0 {
-				t.Errorf("%s: the count is kept", name)
-			}
 		})
 	}
 }

@@ -19,7 +19,7 @@ import (
 // effects are what the engine does after the only attempt of a delivery, if the webhook has AutoReplay.
 type effects struct {
 	succeeds bool // the delivery has succeeded
-	replays  bool // an automatic replay will send the dead letter again
+	replays  bool // the dead letter will be resent automatically
 	outage   bool // the dead letter is listed as part of an outage
 	slows    bool // the webhook's concurrency is lowered
 	pauses   bool // Retry-After is respected
@@ -34,7 +34,11 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 		{200, 299, effects{succeeds: true}},
 		{408, 408, effects{replays: true}},
 		{429, 429, effects{replays: true, slows: true, pauses: true}},
-		{300, 499, effects{}},
+		{400, 400, effects{}},
+		{409, 409, effects{}},
+		{412, 413, effects{}},
+		{422, 422, effects{}},
+		{300, 499, effects{replays: true}},
 		{503, 503, effects{replays: true, outage: true, slows: true, pauses: true}},
 		{502, 502, effects{replays: true, outage: true, slows: true}},
 		{504, 504, effects{replays: true, outage: true}}, // like a timeout
@@ -199,7 +203,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got eff
 	d.Stop()
 	<-d.empty
 
-	got.succeeds, got.replays = o.State == relay.Succeeded, o.Outage
+	got.succeeds, got.replays = o.State == relay.Succeeded, o.AwaitsResend
 	got.outage = relay.Unavailable(o.StatusCode, o.Error)
 	limits := e.Quotas.Limits(1)
 	got.pauses = limits.ResumesAt().After(opt.Now())

@@ -20,6 +20,7 @@ type delivery struct {
 	attempts      int    // attempts made before
 	replayed      bool   // somebody has replayed or resent it
 	inJob         bool   // a replay job has done that
+	failed        bool   // it is a listed failure that is resent automatically
 	retried       bool   // its last attempt has failed
 	source        turn.Source
 	waitsSince    int64     // when its event was accepted or its timer was due, unix ms; see also makeHead
@@ -124,12 +125,13 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
 		inJob:         row.Job != 0,
+		failed:        row.AwaitsResend(),
 		retried:       isRetry(row),
 		revision:      row.Revision,
 		orderingGroup: row.OrderingGroup,
 		reresolved:    row.Revision != 0,
 	}
-	if row.Job != 0 {
+	if dl.inJob && !dl.failed {
 		dl.jobRate = int32(l.d.partition.JobRate(e.Store, l.webhook, row.Job))
 	}
 	if row.Revision&relay.RevisionAsAccepted != 0 {
@@ -142,6 +144,9 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 	}
 	return dl
 }
+
+// resentByID reports whether a user has named the delivery's event, so that no newer state may replace it.
+func (dl *delivery) resentByID() bool { return dl.replayed && !dl.inJob && !dl.failed }
 
 // isResent reports whether a row is that of a replay or a resend.
 func isResent(row partitionstate.DeliveryRow) bool {

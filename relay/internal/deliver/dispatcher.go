@@ -30,13 +30,15 @@ type Dispatcher struct {
 
 	// Engine.mu guards all fields below.
 
-	newest   uint64 // the last event that was applied
-	closedAt uint64 // the last event of a closed partition; 0: it is open
-	cursor   cursor
-	catchUp  catchUp
-	window   window
-	timers   retryTimers
-	lanes    map[uint32]*lane // by webhook
+	newest    uint64 // the last event that was applied
+	inherited uint64 // the last event of earlier leaders
+	startedAt time.Time
+	closedAt  uint64 // the last event of a closed partition; 0: it is open
+	cursor    cursor
+	catchUp   catchUp
+	window    window
+	timers    retryTimers
+	lanes     map[uint32]*lane // by webhook
 	// lanesByAge includes some lanes that were dropped.
 	lanesByAge queue.Ring[*lane]
 	// needMaintenance has the lanes that are paused or have rows to read, unless they rest. run goes through them.
@@ -102,6 +104,8 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 	}
 	d.clock = monotonicClock{wall: e.opt.Now, last: time.UnixMilli(status.Stamp), lastAt: time.Now()}
 	d.newest = status.Sequence
+	d.inherited = status.Sequence
+	d.startedAt = e.opt.Now()
 	d.cursor = cursor{at: status.Cursor, restoring: status.Sequence > status.Cursor}
 	if closed, err := partitionstate.LoadClosed(partition.Reader()); err != nil {
 		panic(fmt.Errorf("read whether a led partition is closed: %w", err)) // the disk failed
@@ -131,6 +135,9 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	for _, t := range r.Timers {
 		if l := d.lanes[t.Webhook]; l != nil {
 			delete(l.settledDuringRead, t.Sequence) // it was sent again, so its row is new
+			if dl := l.parked[t.Sequence]; dl != nil && dl.failed && dl.stage == stageWaiting {
+				l.unpark(t.Sequence) // a replay doesn't wait for the next probe
+			}
 		}
 		if d.erasures.recent[t.Sequence] {
 			d.erasures.rows = append(d.erasures.rows, t)

@@ -46,6 +46,9 @@ type endpoint struct {
 	probedAt time.Time        // when the last one has failed; zero: the next may start at once
 	newest   newestDelivery
 
+	autoReplay bool
+	resentAt   time.Time // when the last automatic resend has started on this node
+
 	uncheckedCrashes atomic.Int32 // while it is above 0, a goroutine of Engine.onCrash runs; needs no lock
 
 	wakesAt time.Time   // when its lanes are scheduled again; zero: not set
@@ -107,6 +110,8 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 	ep.maxInFlight = w.MaxInFlight
+	ep.autoReplay = w.AutoReplay
+	ep.resentAt = time.Time{}   // the change may have repaired the webhook
 	ep.wait.since = time.Time{} // its limits may have changed
 }
 
@@ -289,6 +294,9 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 	dl.inHold = hold != health.HoldNothing
 	dl.probe = isProbe(dl, hold)
 	ep.probing = ep.probing || dl.probe
+	if dl.failed {
+		ep.resentAt = now
+	}
 	ep.inFlight++
 	ep.engine.capacity.acquire(ep, dl)
 	if ep.failed >= failingAfter {

@@ -26,10 +26,13 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 			e.opt.Down(webhook, s.First)
 		}
 	}
-	if o.State == relay.Dead {
+	if o.Fails() && !dl.failed {
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)
 		if result.Class.Has(relay.ClassFinal) {
 			reason = result.FinalReason()
+		}
+		if o.AwaitsResend {
+			reason += ", and it will be resent automatically"
 		}
 		w.announceDead(attempt{dl, o}, webhook, reason)
 	}

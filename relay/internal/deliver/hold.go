@@ -92,17 +92,17 @@ func (l *lane) updateSetAside() {
 	l.backlog.setAside = l.backlog.setAside && (l.backlog.exists || l.overdue())
 }
 
-// lendFirstAttempt retries the held head of an ordering key, in place of a new event that must wait behind it.
-// Otherwise a good key that has failed in an outage would wait for the probes of all bad events.
+// lendFirstAttempt retries the head of an ordering key if it is held, in place of a new event that must wait behind it.
+// Otherwise a good key that has failed in an outage would wait for the next probe, or for those of all bad events.
 func (l *lane) lendFirstAttempt(q *orderQueue) {
-	if l.endpoint.breaker.Hold == health.HoldRetries && q.head != 0 && q.failed == q.head {
+	if q.headHasFailed() && l.endpoint.breaker.Hold != health.HoldAll {
 		l.unhold(q.head)
 	}
 }
 
 // unhold lets a delivery go like a new one, if it has a row and is due.
 func (l *lane) unhold(sequence uint64) {
-	if read := l.parked[sequence]; read != nil && read.source == turn.FromRetry {
+	if read := l.parked[sequence]; read != nil && (read.source == turn.FromRetry || read.source == turn.FromFailure) {
 		for range l.dequeue(func(dl *delivery) bool { return dl == read }) {
 			l.unpark(sequence)
 		}

@@ -42,7 +42,7 @@ type lane struct {
 	typicalBody int // moving average of the sizes of bodies, in bytes
 	backlog     backlog
 	// The sequences of the deliveries that are due and have not been read.
-	dueUnheld, dueDoubtful, dueRetries, dueResends, dueResendRetries queue.Numbers
+	dueUnheld, dueDoubtful, dueRetries, dueResends, dueResendRetries, dueFailures queue.Numbers
 	// settledDuringRead has the deliveries that became final while Dispatcher.run reads rows of the lane, because the
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool

@@ -27,8 +27,18 @@ type orderQueue struct {
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
-	turn     *keyTurn // nil unless its deliveries are being combined, or winners of that are left
+
+	// Only relay.LatestOnly needs these fields.
+	turn         *keyTurn  // nil unless its deliveries are being combined, or winners of that are left
+	combined     keyRows   // when replaceFailedHead last began a turn
+	attempted    bool      // the outcome of an attempt was committed in this leader term
+	unansweredAt time.Time // when that attempt began, if it has timed out
 }
+
+// keyRows tells whether the rows of an ordering key have changed.
+type keyRows struct{ head, written uint64 }
+
+func (q *orderQueue) headHasFailed() bool { return q.head != 0 && q.failed == q.head }
 
 // orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
 // deliveries and outcomes, Dispatcher.run reads rows, and predecessorCheck.run confirms groups.
@@ -152,6 +162,7 @@ func (o *orderQueues) enqueue(dl *delivery) {
 		o.lane.spill(dl)
 	case o.rowsUnknown || q.head != 0:
 		o.wait(q, dl)
+		o.replaceFailedHead(q)
 	default:
 		o.makeHead(q, dl)
 	}
@@ -286,6 +297,9 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		return
 	}
 	q := o.byGroup[group]
+	if out.Attempt > 0 {
+		q.noteAttempt(out)
+	}
 	switch {
 	case out.State == relay.Retrying && q.head == out.Sequence:
 		if out.Attempt == 1 {
@@ -294,6 +308,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 			q.noteFailed(out.AcceptedAt)
 		}
 		o.spillBehindHead(q)
+		o.replaceFailedHead(q)
 		return // it stays the active delivery
 	case out.State == relay.Backlog && o.lane.parked[out.Sequence] != nil:
 		return // it got a row during its attempt and stays active
@@ -324,6 +339,8 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		o.startNext(q)
 	case headCombining:
 		q.turn.requestStep()
+	default:
+		o.replaceFailedHead(q)
 	}
 }
 

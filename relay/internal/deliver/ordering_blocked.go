@@ -57,7 +57,7 @@ func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 				continue
 			}
 			for _, q := range l.ordering.byGroup {
-				if q.head != 0 && q.failed == q.head && q.failedAt.Before(before) && (q.hasRows || q.waiting.Len() > 0) {
+				if q.headHasFailed() && q.failedAt.Before(before) && (q.hasRows || q.waiting.Len() > 0) {
 					all = append(all, failingHead{d.partition, l.webhook, q.group, q.head, q.failedAt, q.waiting.Len() > 0})
 				}
 			}

@@ -37,24 +37,23 @@ type keyTurn struct {
 	decided     bool   // the next step ends the combining
 }
 
-// beginTurn returns the active delivery of a key to the waiting ones, and has them combined.
-func (o *orderQueues) beginTurn(head *delivery) {
-	q := o.byGroup[head.orderingGroup]
-	delete(o.groupOf, head.sequence)
+// beginTurn has the deliveries of a key combined, from its active one on. The caller has returned that one to the
+// waiting ones, or left it in its row. The winners take over its wait.
+func (o *orderQueues) beginTurn(q *orderQueue, since time.Time, waitsSince int64) {
+	head := q.head
+	delete(o.groupOf, head)
 	q.head = headCombining
-	q.waiting.PushFront(head)
-	o.lane.countQueued(head, 1)
 
 	o.combining++
 	q.turn = &keyTurn{
 		queues:      o,
 		q:           q,
-		since:       head.since,
-		waitsSince:  head.waitsSince,
+		since:       since,
+		waitsSince:  waitsSince,
 		began:       time.Now(),
 		newest:      o.lane.d.newest,
-		firstWinner: head.sequence,
-		lastWinner:  head.sequence,
+		firstWinner: head,
+		lastWinner:  head,
 		awaited:     o.lane.d.newest,
 	}
 	q.turn.requestStep()

@@ -75,11 +75,17 @@ func (o *orderQueues) gather(q *orderQueue, first *delivery) {
 	}
 
 	q.head = headGathering
-	time.AfterFunc(wait-age, func() {
+	o.after(wait-age, func() { o.stopGathering(q) })
+}
+
+// after calls fn later with Engine.mu held, unless the queues are no longer in use.
+func (o *orderQueues) after(wait time.Duration, fn func()) {
+	d := o.lane.d
+	time.AfterFunc(wait, func() {
 		d.engine.mu.Lock()
 		defer d.engine.mu.Unlock()
 		if o.lane.ordering == o && !d.stopped {
-			o.stopGathering(q)
+			fn()
 		}
 	})
 }
@@ -110,7 +116,56 @@ func (l *lane) mustCombine(dl *delivery) bool {
 	}
 
 	q := l.ordering.byGroup[dl.orderingGroup]
-	return q != nil && q.head == dl.sequence && !q.hasWon(dl) && (q.waiting.Len() > 0 || q.hasRows)
+	hasOthers := q != nil && q.head == dl.sequence && (q.waiting.Len() > 0 || q.hasRows)
+	return hasOthers && !q.hasWon(dl) && l.ordering.mayBeInProgressFor(q) <= 0
+}
+
+// noteAttempt records the committed outcome of an attempt. A winner that has failed can be replaced again.
+func (q *orderQueue) noteAttempt(out *relay.Outcome) {
+	q.attempted = true
+	q.unansweredAt = time.Time{}
+	if out.State != relay.Retrying || q.head != out.Sequence {
+		return
+	}
+
+	q.turn = nil
+	if out.TimedOut() {
+		q.unansweredAt = time.UnixMilli(out.StartedAt)
+	}
+}
+
+// mayBeInProgressFor returns for how much longer the receiver may work on a request of a key's active delivery, because
+// it has timed out or an earlier leader may have sent it. If the delivery were skipped, that request could overwrite
+// the newer state. So it is sent again first, and the receiver recognizes the other request as a duplicate.
+func (o *orderQueues) mayBeInProgressFor(q *orderQueue) time.Duration {
+	d := o.lane.d
+	sentAt := q.unansweredAt
+	if !q.attempted && q.head <= d.inherited {
+		sentAt = d.startedAt
+	}
+	return sentAt.Add(2 * o.lane.endpoint.timeout).Sub(d.engine.opt.Now())
+}
+
+// replaceFailedHead has a key combined whose active delivery waits for a retry or a resend, unless that was done with
+// the same rows. A delivery that is due is combined when its turn comes.
+func (o *orderQueues) replaceFailedHead(q *orderQueue) {
+	l := o.lane
+	rows := keyRows{q.head, q.written}
+	hasNews := q.waiting.Len() > 0 || q.hasRows && rows != q.combined
+	if o.latest == nil || !q.headHasFailed() || !hasNews || l.parked[q.head] != nil {
+		return
+	}
+	if wait := o.mayBeInProgressFor(q); wait > 0 {
+		o.after(wait, func() { o.replaceFailedHead(q) })
+		return
+	}
+
+	o.spillWaiting(q)
+	l.d.wake()
+	q.hasRows = true
+	q.combined = rows
+	now := l.d.engine.opt.Now()
+	o.beginTurn(q, now, now.UnixMilli())
 }
 
 // awaitsWinners reports whether the lane's next request waits until some keys are combined.
@@ -182,7 +237,10 @@ func (l *lane) beginTurns() bool {
 	var unchanged []*delivery
 	for range n {
 		if dl := l.popFirst(); l.mustCombine(dl) {
-			o.beginTurn(dl)
+			q := o.byGroup[dl.orderingGroup]
+			q.waiting.PushFront(dl)
+			l.countQueued(dl, 1)
+			o.beginTurn(q, dl.since, dl.waitsSince)
 		} else {
 			unchanged = append(unchanged, dl)
 		}

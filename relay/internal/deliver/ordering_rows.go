@@ -96,6 +96,7 @@ type groupRows struct {
 	deliveries    []*delivery // they may start now
 	later         uint64      // sequence of the one behind them that waits for a retry; 0: none
 	laterAccepted int64       // when its event was accepted, unix ms
+	laterIsDue    bool        // it is a failure that waits only for the next probe
 	whole         bool        // there are no more rows
 }
 
@@ -178,6 +179,11 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	if q.head == 0 && rows.whole && rows.later != 0 && rows.later < first && !settled[rows.later] {
 		o.setHead(q, rows.later)
 		q.noteFailed(rows.laterAccepted)
+		o.replaceFailedHead(q)
+		if rows.laterIsDue { // its timer may have been read while it was not the head
+			o.lane.dueFailures.Push(rows.later)
+			o.lane.updateMaintenance()
+		}
 	}
 	if rows.whole && rows.later == 0 && len(q.uncommitted) == 0 {
 		q.hasRows = false
@@ -218,7 +224,8 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 		return groupRows{}, err
 	}
 	for _, row := range rows {
-		if waitsForTimer(row.DeliveryRow, now) {
+		if waits := waitsForTimer(row.DeliveryRow, now); waits || row.AwaitsResend() {
+			found.laterIsDue = !waits
 			found.later, found.laterAccepted, found.whole = row.Sequence, row.Accepted, true
 			return found, nil
 		}

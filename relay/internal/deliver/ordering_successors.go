@@ -31,7 +31,8 @@ const keepSuccessors = time.Minute
 
 // mayHaveSuccessor reports whether a delivery must be compared with later events before it starts.
 func (l *lane) mayHaveSuccessor(dl *delivery) bool {
-	return dl.inJob && l.sendsLatestOnly() && dl.orderingGroup != 0 && isListed(l.ordering.latest, dl.eventType)
+	resent := relay.IsResentGroup(dl.orderingGroup) && !dl.resentByID()
+	return resent && l.sendsLatestOnly() && isListed(l.ordering.latest, dl.eventType)
 }
 
 // awaitsSuccessors reports whether a delivery must wait until the events after it are read, and has them read.
@@ -146,10 +147,7 @@ func (s *successors) step() (skips []*relay.Outcome, work int, err error) {
 // dropLater frees the memory when no job uses it any more.
 func (s *successors) dropLater() {
 	o := s.queues
-	time.AfterFunc(keepSuccessors, func() {
-		o.lane.d.engine.mu.Lock()
-		defer o.lane.d.engine.mu.Unlock()
-
+	o.after(keepSuccessors, func() {
 		switch {
 		case !s.inUse():
 		case s.queued || time.Since(s.usedAt) < keepSuccessors:

@@ -2,9 +2,11 @@ package deliver
 
 import (
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // This file says which event replaces which: see relay.LatestOnly.
@@ -23,7 +25,7 @@ type version struct {
 }
 
 func (e *windowEvent) version() version {
-	return version{id: e.id, sequence: e.sequence, created: e.createdAt*1e6 + int64(e.createdMicros)}
+	return version{id: e.id, sequence: e.sequence, created: e.stateTime}
 }
 
 // replaces reports whether v is newer than other.
@@ -46,12 +48,39 @@ func isReplaceable(latest *relay.LatestOnly, dl *delivery) bool {
 	switch {
 	case latest == nil || dl.orderingGroup == 0:
 		return false
-	case dl.retried || dl.replayed: // the breaker and the alarms depend on how it ends
+	case relay.IsResentGroup(dl.orderingGroup) || dl.resentByID(): // see successors
 		return false
 	case dl.failedFilters.contains(dl.lane.webhook): // it will probably not be sent
 		return false
 	}
 	return isListed(latest, dl.eventType)
+}
+
+// hasSourceTime reports whether a setting, which may be nil, compares a delivery with others by the source's time.
+func (dl *delivery) hasSourceTime(latest *relay.LatestOnly) bool {
+	return latest != nil && latest.By == relay.LatestByCreatedAt && dl.orderingGroup != 0 && isListed(latest, dl.eventType)
+}
+
+// stoppedByNewerState reports whether the webhook has got a newer state than that of an attempt, or whether that can't
+// be told now. It sets the outcome if so.
+func (w *worker) stoppedByNewerState(a attempt, webhook *relay.Webhook) bool {
+	dl := a.dl
+	if !dl.hasSourceTime(webhook.LatestOnly) || dl.resentByID() {
+		return false
+	}
+
+	subject := partitionstate.SubjectOf(dl.orderingKey, dl.eventType, dl.customer)
+	newer, err := dl.lane.d.partition.NewerSent(webhook.Ordinal, subject, dl.stateTime)
+	switch {
+	case err != nil:
+		w.engine.opt.Logger.Debug("failed to ask earlier partitions", "error", err)
+		w.retryAfter(a.o, dl, &attemptResult{}, time.Second)
+	case newer != "":
+		a.o.State = relay.Superseded
+		a.o.SupersededBy = newer
+		w.engine.stats.superseded.Add(1)
+	}
+	return err != nil || newer != ""
 }
 
 // supersededOutcome returns the outcome of a delivery that the event with an id replaces.

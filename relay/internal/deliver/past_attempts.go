@@ -11,7 +11,7 @@ type deliveryKey struct {
 // committed. A new leader starts without it, which only costs requests. Guarded by Engine.mu.
 type pastAttempts struct {
 	tooFast    tooFastCount
-	refusals   refusalCount
+	refusals   int       // see maxRefusals
 	timedOutAt time.Time // start of the last attempt that has timed out
 	doubtful   bool      // its next retry has the class turn.Doubtful
 }

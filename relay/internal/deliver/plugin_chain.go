@@ -19,6 +19,9 @@ const maxChainAge = 2 * time.Second
 func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 	e := w.engine
 	dl.raiseRevision(webhook.MinRevision)
+	if dl.failed { // like any resend, it uses the current plugins
+		dl.raiseRevision(webhook.Revision)
+	}
 
 	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt && !dl.refreshed &&
 		e.opt.Now().Sub(time.UnixMilli(dl.chain.AttemptAt)) > maxChainAge {

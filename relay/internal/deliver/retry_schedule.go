@@ -25,8 +25,8 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		return
 	}
 
-	held := o.UncountedForDelivery
-	usedUp := o.Attempt >= webhook.MaxRetries && !held
+	held := o.UncountedForDelivery && !dl.failed
+	usedUp := o.Attempt >= webhook.MaxRetries && !held || dl.failed
 	final := result.Class.Has(relay.ClassFinal)
 	delay := retry.Backoff(webhook.Retry, min(o.Attempt, retry.MaxAttempts), w.drawJitter(o, result.jitterSeed))
 
@@ -40,11 +40,20 @@ func (w *worker) setNextState(o *relay.Outcome, webhook *relay.Webhook, dl *deli
 		w.retryAfter(o, dl, result, min(delay, health.ProbeFirst))
 	case !usedUp && !final:
 		w.retryAfter(o, dl, result, delay)
-	case !final && result.sent && webhook.AutoReplay && dl.outlastsOutage(o, webhook, result):
-		w.retryAfter(o, dl, result, outageWait(delay))
 	default:
-		o.State = relay.Dead
-		e.stats.dead.Add(1)
+		w.fail(o, webhook, dl, result)
+	}
+}
+
+// fail makes a failure of a delivery, which may be resent later.
+func (w *worker) fail(o *relay.Outcome, webhook *relay.Webhook, dl *delivery, result *attemptResult) {
+	o.State = relay.Dead
+	if wait, ok := dl.resendWait(webhook, result); ok {
+		o.AwaitsResend = true
+		w.retryAfter(o, dl, result, wait)
+	}
+	if !dl.failed {
+		w.engine.stats.dead.Add(1)
 	}
 }
 
@@ -56,7 +65,9 @@ func (w *worker) retryAfter(o *relay.Outcome, dl *delivery, result *attemptResul
 
 	o.State = relay.Retrying
 	o.NextAt = dl.lane.d.clock.now().Add(wait).UnixMilli()
-	w.engine.stats.retried.Add(1)
+	if !o.AwaitsResend {
+		w.engine.stats.retried.Add(1)
+	}
 }
 
 // retryUncounted retries a delivery that waits for a node or a login, without using up an attempt. The delay grows

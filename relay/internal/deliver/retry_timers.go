@@ -109,6 +109,8 @@ func (d *Dispatcher) listDue(t partitionstate.RetryTimer) error {
 	l := d.lane(t.Webhook)
 	p := d.past[deliveryKey{t.Sequence, t.Webhook}]
 	switch {
+	case row.AwaitsResend():
+		l.dueFailures.Push(t.Sequence)
 	case isResent(row) && isRetry(row):
 		l.dueResendRetries.Push(t.Sequence)
 	case isResent(row):

@@ -96,13 +96,15 @@ func (l *lane) due(s turn.Source) *queue.Numbers {
 		return &l.dueResends
 	case turn.FromResendRetry:
 		return &l.dueResendRetries
+	case turn.FromFailure:
+		return &l.dueFailures
 	}
 	return nil
 }
 
 var sourcesOfRows = []turn.Source{
 	turn.FromBacklog, turn.FromHold, turn.FromDoubt, turn.FromRetry, turn.FromResend, turn.FromResendRetry,
-	turn.FromKey, turn.FromResentKey,
+	turn.FromFailure, turn.FromKey, turn.FromResentKey,
 }
 
 func (l *lane) hasAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.hasRows) }
@@ -241,7 +243,7 @@ func (l *lane) loadDue(sequences []uint64, s turn.Source) (map[uint64]*delivery,
 		if err != nil {
 			return nil, err
 		}
-		if ok && row.State != relay.Dead && !waitsForTimer(row, now) {
+		if ok && row.Waits() && !waitsForTimer(row, now) {
 			rows[sequence] = row
 		}
 	}

@@ -93,7 +93,9 @@ func TestReplayDuringAPauseStillOutlastsAnOutage(t *testing.T) {
 		n.resume()
 
 		n.after(5 * time.Second)
-		n.wantState(id, relay.Retrying)
+		if d := n.states(id)[0]; !d.AwaitsResend {
+			t.Errorf("the delivery is %+v", d)
+		}
 	})
 }
 

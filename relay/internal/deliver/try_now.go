@@ -14,6 +14,7 @@ func (e *Engine) tryNow(webhook uint32, request int64) {
 	if ep := e.endpoints[webhook]; ep != nil {
 		ep.failurePacing = time.Time{}
 		ep.probedAt = time.Time{}
+		ep.resentAt = time.Time{}
 		ep.schedule()
 	}
 }

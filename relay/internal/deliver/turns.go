@@ -19,18 +19,25 @@ func (l *lane) rankOf(dl *delivery) turn.Rank {
 	return turn.Rank{Class: class, Since: time.UnixMilli(dl.waitsSince)}
 }
 
+var sourcesThatWait = [...]turn.Source{
+	turn.FromRetry, turn.FromResend, turn.FromResentKey, turn.FromResendRetry, turn.FromFailure,
+}
+
 // arrange holds the sources whose time has not come, and puts the next delivery at the front of the queue.
 func (l *lane) arrange() {
 	if l.batching.open != nil {
 		return
 	}
 
-	for _, s := range [...]turn.Source{turn.FromRetry, turn.FromResend, turn.FromResentKey, turn.FromResendRetry} {
+	for _, s := range sourcesThatWait {
 		if l.queue.LenOf(s) == 0 {
 			continue
 		}
 
 		until := l.endpoint.nextResend(l.queue.FirstOf(s))
+		if s == turn.FromFailure {
+			until = l.endpoint.nextAutoResend(l.queue.FirstOf(s))
+		}
 		if s.HasRetries() {
 			until = health.Later(until, l.endpoint.nextProbe())
 		}

@@ -24,9 +24,9 @@ type windowEvent struct {
 	channels        []string
 	createdAt       int64
 	acceptedAt      int64
+	stateTime       int64               // see relay.Event.StateTime
 	trace           *relay.TraceContext // nil: the event belongs to no trace
 	failedFilters   *failedFilters      // nil: there are none
-	createdMicros   uint32
 	tenant          uint32
 	shared          bool   // it was read for several lanes
 	erased          bool   // its data is gone and its deliveries are cancelled
@@ -47,7 +47,7 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 		customer:      e.Customer,
 		channels:      e.Channels,
 		createdAt:     e.CreatedAt,
-		createdMicros: e.CreatedMicros,
+		stateTime:     e.StateTime(),
 		acceptedAt:    e.AcceptedAt,
 		trace:         e.Trace,
 		shared:        len(e.Targets) > 1,

@@ -73,15 +73,17 @@ func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason
 			Type     string `json:"event"`
 			Attempts int    `json:"attempts"`
 			last
-			At string `json:"failed_at"`
+			At         string `json:"failed_at"`
+			WillResend bool   `json:"will_resend"`
 		}{
-			subject:  subjectOf(w, reason),
-			Failure:  relay.FailureID(e.Store, e.OrderingKey, e.ID, w.Ordinal),
-			Event:    e.ID,
-			Type:     e.Type,
-			Attempts: o.Attempt,
-			last:     lastOf(w, o.StatusCode, o.Error),
-			At:       relay.FormatTime(at.Unix()),
+			subject:    subjectOf(w, reason),
+			Failure:    relay.FailureID(e.Store, e.OrderingKey, e.ID, w.Ordinal),
+			Event:      e.ID,
+			Type:       e.Type,
+			Attempts:   o.Attempt,
+			WillResend: o.AwaitsResend,
+			last:       lastOf(w, o.StatusCode, o.Error),
+			At:         relay.FormatTime(at.Unix()),
 		}
 	})
 }
@@ -148,6 +150,7 @@ func DescribeStreak(failures int, since time.Time) string {
 // Summary summarizes the deliveries of a webhook that failed in a window.
 type Summary struct {
 	Count       int
+	WillResend  int  // the part of Count that is resent automatically
 	AtLeast     bool // counting was cut off; First and Last are the limits of the window
 	First, Last time.Time
 	Cause       relay.Failure   // one that failed for the most frequent reason
@@ -186,14 +189,15 @@ func DeliveriesFailed(to Matcher, w *relay.Webhook, s *Summary, at time.Time) *r
 		}
 		return struct {
 			subject
-			Count   int    `json:"failed_deliveries"`
-			AtLeast bool   `json:"at_least"`
-			First   string `json:"first_failed_at"`
-			Last    string `json:"last_failed_at"`
+			Count      int    `json:"failed_deliveries"`
+			WillResend int    `json:"will_resend_count"`
+			AtLeast    bool   `json:"at_least"`
+			First      string `json:"first_failed_at"`
+			Last       string `json:"last_failed_at"`
 			last
 			Examples []example `json:"examples"`
 			Page     *string   `json:"page_url"`
-		}{subjectOf(w, s.reason(w)), s.Count, s.AtLeast,
+		}{subjectOf(w, s.reason(w)), s.Count, s.WillResend, s.AtLeast,
 			relay.FormatTime(s.First.Unix()), relay.FormatTime(s.Last.Unix()),
 			lastOf(w, s.Cause.StatusCode, s.Cause.Error), examples, orNull(s.Page)}
 	})

@@ -19,9 +19,30 @@ type updateStream struct {
 	random    *rand.Rand
 	cluster   *servertest.Cluster
 	size      int
+	receivers []*marketplace
 	markets   map[*marketplace]string // with their settings
 	published map[string][]update     // by key
 	erased    map[string]bool         // by id
+}
+
+func newUpdateStream(t *testing.T, cluster *servertest.Cluster, size int, random *rand.Rand) *updateStream {
+	return &updateStream{
+		t:         t,
+		random:    random,
+		cluster:   cluster,
+		size:      size,
+		markets:   map[*marketplace]string{},
+		published: map[string][]update{},
+		erased:    map[string]bool{},
+	}
+}
+
+// add creates a webhook with its receiver.
+func (s *updateStream) add(settings string) *marketplace {
+	m := newMarketplace(s.t, s.node(), settings)
+	s.receivers = append(s.receivers, m)
+	s.markets[m] = settings
+	return m
 }
 
 func (s *updateStream) node() servertest.API { return s.cluster.Node(s.random.IntN(s.size)).API }
@@ -42,7 +63,7 @@ func (s *updateStream) subscribe() {
 		s.oneOf("", `,"rate_limit":{"per_second":2,"burst":1}`, `,"rate_limit":{"per_second":10}`) +
 		s.oneOf("", `,"batch":{"max_events":4,"max_wait_ms":200}`) +
 		s.oneOf("", `,"plugins":[{"name":"probe","config":{"do":"return","code":0}}]`)
-	s.markets[newMarketplace(s.t, s.node(), settings)] = settings
+	s.add(settings)
 }
 
 func (s *updateStream) publish() {
@@ -104,15 +125,7 @@ func (s *updateStream) checkKey(m *marketplace, key string) {
 func TestEveryKeyEndsWithItsNewestStateThroughFaults(t *testing.T) {
 	longtest.Skip(t)
 	servertest.Run(t, func(t *testing.T) {
-		s := &updateStream{
-			t:         t,
-			random:    rand.New(rand.NewPCG(testseed.New(t), 0)),
-			cluster:   servertest.GrowCluster(t, 5),
-			size:      5,
-			markets:   map[*marketplace]string{},
-			published: map[string][]update{},
-			erased:    map[string]bool{},
-		}
+		s := newUpdateStream(t, servertest.GrowCluster(t, 5), 5, rand.New(rand.NewPCG(testseed.New(t), 0)))
 		s.node().Pushed(t, "probe", "probe")
 		for range 12 {
 			s.subscribe()

@@ -433,6 +433,11 @@ export interface Delivery {
   superseded_by?: string;
   /** Present if the delivery has failed and was dismissed. */
   dismissed?: true;
+  /**
+   * Present if the delivery has failed and edgerelay will resend it by itself. Later events with its ordering key wait
+   * for that.
+   */
+  will_resend?: true;
   /** Present if the delivery has failed because a plugin had an error. Not in lists. */
   plugin_failed?: true;
   attempts: number;
@@ -728,6 +733,8 @@ export interface Failure {
   last_response_code: number | null;
   last_error: string | null;
   status: 'dead' | 'replaying' | 'replayed' | 'dismissed';
+  /** Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`. */
+  will_resend?: true;
   /** The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins. */
   payload: Payload | null;
   created_at: string;
@@ -742,6 +749,8 @@ export interface FailureCause {
   /** The start of the response to the newest delivery in the group; null if it is not text or no longer stored. */
   response_excerpt: string | null;
   count: number;
+  /** How many of these deliveries edgerelay will resend by itself. */
+  will_resend_count: number;
   /** The number of webhooks that have such deliveries. */
   webhook_count: number;
   /** Present if only one webhook has such deliveries. */
@@ -1085,7 +1094,10 @@ export interface Job {
   delivered?: true;
   /** Present if a replay selects dismissed deliveries. */
   dismissed?: true;
-  /** If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`. */
+  /**
+   * If true, edgerelay started the job for failures of an outage from before version 0.7.0. Later failures are resent
+   * without a job.
+   */
   automatic: boolean;
   per_second: number | null;
   created_at: string;
@@ -4125,7 +4137,8 @@ export class Routes extends Caller {
    * Replay failed deliveries.
    *
    * Delivers failed deliveries again, with the full retry schedule and the webhook's current settings. A delivery that
-   * fails again is listed under the same id.
+   * fails again is listed under the same id. One that is named by its id is sent even if an automatic resend has
+   * already delivered it.
    *
    * Use exactly one of `failure_id`, `failure_ids`, `since`/`until` and `all`. With the last two, `event`,
    * `response_code` and `error` select some of the deliveries.

@@ -26,6 +26,9 @@ func DeliveryStatus(status string, runs ...client.PluginRun) string {
 	return cmp.Or(deliveryWords[status], status)
 }
 
+// WillResend returns what follows the status of a failed delivery if it is resent automatically.
+func WillResend(is bool) string { return Unless(!is, ", will be resent") }
+
 // AttemptStatus is DeliveryStatus for an attempt. Only a last attempt makes its event fail.
 func AttemptStatus(a *client.Attempt) string {
 	if a.Status == "failed" && !a.NextAttemptAt.IsZero() {

@@ -175,7 +175,7 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
 	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
 	for _, d := range deliveries {
-		status := statusOf(&d) + cli.Unless(!d.Dismissed, ", dismissed")
+		status := statusOf(&d) + cli.Unless(!d.Dismissed, ", dismissed") + cli.WillResend(d.WillResend)
 		t.Row(d.ID, d.WebhookID, status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
 	}
 	_ = t.Flush() // w is a buffer

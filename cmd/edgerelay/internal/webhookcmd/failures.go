@@ -49,7 +49,7 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 		failures, columns = s.FindAllFailures(ctx, f), slices.Insert(columns, 1, "WEBHOOK")
 	}
 	return cli.PrintList(s, failures, c.Limit, func(f *client.Failure) client.Answer { return f.Answer }, columns, func(f *client.Failure) []string {
-		status := cli.DeliveryStatus(f.Status)
+		status := cli.DeliveryStatus(f.Status) + cli.WillResend(f.WillResend)
 		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError), dataLine(f)}
 		if id == "" {
 			return slices.Insert(cells, 1, f.WebhookName)
@@ -84,10 +84,10 @@ func showCauses(ctx context.Context, s *cli.Session, webhookID string, f client.
 		s.PrintWarnings([]client.Warning{{Message: "there are more failed deliveries; only the newest ones are counted"}})
 	}
 	return s.Print(causes.Answer, func(w io.Writer) {
-		t := cli.NewTable(w, "COUNT", "WEBHOOKS", "CODE", "FIRST", "LAST", "ERROR", "RESPONSE")
+		t := cli.NewTable(w, "COUNT", "WILL BE RESENT", "WEBHOOKS", "CODE", "FIRST", "LAST", "ERROR", "RESPONSE")
 		for _, c := range causes.Causes {
 			webhooks := cmp.Or(cli.StripControl(c.WebhookName), strconv.Itoa(c.WebhookCount))
-			t.Row(strconv.Itoa(c.Count), webhooks, cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
+			t.Row(strconv.Itoa(c.Count), strconv.Itoa(c.WillResend), webhooks, cli.OrDash(c.ResponseCode), cli.LocalTime(c.FirstFailedAt), cli.LocalTime(c.LastFailedAt), cli.OrDash(c.Error), cli.OrDash(fmt.Sprintf("%.80s", c.ResponseExcerpt)))
 		}
 		t.Flush() // w is a buffer
 	})

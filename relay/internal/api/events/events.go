@@ -128,6 +128,7 @@ type deliveryJSON struct {
 	Status        string `json:"status"`
 	SupersededBy  string `json:"superseded_by,omitempty"`
 	Dismissed     bool   `json:"dismissed,omitempty"`
+	WillResend    bool   `json:"will_resend,omitempty"`
 	PluginFailed  bool   `json:"plugin_failed,omitempty"`
 	Attempts      int    `json:"attempts"`
 	NextAttemptAt any    `json:"next_attempt_at"`
@@ -203,6 +204,7 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 	}
 	if w := h.Node.Registry.Webhook(d.Webhook); w != nil {
 		s.WebhookID = w.ID
+		s.WillResend = d.AwaitsResend && w.AutoReplay
 		if t := h.Judge.Receivers.OfWebhook(d.Webhook); !d.State.Terminal() && t.NextAt > d.NextAt && !w.DeliveriesPaused() {
 			s.NextAttemptAt = web.TimeOfMS(t.NextAt)
 		}

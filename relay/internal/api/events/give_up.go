@@ -43,9 +43,9 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 				Field:   "event_id",
 				Message: "the event has no delivery to this webhook",
 			}
-		case d.State == relay.Dead:
+		case d.State == relay.Dead && !d.AwaitsResend:
 			return h.Result(h.newDeliveryJSON(f.Event, *d))
-		case d.State.Terminal():
+		case d.State.Terminal() && !d.AwaitsResend:
 			return relay.FieldConflict("event_id", "the delivery has ended already: it is "+d.State.String())
 		case try == giveUpTries:
 			return relay.FieldConflict("event_id",

@@ -120,7 +120,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	var outOfOrder []relay.Warning
 	keepsItsPlace := d != nil && !d.State.Terminal()
 	canBeSent := !f.Expired && f.Event.ErasedAt == 0
-	if canBeSent && !keepsItsPlace && f.Event.OrderingKey != "" {
+	if canBeSent && !keepsItsPlace && (d == nil || !d.AwaitsResend) && f.Event.OrderingKey != "" {
 		outOfOrder = jobs.WarnOrder(w)
 	}
 	if err := h.AskFirst(outOfOrder); err != nil {

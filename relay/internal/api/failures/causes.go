@@ -20,6 +20,7 @@ type causeJSON struct {
 	Error           *string `json:"error"`
 	ResponseExcerpt *string `json:"response_excerpt"`
 	Count           int     `json:"count"`
+	WillResend      int     `json:"will_resend_count"`
 	Webhooks        int     `json:"webhook_count"`
 	WebhookName     string  `json:"webhook_name,omitempty"` // if there is only one
 	FirstFailedAt   any     `json:"first_failed_at"`
@@ -45,6 +46,7 @@ func (h Handler) ListCauses(w *relay.Webhook) error {
 	for part := range results.Values {
 		for _, g := range part.Groups {
 			sum := groups.add(g.Partition, &g.Newest, g.Count, g.First)
+			sum.WillResend += g.WillResend
 			maps.Copy(sum.Webhooks, g.Webhooks)
 		}
 		partial = partial || part.Partial
@@ -81,8 +83,8 @@ func (h Handler) newCausesJSON(groups failureGroups) ([]causeJSON, error) {
 			name = w.Name
 		}
 		causes = append(causes, causeJSON{
-			web.OrNull(g.Newest.StatusCode), web.OrNull(g.Newest.Error), excerpts[i], g.Count, len(g.Webhooks), name,
-			web.TimeOfMS(g.First), web.TimeOfMS(g.Newest.FailedAt),
+			web.OrNull(g.Newest.StatusCode), web.OrNull(g.Newest.Error), excerpts[i], g.Count, g.WillResend,
+			len(g.Webhooks), name, web.TimeOfMS(g.First), web.TimeOfMS(g.Newest.FailedAt),
 		})
 	}
 	return causes, nil

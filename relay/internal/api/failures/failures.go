@@ -57,6 +57,7 @@ type failureJSON struct {
 	LastResponseCode *int              `json:"last_response_code"`
 	LastError        *string           `json:"last_error"`
 	Status           string            `json:"status"`
+	WillResend       bool              `json:"will_resend,omitempty"`
 	Payload          json.RawMessage   `json:"payload"`
 	References       []reference.Shown `json:"references,omitempty"`
 	CreatedAt        string            `json:"created_at"`
@@ -86,6 +87,7 @@ func (h Handler) newJSON(f *relay.Failure, ev *relay.Event) (any, error) {
 		LastResponseCode: web.OrNull(f.StatusCode),
 		LastError:        web.OrNull(h.ShownError(f.Error)),
 		Status:           failureStatus(f),
+		WillResend:       f.AwaitsResend() && w.AutoReplay,
 		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
 	}
 

@@ -43,11 +43,12 @@ func (f *failureFilter) newest(reader state.Reader, before uint64, limit int) (r
 
 // failureGroup has the failures with the same cause.
 type failureGroup struct {
-	Count     int
-	Webhooks  map[uint32]bool
-	First     int64 // unix ms
-	Newest    relay.Failure
-	Partition int // of Newest
+	Count      int
+	WillResend int // the part of Count that is resent automatically
+	Webhooks   map[uint32]bool
+	First      int64 // unix ms
+	Newest     relay.Failure
+	Partition  int // of Newest
 }
 
 // failureGroups has groups by their cause.
@@ -94,6 +95,9 @@ var causesQuery = query.Define("failures.causes", func(s query.Source, args caus
 
 		group := groups.add(s.Index(), f, 1, f.FailedAt)
 		group.Webhooks[f.Webhook] = true
+		if w := s.Registry().Webhook(f.Webhook); w != nil && w.AutoReplay && f.AwaitsResend() {
+			group.WillResend++
+		}
 		return true
 	})
 	return causesPart{groups, rest > 1}, err

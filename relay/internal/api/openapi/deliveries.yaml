@@ -109,7 +109,7 @@ paths:
       operationId: replayFailures
       tags: [Deliveries]
       summary: Replay failed deliveries
-      description: "Delivers failed deliveries again, with the full retry schedule and the webhook's current settings. A delivery that fails again is listed under the same id."
+      description: "Delivers failed deliveries again, with the full retry schedule and the webhook's current settings. A delivery that fails again is listed under the same id. One that is named by its id is sent even if an automatic resend has already delivered it."
       requestBody:
         required: true
         description: "Use exactly one of `failure_id`, `failure_ids`, `since`/`until` and `all`. With the last two, `event`, `response_code` and `error` select some of the deliveries. At most 256 KiB."
@@ -537,13 +537,14 @@ components:
   schemas:
     FailureCause:
       type: object
-      required: [response_code, error, response_excerpt, count, webhook_count, first_failed_at, last_failed_at]
+      required: [response_code, error, response_excerpt, count, will_resend_count, webhook_count, first_failed_at, last_failed_at]
       additionalProperties: false
       properties:
         response_code: {type: [integer, 'null'], description: The response status of the last attempts; null if there was no response.}
         error: {type: [string, 'null'], description: The error of the newest delivery in the group.}
         response_excerpt: {type: [string, 'null'], maxLength: 300, description: "The start of the response to the newest delivery in the group; null if it is not text or no longer stored."}
         count: {type: integer, minimum: 1}
+        will_resend_count: {type: integer, minimum: 0, description: How many of these deliveries edgerelay will resend by itself.}
         webhook_count: {type: integer, minimum: 1, description: The number of webhooks that have such deliveries.}
         webhook_name: {type: string, description: Present if only one webhook has such deliveries.}
         first_failed_at: {$ref: '#/components/schemas/Milliseconds'}
@@ -638,7 +639,7 @@ components:
         as_accepted: {type: boolean}
         delivered: {const: true, description: Present if a resend includes the events that the webhook already got.}
         dismissed: {const: true, description: Present if a replay selects dismissed deliveries.}
-        automatic: {type: boolean, description: "If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`."}
+        automatic: {type: boolean, description: "If true, edgerelay started the job for failures of an outage from before version 0.7.0. Later failures are resent without a job."}
         per_second: {type: [integer, 'null'], minimum: 1}
         created_at: {$ref: '#/components/schemas/Milliseconds'}
         ended_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
@@ -759,6 +760,7 @@ components:
         last_response_code: {type: [integer, 'null']}
         last_error: {type: [string, 'null']}
         status: {enum: [dead, replaying, replayed, dismissed]}
+        will_resend: {const: true, description: "Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`."}
         payload: {anyOf: [{$ref: '#/components/schemas/Payload'}, {type: 'null'}], description: "The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         failed_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}

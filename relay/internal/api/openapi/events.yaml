@@ -317,6 +317,7 @@ components:
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled, superseded], description: "`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."}
         superseded_by: {type: string, description: "The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is `superseded`."}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
+        will_resend: {const: true, description: "Present if the delivery has failed and edgerelay will resend it by itself. Later events with its ordering key wait for that."}
         plugin_failed: {const: true, description: "Present if the delivery has failed because a plugin had an error. Not in lists."}
         attempts: {type: integer, minimum: 0}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}

@@ -2,10 +2,19 @@ package health
 
 import "time"
 
-// An open breaker allows a probe after ProbeFirst. The wait doubles after each failed probe, up to probeMost.
+// An open breaker allows a probe after ProbeFirst. The wait doubles after each failed probe, up to usualProbeWait or a
+// tenth of the outage so far. It is at most LongestProbeWait.
 const (
-	ProbeFirst = time.Second
-	probeMost  = 30 * time.Second
+	ProbeFirst       = time.Second
+	usualProbeWait   = 30 * time.Second
+	LongestProbeWait = 10 * time.Minute
+)
+
+// After this time and number of failures in a row, the receiver is a likelier cause than its events, whatever it
+// answers. Otherwise a receiver that is gone would get a request for each new event permanently.
+const (
+	deadAfter    = time.Hour
+	deadFailures = 1000
 )
 
 // Hold says which deliveries wait while the breaker is open. Nodes exchange the numbers.
@@ -34,8 +43,12 @@ type Breaker struct {
 func (b Breaker) Open() bool { return b.Hold != HoldNothing }
 
 // apply updates an open breaker from unsuccessful attempts.
-func (b *Breaker) apply(o *Outcomes, now time.Time) {
-	if o.Hold != HoldNothing {
+func (b *Breaker) apply(o *Outcomes, streak *Streak, now time.Time) {
+	downFor := now.Sub(streak.DownSince)
+	switch {
+	case downFor >= deadAfter && streak.Failures-streak.Uncounted >= deadFailures:
+		b.Hold = HoldAll
+	case o.Hold != HoldNothing:
 		b.Hold = o.Hold
 	}
 
@@ -44,7 +57,7 @@ func (b *Breaker) apply(o *Outcomes, now time.Time) {
 		b.Probe = now
 	case ProbeFailed:
 		// The age of the hold limits the wait, because several nodes may have probed at the same time.
-		b.Wait = min(2*b.Wait, ProbeFirst+now.Sub(b.Opened).Abs(), probeMost)
+		b.Wait = min(2*b.Wait, ProbeFirst+now.Sub(b.Opened).Abs(), max(usualProbeWait, downFor/10), LongestProbeWait)
 		b.Probe = now.Add(b.Wait)
 	}
 }

@@ -64,7 +64,7 @@ func (r *Receiver) Apply(o *Outcomes, load Load, now time.Time) {
 		r.Breaker = Breaker{Hold: HoldAll, Opened: now, Wait: ProbeFirst, Probe: now.Add(ProbeFirst)}
 	}
 	if r.Breaker.Open() {
-		r.Breaker.apply(o, now)
+		r.Breaker.apply(o, &r.Streak, now)
 	}
 
 	r.Pause(o.Pause)

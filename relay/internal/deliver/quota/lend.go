@@ -335,7 +335,7 @@ type summary struct {
 	hold            health.Hold
 	degraded, mixed bool
 	paced           bool // attempts need permits
-	outage          bool // rejected deliveries are marked for the automatic replay
+	failing, outage bool // the streak decides whether failures are resent
 	slots           int
 	until           time.Time
 }
@@ -346,6 +346,7 @@ func (l *Limits) summary() summary {
 		mixed:    l.receiver.Pace.Mixed,
 		paced:    l.rate.Interval > 0,
 		degraded: l.receiver.Degraded(),
+		failing:  l.receiver.Streak.Failures > 0,
 		outage:   l.config.AutoReplay && l.receiver.Streak.Long(),
 		slots:    l.clusterSlots(),
 		until:    l.receiver.PausedUntil,

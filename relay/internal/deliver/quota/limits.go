@@ -113,9 +113,8 @@ func (l *Limits) Finish() {
 		if n.Failed == 0 && !n.Urgent() && !l.receiver.Degraded() {
 			*n = health.Outcomes{} // the owner already knows that the receiver is healthy
 		} else {
-			// Until a node knows that an outage has begun, its rejected deliveries are not marked for the replay.
-			decidesOutage := l.config.AutoReplay && (n.Succeeded > 0 || l.receiver.Streak.Failures <= health.FailingAttempts)
-			l.queueReport(n.Urgent() || decidesOutage)
+			endsOutage := n.Succeeded > 0 && l.receiver.Streak.Failures > 0
+			l.queueReport(n.Urgent() || endsOutage)
 		}
 		if l.inFlight >= l.borrowed.slots {
 			l.queueReport(true)

@@ -15,20 +15,21 @@ import (
 
 // systemData has the fields of all system events: see package systemevent.
 type systemData struct {
-	Webhook  string `json:"webhook_id"`
-	Name     string `json:"webhook_name"`
-	Customer string `json:"customer"`
-	Reason   string `json:"reason"`
-	Event    string `json:"event"`
-	EventID  string `json:"event_id"`
-	Error    string `json:"last_error"`
-	Failed   int    `json:"failed_deliveries"`
-	AtLeast  bool   `json:"at_least"`
-	First    string `json:"first_failed_at"`
-	Last     string `json:"last_failed_at"`
-	DownFor  int64  `json:"down_seconds"`
-	Since    string `json:"down_since"`
-	Examples []struct {
+	Webhook    string `json:"webhook_id"`
+	Name       string `json:"webhook_name"`
+	Customer   string `json:"customer"`
+	Reason     string `json:"reason"`
+	Event      string `json:"event"`
+	EventID    string `json:"event_id"`
+	Error      string `json:"last_error"`
+	Failed     int    `json:"failed_deliveries"`
+	WillResend int    `json:"will_resend_count"`
+	AtLeast    bool   `json:"at_least"`
+	First      string `json:"first_failed_at"`
+	Last       string `json:"last_failed_at"`
+	DownFor    int64  `json:"down_seconds"`
+	Since      string `json:"down_since"`
+	Examples   []struct {
 		Event   string `json:"event"`
 		EventID string `json:"event_id"`
 	} `json:"examples"`
@@ -105,6 +106,9 @@ func describe(event string, d *systemData) *Message {
 			m.Lines = append(m.Lines, "Between "+clock(d.First)+" and "+clock(d.Last)+".")
 		} else if d.Failed > 1 {
 			m.Lines = append(m.Lines, "First at "+clock(d.First)+", last at "+clock(d.Last)+".")
+		}
+		if d.WillResend > 0 {
+			m.Lines = append(m.Lines, fmt.Sprint(d.WillResend, " will be resent automatically."))
 		}
 		for _, x := range d.Examples {
 			m.Lines = append(m.Lines, "• "+x.Event+" "+x.EventID)

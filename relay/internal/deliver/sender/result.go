@@ -51,6 +51,12 @@ func (r Result) RefusesEvent() bool {
 	return r.Class.Has(relay.ClassRejected|relay.ClassUp) && r.unreadable == ""
 }
 
+// BlamesEvent reports whether sending the event again is useless or harmful: the receiver has answered as for a bad
+// event, a rule has given it up, or a mail has reached some of its recipients. A 2xx that a rule refuses may be an outage.
+func (r Result) BlamesEvent() bool {
+	return r.Class.Has(relay.ClassFinal) || r.Class.Has(relay.ClassUp) && r.Error.Code != relay.AttemptRule
+}
+
 // DeniesAccess reports whether the receiver has answered as an allow list does.
 func (r Result) DeniesAccess() bool {
 	return r.Error.Status == http.StatusUnauthorized || r.Error.Status == http.StatusForbidden

@@ -16,6 +16,7 @@ const (
 	FromResend                    // it is a replay or a resend
 	FromResentKey                 // the same, and it has waited behind its ordering key
 	FromResendRetry               // it is the retry of a replay or a resend
+	FromFailure                   // it is a failure that is resent automatically
 	sources
 )
 
@@ -23,11 +24,12 @@ const (
 func (s Source) Class() Class {
 	return [sources]Class{
 		FromDoubt: Doubtful, FromRetry: Retry, FromResend: Resend, FromResentKey: Resend, FromResendRetry: Resend,
+		FromFailure: Resend,
 	}[s]
 }
 
 // HasRetries reports whether a source's deliveries have had their attempt, so that a hold of retries applies to them.
-func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry }
+func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry || s == FromFailure }
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
 // its own, so that it can be refilled alone. Sources of the same class take turns. A batch starts with the source that

@@ -142,10 +142,13 @@ func (d *deliveryCounter) applied(r *partitionstate.Result, webhooks *registry.R
 	}
 	werePending := len(r.ErasedEvents) == 0 // the outcomes of an erasure cancel failures
 	for _, o := range r.Outcomes {
-		if o.State.Terminal() && !o.Test && werePending {
+		if o.Test || o.WasFailed {
+			continue
+		}
+		if werePending && (o.State.Terminal() || o.Fails()) {
 			d.finish(o.Webhook, now)
 		}
-		if o.State == relay.Dead && !o.Test && !relay.Reserved(o.EventType) {
+		if o.Fails() && !relay.Reserved(o.EventType) {
 			d.failedAt[o.Webhook] = r.Time
 		}
 	}

@@ -76,7 +76,7 @@ func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 			if s.Attempts.N == 0 && refusedItem(a.Error) {
 				lastRefused = a.Batch
 			}
-			s.Attempts.Add(failedAttempt(a.StartedAt, a.Attempt, a.StatusCode, a.Error, a.State))
+			s.Attempts.Add(failedAttempt(a.StartedAt, a.Attempt, a.StatusCode, a.Error, a.State == relay.Dead))
 		}
 		return rows < maxStreakRows
 	})
@@ -92,9 +92,9 @@ func refusedItem(err string) bool {
 // inFilter reports whether an error belongs to Streaks.Filter, which counts it when its event is accepted.
 func inFilter(err string) bool { return relay.ParseAttemptError(err).Code == relay.AttemptFilter }
 
-func failedAttempt(at int64, number, statusCode int, err string, next relay.State) relay.Streak {
+func failedAttempt(at int64, number, statusCode int, err string, dead bool) relay.Streak {
 	s := relay.Streak{
-		N: 1, First: at, Last: at, StatusCode: statusCode, Error: relay.WithoutQuotes(err), Dead: next == relay.Dead,
+		N: 1, First: at, Last: at, StatusCode: statusCode, Error: relay.WithoutQuotes(err), Dead: dead,
 	}
 	if number > 1 {
 		s.Retries = 1
@@ -123,7 +123,7 @@ func (c *streakCounter) applied(r *partitionstate.Result, webhooks *registry.Reg
 		case o.LaterInBatch && refusedItem(o.Error): // the outcome that counts is a success, if the request had any
 		case o.Error != "" && !inFilter(o.Error):
 			s := c.streaks[o.Webhook]
-			s.Attempts.Add(failedAttempt(o.StartedAt, o.Attempt, o.StatusCode, o.Error, o.State))
+			s.Attempts.Add(failedAttempt(o.StartedAt, o.Attempt, o.StatusCode, o.Error, o.Fails()))
 			c.put(o.Webhook, s)
 		}
 	}

@@ -232,7 +232,8 @@ func (p *part) fillFromFailures() error {
 		if err != nil {
 			return err
 		}
-		if f != nil && f.State == relay.Dead && f.QueueIndex <= p.row.Bound && f.Sequence > p.readThrough {
+		replayable := f != nil && (f.State == relay.Dead || f.ResentAutomatically())
+		if replayable && f.QueueIndex <= p.row.Bound && f.Sequence > p.readThrough {
 			p.pending = append(p.pending, f.Sequence)
 		}
 	}

@@ -33,6 +33,7 @@ type findings struct {
 	Examples []relay.Failure
 	First    int64 // unix ms
 	Open     bool  // not all of them have succeeded since
+	Awaiting int   // how many of them await an automatic resend
 	AtLeast  bool  // some failures were not read
 
 	RecoveredAt int64 // when it first succeeded after it went down, unix ms; 0: it hasn't
@@ -70,6 +71,9 @@ func (f *findings) readFailures(r state.Reader, row *metastate.OutageReport, lim
 		if x.FailedAt > row.From && x.FailedAt <= row.Until && !relay.Reserved(x.EventType) {
 			f.addCause(cause{1, *x})
 			f.add(findings{Examples: []relay.Failure{*x}, First: x.FailedAt, Open: x.State != relay.Succeeded})
+			if x.AwaitsResend() {
+				f.Awaiting++
+			}
 		}
 		return true
 	})
@@ -94,6 +98,7 @@ func (f *findings) add(other findings) {
 	room := maxExamples - len(f.Examples)
 	f.Examples = append(f.Examples, other.Examples[:min(room, len(other.Examples))]...)
 	f.First = partitionstate.Earliest(f.First, other.First)
+	f.Awaiting += other.Awaiting
 	f.Open = f.Open || other.Open
 	f.AtLeast = f.AtLeast || other.AtLeast
 	f.RecoveredAt = partitionstate.Earliest(f.RecoveredAt, other.RecoveredAt)
@@ -120,7 +125,7 @@ func (f *findings) summary(row *metastate.OutageReport) *systemevent.Summary {
 		return nil
 	}
 
-	s := &systemevent.Summary{Examples: f.Examples, First: time.UnixMilli(f.First)}
+	s := &systemevent.Summary{WillResend: f.Awaiting, Examples: f.Examples, First: time.UnixMilli(f.First)}
 	var last int64
 	for _, c := range f.Causes {
 		s.Count += c.Count

@@ -34,6 +34,8 @@ type outcomeWriter struct {
 	cancel     context.CancelFunc
 	wg         sync.WaitGroup
 	lastJob    atomic.Pointer[jobRate] // the last result of JobRate, which is called for each delivery of a job
+
+	predecessorsClosedAt atomic.Int64 // when the last one was closed, unix ms; 0: not known yet
 }
 
 const (

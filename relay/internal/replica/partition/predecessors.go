@@ -14,6 +14,20 @@ func predecessors(p *Partition) []*Partition {
 	return all[:max(0, slices.IndexFunc(all, func(other *Partition) bool { return other.Set == p.Set }))]
 }
 
+// askPredecessors runs a query in the predecessors of p. It fails unless all of them answer.
+func askPredecessors[A, R any](p *Partition, q *query.Query[A, R], args A) (query.Results[R], error) {
+	scope := query.Scope{Partitions: []int{}, Wait: query.FullWait}
+	for _, older := range predecessors(p) {
+		scope.Partitions = append(scope.Partitions, older.Index)
+	}
+
+	results, err := q.In(p.ctx, p.partitions, args, scope)
+	if len(results.Warnings) > 0 || len(results.Parts) < len(scope.Partitions) {
+		err = cmp.Or[error](err, query.ErrIncomplete)
+	}
+	return results, err
+}
+
 // orderingGroups has ordering groups by webhook.
 type orderingGroups = map[uint32][]uint64
 
@@ -35,14 +49,9 @@ var pendingGroupsQuery = query.Define("deliveries.ordered",
 // PendingInPredecessors implements partitionstate.Leader. A delivery that is sent again here may have to wait for one
 // that was sent again there, which a lagging replica would not know.
 func (w *outcomeWriter) PendingInPredecessors(groups orderingGroups) (orderingGroups, error) {
-	scope := query.Scope{Partitions: []int{}, Wait: query.FullWait}
-	for _, p := range predecessors(w.p) {
-		scope.Partitions = append(scope.Partitions, p.Index)
-	}
-
-	results, err := pendingGroupsQuery.In(w.p.ctx, w.p.partitions, groups, scope)
-	if err != nil || len(results.Warnings) > 0 || len(results.Parts) < len(scope.Partitions) {
-		return nil, cmp.Or[error](err, query.ErrIncomplete)
+	results, err := askPredecessors(w.p, pendingGroupsQuery, groups)
+	if err != nil {
+		return nil, err
 	}
 
 	pending := orderingGroups{}

@@ -302,7 +302,7 @@ func (k *Keeper) notifyFailed(ctx context.Context, p *partition.Partition, outco
 	var events []*relay.Event
 	for _, o := range outcomes {
 		w := k.Registry.Webhook(o.Webhook)
-		if o.State != relay.Dead || w == nil {
+		if o.State != relay.Dead || o.WasFailed || w == nil {
 			continue
 		}
 		e, err := partitionstate.LoadHeader(p.Reader(), o.Sequence)

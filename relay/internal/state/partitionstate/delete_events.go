@@ -38,6 +38,8 @@ func (a *applier) deleteFreed(sequences []uint64, held map[uint64]bool, through 
 func (a *applier) deleteEvents(events []*relay.Event) []*relay.Event {
 	events = slices.DeleteFunc(events, a.hasKept)
 
+	a.forgetNewestStates(events)
+
 	var keys [][]byte
 	var spans []Span
 	for _, run := range consecutiveRuns(events) {

@@ -49,6 +49,7 @@ func (a *applier) dismiss(c *Dismiss) {
 }
 
 func (a *applier) dismissOne(key DeliveryKey) {
+	a.cancelResend(key.Sequence, key.Webhook)
 	row, _ := a.deliveryRow(key.Sequence, key.Webhook)
 	if !row.openFailure() {
 		return

@@ -20,6 +20,9 @@ type Leader interface {
 	// NewerSuccessors continues to read the Successors of this partition's ordering keys in newer partition sets. Both
 	// maps are by partition index, and readThrough has the last SuccessorPage.Through. The call may take long.
 	NewerSuccessors(webhook uint32, readThrough map[int]uint64) (map[int]SuccessorPage, error)
+	// NewerSent returns the id of an event of a subject that a webhook has got, and whose relay.Event.StateTime is after
+	// stateTime. It returns "" if there is none. The call may take long.
+	NewerSent(webhook uint32, of Subject, stateTime int64) (id string, err error)
 	// RecordOutcome queues an outcome and takes it over from the caller. It blocks while the queue is full.
 	RecordOutcome(o *relay.Outcome)
 	// RecordLateOutcome records the outcome of an attempt that was in flight when this node transferred the partition

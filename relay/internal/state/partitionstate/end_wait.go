@@ -7,7 +7,7 @@ import (
 )
 
 // EndWait makes a delivery that waits for its retry due now. With GiveUp, it turns any unfinished delivery into a
-// failure instead. A delivery without a row is known only to the dispatcher, so giving it up is left to the dispatcher.
+// final failure instead. A delivery without a row is known only to the dispatcher, which then gives it up.
 type EndWait struct {
 	Stamp    int64
 	Sequence uint64
@@ -33,6 +33,8 @@ func (a *applier) endWait(c *EndWait) {
 	switch {
 	case !ok && c.GiveUp:
 		a.result.GiveUp = c
+	case c.GiveUp && row.AwaitsResend():
+		a.cancelResend(c.Sequence, c.Webhook)
 	case !ok || row.State == relay.Dead:
 	case c.GiveUp:
 		ends := finalOutcomes{}

@@ -94,6 +94,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *
 		return erased
 	}
 
+	a.forgetNewestStates([]*relay.Event{e})
 	a.unindexReferences(e)
 	e.References = nil
 	e.ErasedAt = stamp
@@ -222,6 +223,7 @@ func (a *applier) scrubErased(o *relay.Outcome) {
 	}
 	if goesOn {
 		o.State, o.NextAt = relay.Cancelled, 0
+		o.AwaitsResend = false
 	}
 }
 

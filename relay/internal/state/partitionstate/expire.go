@@ -71,6 +71,7 @@ func (a *applier) expireDeliveryRows(stamp int64, c *Expire, to uint64) (held ma
 			}
 			continue
 		}
+		a.cancelResend(r.sequence, r.webhook)
 		if a.failedSince(&r, c.FailedBefore) {
 			held[r.sequence] = true
 			continue
@@ -148,6 +149,7 @@ func (a *applier) failureAt(webhook uint32, index uint64) (relay.Failure, bool) 
 
 // dropFailure deletes a failure and the delivery's row.
 func (a *applier) dropFailure(sequence uint64, webhook uint32, index uint64) {
+	a.cancelResend(sequence, webhook)
 	f, ok := a.failureAt(webhook, index)
 	if ok {
 		a.delete(keyFailure(f.ID))

@@ -39,7 +39,7 @@ func TestOlderNodesGetNoTraces(t *testing.T) {
 }
 
 func TestOutcomesHaveOnlyKnownStates(t *testing.T) {
-	for state := relay.Superseded + 1; state < stateRequestVersion; state++ {
+	for state := relay.Superseded + 1; state < stateNewestState; state++ {
 		o := sampleOutcome()
 		o.State = state
 		d := codec.NewReader((&RecordOutcomes{Outcomes: []*relay.Outcome{o}}).Encode()[2:])

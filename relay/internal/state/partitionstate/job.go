@@ -192,10 +192,13 @@ func (a *applier) arrivedAfter(logIndex, sequence uint64, webhook uint32) (arriv
 	return arrived
 }
 
-// replayOne replays a delivery if it had failed when the job began.
-func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery, dismissedToo bool) {
+// replayOne replays a delivery if it had failed when the job began. named is AdvanceJob.Settled.
+func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery, named bool) {
 	p, ok := a.deliveryRow(d.Sequence, d.Webhook)
-	if !ok || p.State != relay.Dead || p.Failure > bound || p.Dismissed && !dismissedToo {
+	if !ok && named {
+		a.repeatResend(stamp, d.Webhook, d.Revision, d.Sequence)
+	}
+	if !ok || p.State != relay.Dead || p.Failure > bound || p.Dismissed && !named {
 		return
 	}
 	if f, ok := a.failureAt(d.Webhook, p.Failure); ok {

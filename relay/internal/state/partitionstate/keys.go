@@ -41,6 +41,7 @@ const (
 	tablePurge         byte = 'P' // sequence of the first event of EraseEvents -> spans that may still be on a disk
 	tableKept          byte = 'K' // tenant u32, inbound endpoint, NUL, sequence -> encrypted request
 	tableKeptCount     byte = 'N' // tenant u32, inbound endpoint, NUL -> KeptCount
+	tableNewestState   byte = 'S' // webhook, Subject -> SentState
 	tableIndexedType   byte = '{' // tenant u32, event type -> indexedType
 	tableReference     byte = '}' // inverted generation u32, hash u32, rest of the sequence u24 -> nothing
 )

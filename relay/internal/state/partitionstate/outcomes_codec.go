@@ -39,8 +39,10 @@ const (
 
 // These flags are in the byte of the state, because the byte of the flags is full.
 const (
-	stateRequestVersion       = 1 << 6
-	stateUncountedForReceiver = 1 << 7
+	stateNewestState = 1 << (4 + iota)
+	stateAwaitsResend
+	stateRequestVersion
+	stateUncountedForReceiver
 )
 
 // Encode writes the command.
@@ -72,14 +74,7 @@ func (r *RecordOutcomes) Encode() []byte {
 }
 
 func appendOutcome(b []byte, o *relay.Outcome) []byte {
-	state := byte(o.State)
-	if o.UncountedForReceiver {
-		state |= stateUncountedForReceiver
-	}
-	if o.RequestVersion != 0 {
-		state |= stateRequestVersion
-	}
-
+	state := byte(o.State) | codec.Flags(o.NewestState, o.AwaitsResend, o.RequestVersion != 0, o.UncountedForReceiver)<<4
 	b = append(b, state, codec.Flags(o.HadRow, o.Test, o.Details != nil, o.OrderingGroup != 0,
 		o.UncountedForDelivery, o.Outage, o.Judged, o.Batch != nil))
 	b = codec.AppendUints(b, o.Sequence, uint64(o.Webhook))
@@ -127,13 +122,15 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 func readOutcome(d *codec.Reader, o, before *relay.Outcome) {
 	first := d.Byte()
 	flags := d.Byte()
-	state := relay.State(first &^ (stateUncountedForReceiver | stateRequestVersion))
+	state := relay.State(first & (stateNewestState - 1))
 	if state > relay.Superseded {
 		d.Fail()
 	}
 	*o = relay.Outcome{
 		State:                state,
 		UncountedForReceiver: first&stateUncountedForReceiver != 0,
+		AwaitsResend:         first&stateAwaitsResend != 0,
+		NewestState:          first&stateNewestState != 0,
 		HadRow:               flags&flagHadRow != 0,
 		Test:                 flags&flagTest != 0,
 		UncountedForDelivery: flags&flagUncounted != 0,

@@ -97,6 +97,8 @@ type Delivery struct {
 	StatusCode int
 	NextAt     int64 // unix ms, while retrying
 	Dismissed  bool  // only if it is dead
+	// AwaitsResend is set if it is dead, and DeliveryRow.AwaitsResend.
+	AwaitsResend bool `json:",omitempty"`
 
 	Drop         Drop   // as stored; LoadDrop completes it
 	SupersededBy string `json:",omitempty"` // see relay.Outcome.SupersededBy
@@ -157,6 +159,7 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 			at.State = p.State
 			at.Attempts = p.Attempts
 			at.Dismissed = p.Dismissed
+			at.AwaitsResend = p.AwaitsResend()
 			if p.State == relay.Retrying {
 				at.NextAt = p.Due
 			}

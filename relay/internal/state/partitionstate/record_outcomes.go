@@ -25,7 +25,7 @@ func (a *applier) recordOutcomes(c *RecordOutcomes) {
 	for i, o := range c.Outcomes {
 		effective := a.recordOutcome(stamp, o, &ends)
 		for ; len(systemEvents) > 0 && systemEvents[0].Outcome == i; systemEvents = systemEvents[1:] {
-			if effective && (o.State == relay.Dead || systemEvents[0].Event.Type != deliveryDead) {
+			if effective && (o.Fails() && !o.WasFailed || systemEvents[0].Event.Type != deliveryDead) {
 				a.acceptOne(stamp, &systemEvents[0].NewEvent)
 			}
 		}
@@ -95,6 +95,9 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 	case o.Sequence <= a.fsm.status.Cursor:
 		return false
 	}
+	if was.AwaitsResend() {
+		a.beginResendOutcome(stamp, o, was)
+	}
 	a.scrubErased(o)
 	a.fsm.status.LastAttempt++
 	replay := was.Failure != 0
@@ -108,8 +111,21 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 	if o.UncountedForDelivery {
 		attempts--
 	}
-	switch o.State {
-	case relay.Retrying, relay.Backlog, relay.Replaying:
+	job := was.Job
+	if o.WasFailed {
+		job = 0 // it has counted the failure
+	}
+
+	switch {
+	case o.Fails():
+		a.deadLetter(stamp, o, was)
+		a.countResult(job, relay.Dead)
+		if o.Attempt > 0 || !o.WasFailed {
+			listed := *o
+			listed.State = relay.Dead
+			ends.add(a.fsm.status.LastAttempt, &listed, max(o.Attempt, was.Attempts), Drop{})
+		}
+	case !o.State.Terminal():
 		p := DeliveryRow{
 			State:         o.State,
 			Attempts:      max(attempts, was.Attempts),
@@ -124,16 +140,15 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 			p.OrderingGroup = o.OrderingGroup
 		}
 		a.writeDeliveryRow(o.Sequence, o.Webhook, p)
-	case relay.Dead:
-		a.deadLetter(stamp, o, was)
-		a.countResult(was.Job, o.State)
-		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts), Drop{})
 	default:
 		if replay {
 			a.setFailure(o.Webhook, was.Failure, func(f *relay.Failure) { f.State = relay.Succeeded })
 		}
 		a.countState(o.Sequence, o.Webhook, o.AcceptedAt, o.State, o.EventType, 1)
-		a.countResult(was.Job, o.State)
+		a.countResult(job, o.State)
+		if o.NewestState {
+			a.noteNewestState(o)
+		}
 		ends.add(a.fsm.status.LastAttempt, o, max(o.Attempt, was.Attempts), a.dropOf(stamp, o))
 	}
 	a.result.Outcomes = append(a.result.Outcomes, o)
@@ -178,7 +193,7 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	}
 }
 
-// writeDeliveryRow writes the row of a pending delivery, and its timer or backlog entry.
+// writeDeliveryRow writes the row of a delivery that will be attempted, and its timer or backlog entry.
 func (a *applier) writeDeliveryRow(sequence uint64, webhook uint32, p DeliveryRow) {
 	a.set(keyDelivery(sequence, webhook), p.encode())
 	if p.OrderingGroup != 0 {
@@ -192,10 +207,11 @@ func (a *applier) writeDeliveryRow(sequence uint64, webhook uint32, p DeliveryRo
 	a.result.Timers = append(a.result.Timers, RetryTimer{p.Due, sequence, webhook})
 }
 
-// deleteDeliveryRow deletes the rows of a pending delivery. ok is false if it had none, or if it is a dead letter.
+// deleteDeliveryRow deletes the rows of a delivery that will be attempted. ok is false if it had none, or if it is a
+// final failure.
 func (a *applier) deleteDeliveryRow(sequence uint64, webhook uint32) (DeliveryRow, bool) {
 	p, ok := a.deliveryRow(sequence, webhook)
-	if !ok || p.State == relay.Dead {
+	if !ok || !p.Waits() {
 		return p, false
 	}
 	a.delete(keyDelivery(sequence, webhook))
@@ -234,14 +250,27 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 		}
 	}
 	a.setFailure(o.Webhook, queueIndex, func(f *relay.Failure) {
-		f.State, f.FailedAt = relay.Dead, stamp
+		f.State = relay.Dead
+		if !o.WasFailed {
+			f.FailedAt = stamp
+		}
+		if o.WasFailed || o.AwaitsResend {
+			f.Outage = o.AwaitsResend
+		}
 		if o.Attempt > 0 || f.Error == "" {
 			f.Attempts, f.StatusCode, f.Error = o.Attempt, o.StatusCode, o.Error
 		}
 		a.countFailed(o.Webhook, f.Error, 1)
 	})
 	dead := DeliveryRow{State: relay.Dead, Attempts: o.Attempt, Failure: queueIndex, Accepted: o.AcceptedAt, Job: was.Job}
-	a.set(keyDelivery(o.Sequence, o.Webhook), dead.encode())
+	if o.WasFailed {
+		dead.Attempts = max(o.Attempt, was.Attempts)
+	}
+	if o.AwaitsResend {
+		a.awaitResend(o, dead, was)
+	} else {
+		a.set(keyDelivery(o.Sequence, o.Webhook), dead.encode())
+	}
 	a.countState(o.Sequence, o.Webhook, o.AcceptedAt, relay.Dead, o.EventType, 1)
 }
 
@@ -259,8 +288,12 @@ func (a *applier) replay(c *Replay) {
 	for _, id := range c.Failures {
 		f, err := LoadFailure(a, c.Webhook, id)
 		a.setErr(err)
-		if f != nil && f.State == relay.Dead {
+		switch {
+		case f == nil:
+		case f.State == relay.Dead:
 			a.requeueFailure(stamp, c.Webhook, c.Revision, f.QueueIndex, f)
+		case f.ResentAutomatically():
+			a.repeatResend(stamp, c.Webhook, c.Revision, f.Sequence)
 		}
 	}
 }
@@ -275,6 +308,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	if e == nil {
 		return
 	}
+	group := a.takeOverResend(e, webhook)
 	markReplaying(f)
 	a.set(state.KeyByWebhook(tableDead, webhook, queueIndex), encodeFailure(f))
 	a.writeDeliveryRow(f.Sequence, webhook, DeliveryRow{
@@ -283,7 +317,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 		Failure:       queueIndex,
 		Accepted:      was.Accepted,
 		Revision:      revision,
-		OrderingGroup: relay.OrderingGroup(e.OrderingKey, true),
+		OrderingGroup: group,
 		Job:           a.job,
 	})
 	a.countState(f.Sequence, webhook, was.Accepted, relay.Dead, f.EventType, -1)

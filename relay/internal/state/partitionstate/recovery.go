@@ -8,8 +8,8 @@ import (
 )
 
 // Recovery says that a webhook has deliveries that failed in an outage of its receiver, and that an automatic replay
-// must send them again. Its row is deleted when the job begins in this partition. The job covers all failures up to
-// then, so later ones write a new row.
+// job must send them again. Only the outcomes of releases before format 12 write it. Its row is deleted when the job
+// begins in this partition.
 type Recovery struct {
 	Webhook     uint32
 	First, Last int64 // unix ms: when the first and the last of them failed

@@ -85,8 +85,7 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 // sendAgain queues a delivery, due immediately, whatever its last outcome was. If it ever became a dead letter, it is
 // queued as a replay of that failure, so that it keeps the failure's id if it fails again.
 func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
-	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, OrderingGroup: relay.OrderingGroup(e.OrderingKey, true)}
-	p.Job = a.job
+	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, Job: a.job}
 	if e.HasTarget(c.Webhook) {
 		was, err := deliveryTo(a, e, c.Webhook)
 		a.setErr(err)
@@ -118,6 +117,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		}
 	}
 
+	p.OrderingGroup = a.takeOverResend(e, c.Webhook)
 	a.writeDeliveryRow(e.Sequence, c.Webhook, p)
 	a.result.countReplayed(e.Sequence)
 }

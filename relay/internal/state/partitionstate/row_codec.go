@@ -57,7 +57,7 @@ func decodeStatus(v []byte) (Status, error) {
 type DeliveryRow struct {
 	State         relay.State // Retrying, Backlog, Replaying or Dead
 	Attempts      int
-	Due           int64  // unix ms: when its timer is due, if Retrying or Replaying
+	Due           int64  // unix ms: when its timer is due, if Retrying or Replaying, or if it AwaitsResend
 	Failure       uint64 // position in the dead-letter queue; 0: none. A pending delivery with a position is a replay
 	Accepted      int64  // when the event was accepted, unix ms; selects the statistics bucket
 	Revision      uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
@@ -174,7 +174,12 @@ const (
 // the event's row. Only the event of a test has no row.
 func appendAttempt(b []byte, o *relay.Outcome, replay bool) []byte {
 	flags := codec.Flags(o.Details != nil, o.Test, replay, o.Judged, o.Batch != nil, o.RequestVersion != 0)
-	b = append(b, 0, byte(o.State), flags)
+	end := o.State
+	if o.AwaitsResend {
+		end = relay.Dead
+	}
+
+	b = append(b, 0, byte(end), flags)
 	b = appendRequest(binary.AppendUvarint(b, o.Sequence), o)
 	if o.Test {
 		b = codec.AppendBytes(b, o.EventID)

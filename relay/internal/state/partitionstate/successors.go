@@ -24,7 +24,7 @@ func Successors(r state.Reader, webhook uint32, from, end uint64) (found []*rela
 
 	for _, c := range candidates {
 		status := c.Delivery.State
-		waits := !status.Terminal() && status != relay.Replaying
+		waits := !status.Terminal() && status != relay.Replaying || c.Delivery.AwaitsResend
 		if status == relay.Succeeded || waits && c.ErasedAt == 0 && !c.FilterFailed(webhook) {
 			found = append(found, c.Event)
 		}

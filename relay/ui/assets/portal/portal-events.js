@@ -179,6 +179,7 @@ function Delivery({e, d, name = 'Webhook', onChange}) {
         ${skipReasons[d.status]}
         ${d.superseded_by && html`<button class="plain" onClick=${openNewer}>View the newer event</button>`}
         ${d.response_code && html`<span>HTTP ${d.response_code}</span>`}
+        ${d.will_resend && html`<span>It will be resent automatically.</span>`}
         ${d.next_attempt_at && html`<span>Next attempt <${TimeUntil} at=${d.next_attempt_at}/></span>`}</div></div>
     ${!e.erased_at && html`<${ActionButton} action=${resend} success=${resendResult}>Resend</>`}</div>`;
 }

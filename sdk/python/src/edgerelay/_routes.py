@@ -481,6 +481,10 @@ class Delivery(TypedDict):
     """
     dismissed: NotRequired[Literal[True]]
     """Present if the delivery has failed and was dismissed."""
+    will_resend: NotRequired[Literal[True]]
+    """Present if the delivery has failed and edgerelay will resend it by itself. Later events with its ordering key
+    wait for that.
+    """
     plugin_failed: NotRequired[Literal[True]]
     """Present if the delivery has failed because a plugin had an error. Not in lists."""
     attempts: int
@@ -763,6 +767,8 @@ class Failure(TypedDict):
     last_response_code: int | None
     last_error: str | None
     status: Literal["dead", "replaying", "replayed", "dismissed"]
+    will_resend: NotRequired[Literal[True]]
+    """Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`."""
     payload: Payload | None
     """The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."""
     created_at: str
@@ -777,6 +783,8 @@ class FailureCause(TypedDict):
     response_excerpt: str | None
     """The start of the response to the newest delivery in the group; null if it is not text or no longer stored."""
     count: int
+    will_resend_count: int
+    """How many of these deliveries edgerelay will resend by itself."""
     webhook_count: int
     """The number of webhooks that have such deliveries."""
     webhook_name: NotRequired[str]
@@ -1108,7 +1116,9 @@ class Job(TypedDict):
     dismissed: NotRequired[Literal[True]]
     """Present if a replay selects dismissed deliveries."""
     automatic: bool
-    """If true, edgerelay started the job after an outage of the receiver, because the webhook has `auto_replay`."""
+    """If true, edgerelay started the job for failures of an outage from before version 0.7.0. Later failures are resent
+    without a job.
+    """
     per_second: int | None
     created_at: str
     ended_at: str | None
@@ -3885,7 +3895,8 @@ class Routes(Runner):
         """Replay failed deliveries.
 
         Delivers failed deliveries again, with the full retry schedule and the webhook's current settings. A delivery
-        that fails again is listed under the same id.
+        that fails again is listed under the same id. One that is named by its id is sent even if an automatic resend
+        has already delivered it.
 
         Use exactly one of `failure_id`, `failure_ids`, `since`/`until` and `all`. With the last two, `event`,
         `response_code` and `error` select some of the deliveries.

@@ -53,6 +53,7 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
       <span class="story">
         <b>${name}</b>
         ${result && html`<span><${Text}>${result}</></span>`}
+        ${d.will_resend && html`<span class="soft">It will be resent automatically.</span>`}
         ${d.waiting && html`<span class="soft"><${ApiText}>${d.waiting.message}</></span>`}
         ${d.plugins
           ?.filter(p => !isInResult(p))
@@ -150,10 +151,11 @@ function Resend({d, e, onChange, children}) {
       ${isWaiting(d) ? 'Try now' : 'Resend'}</>`
     }
     ${
-      isWaiting(d) &&
+      (isWaiting(d) || d.will_resend) &&
       !isSent &&
       hasRole('manage') &&
-      html`<${ActionButton} class="mini" action=${giveUp} success="Moved to the failed deliveries">Give up</>`
+      html`<${ActionButton} class="mini" action=${giveUp}
+        success=${d.will_resend ? 'It will not be resent' : 'Moved to the failed deliveries'}>Give up</>`
     }
     ${children}
     <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${

@@ -43,6 +43,7 @@ export function Causes({id, causes, atLeast, selection, onDismiss, onChange}) {
         <span class="soft"><${Text}>${excerptLine(cause.response_excerpt)}</></span></button>
       <span class="soft small when">
         ${!id && html`<${Text}>${cause.webhook_name || plural(cause.webhook_count, 'webhook')}</> · `}
+        ${cause.will_resend_count > 0 && `${count(cause.will_resend_count)} will be resent automatically · `}
         ${timeSpan(cause.first_failed_at, cause.last_failed_at)}</span>
       ${onDismiss && html`<button type="button" class="mini plain" onClick=${() => onDismiss(only)}>Dismiss …</button>`}
       ${

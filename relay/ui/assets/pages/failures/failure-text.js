@@ -9,6 +9,7 @@ import {clockOptions} from '../../text/format.js';
  * @property {string | null} error
  * @property {string | null} response_excerpt
  * @property {number} count
+ * @property {number} will_resend_count
  * @property {number} webhook_count
  * @property {string} [webhook_name]
  * @property {string} first_failed_at

@@ -91,6 +91,7 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, na
         : html`
   <div class="row"><${Badge} is=${found.status}/>${found.status === 'dismissed' && html`<b>Dismissed</b>`}
     <span class="soft">after ${plural(found.attempts, 'attempt')}, <${Time} exact at=${found.failed_at}/></span></div>
+  ${found.status === 'dead' && found.will_resend && html`<p>It will be resent automatically.</p>`}
   ${
     namesWebhook &&
     html`<p>To <${Link} href=${'/webhooks/' + webhookId}><${Text}>${found.webhook_name}</></></p>`

@@ -213,6 +213,7 @@ function Deliveries({id, list, causes, filter, params, onChange, replay, dismiss
     }
     <td class="failure"><button class="plain" aria-haspopup="dialog"><${Text}>${f.event}</></button>
       <span class="hide mono soft small"><${Text}>${f.event_id}</></span>
+      ${f.will_resend && html`<div class="soft small">Will be resent automatically</div>`}
       <div class="phone soft small"><span>
         ${isForAll && html`<${Text}>${f.webhook_name}</> · `}<${Text}>${reasonOf(f)}</>${' · '}
         <${Time} at=${f.failed_at}/></span></div>
