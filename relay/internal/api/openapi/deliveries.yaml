@@ -415,7 +415,7 @@ paths:
       operationId: dismissFailures
       summary: Dismiss failed deliveries
       tags: [Deliveries]
-      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't dismiss the failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others."
+      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them. They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't dismiss the failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others."
       requestBody:
         required: true
         description: Selects the deliveries in the same way as a replay.
@@ -450,7 +450,7 @@ paths:
       operationId: dismissAllFailures
       summary: Dismiss failed deliveries of all webhooks
       tags: [Deliveries]
-      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat."
+      description: "Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them. They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat."
       requestBody:
         required: true
         description: Selects the deliveries in the same way as a replay.

@@ -255,14 +255,14 @@ components:
         ordered:
           type: [boolean, 'null']
           default: true
-          description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key are not ordered. Resent events keep their order among themselves."
+          description: "If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be resent automatically. Events without a key are not ordered. Resent events keep their order among themselves."
           x-customers: change
           x-generate:
             flag: {help: "Deliver events with the same ordering key one at a time, in order (the default)."}
         latest_only:
           anyOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {type: 'null'}]
           default: null
-          description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null to send every event."
+          description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null to send every event."
           x-customers: change
           x-generate:
             own-code: true
@@ -271,7 +271,7 @@ components:
         auto_replay:
           type: boolean
           default: true
-          description: "If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver works."
+          description: "If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same `ordering_key` wait for them."
           x-customers: change
           x-generate:
             flag: {help: "After an outage of the receiver, resend the deliveries that failed in it (the default)."}
