@@ -75,10 +75,10 @@ type Webhook struct {
 	// published.
 	Ordered bool `json:"ordered"`
 	// If set, a waiting event of a listed type is skipped when a newer one with the same type, ordering_key and
-	// customer waits too.
+	// customer waits too or was sent.
 	LatestOnly *LatestOnly `json:"latest_only"`
-	// If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-	// automatic.
+	// If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
+	// 400 or 422, or give_up has ended them.
 	AutoReplay bool `json:"auto_replay"`
 	// The plugins that transform the webhook's deliveries, in this order.
 	Plugins []PluginUse `json:"plugins"`

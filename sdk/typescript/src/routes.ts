@@ -1651,20 +1651,20 @@ export interface NewWebhook {
   max_in_flight?: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-   * published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-   * are not ordered. Resent events keep their order among themselves.
+   * published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+   * resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
    */
   ordered?: boolean | null;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-   * to send every event.
+   * customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is
+   * left out. Null to send every event.
    */
   latest_only?: LatestOnlyInput | null;
   /**
-   * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-   * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-   * works.
+   * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
+   * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
+   * `ordering_key` wait for them.
    */
   auto_replay?: boolean;
   /**
@@ -3341,20 +3341,20 @@ export interface Webhook {
   max_in_flight: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-   * published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-   * are not ordered. Resent events keep their order among themselves.
+   * published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+   * resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
    */
   ordered: boolean;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-   * to send every event.
+   * customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is
+   * left out. Null to send every event.
    */
   latest_only: LatestOnly | null;
   /**
-   * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-   * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-   * works.
+   * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
+   * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
+   * `ordering_key` wait for them.
    */
   auto_replay: boolean;
   /**
@@ -3519,20 +3519,20 @@ export interface WebhookChange {
   max_in_flight?: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-   * published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-   * are not ordered. Resent events keep their order among themselves.
+   * published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+   * resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
    */
   ordered?: boolean | null;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-   * to send every event.
+   * customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is
+   * left out. Null to send every event.
    */
   latest_only?: LatestOnlyInput | null;
   /**
-   * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-   * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-   * works.
+   * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
+   * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
+   * `ordering_key` wait for them.
    */
   auto_replay?: boolean;
   /**
@@ -3701,20 +3701,20 @@ export interface WebhookWithSecret {
   max_in_flight: number;
   /**
    * If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-   * published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-   * are not ordered. Resent events keep their order among themselves.
+   * published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+   * resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
    */
   ordered: boolean;
   /**
    * If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-   * customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-   * to send every event.
+   * customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is
+   * left out. Null to send every event.
    */
   latest_only: LatestOnly | null;
   /**
-   * If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-   * `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-   * works.
+   * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
+   * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
+   * `ordering_key` wait for them.
    */
   auto_replay: boolean;
   /**
@@ -4292,8 +4292,8 @@ export class Routes extends Caller {
   /**
    * Dismiss failed deliveries.
    *
-   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in
-   * the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't dismiss the
+   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them. They
+   * stay in the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't dismiss the
    * failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others.
    *
    * Selects the deliveries in the same way as a replay.
@@ -4305,8 +4305,8 @@ export class Routes extends Caller {
   /**
    * Dismiss failed deliveries of all webhooks.
    *
-   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay in
-   * the list with the status `dismissed`, and can still be resent. Safe to repeat.
+   * Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them. They
+   * stay in the list with the status `dismissed`, and can still be resent. Safe to repeat.
    *
    * Selects the deliveries in the same way as a replay.
    */

@@ -1635,18 +1635,18 @@ class NewWebhook(TypedDict):
     """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: NotRequired[bool | None]
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-    published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-    are not ordered. Resent events keep their order among themselves.
+    published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+    resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
     """
     latest_only: NotRequired[LatestOnlyInput | None]
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-    to send every event.
+    customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
+    out. Null to send every event.
     """
     auto_replay: NotRequired[bool]
-    """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-    `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-    works.
+    """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
+    400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
+    same `ordering_key` wait for them.
     """
     plugins: NotRequired[list[PluginUseInput] | None]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
@@ -3220,18 +3220,18 @@ class Webhook(TypedDict):
     """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: bool
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-    published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-    are not ordered. Resent events keep their order among themselves.
+    published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+    resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
     """
     latest_only: LatestOnly | None
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-    to send every event.
+    customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
+    out. Null to send every event.
     """
     auto_replay: bool
-    """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-    `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-    works.
+    """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
+    400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
+    same `ordering_key` wait for them.
     """
     plugins: list[PluginUse]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
@@ -3374,18 +3374,18 @@ class WebhookChange(TypedDict):
     """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: NotRequired[bool | None]
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-    published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-    are not ordered. Resent events keep their order among themselves.
+    published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+    resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
     """
     latest_only: NotRequired[LatestOnlyInput | None]
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-    to send every event.
+    customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
+    out. Null to send every event.
     """
     auto_replay: NotRequired[bool]
-    """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-    `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-    works.
+    """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
+    400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
+    same `ordering_key` wait for them.
     """
     plugins: NotRequired[list[PluginUseInput] | None]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
@@ -3533,18 +3533,18 @@ class WebhookWithSecret(TypedDict):
     """Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."""
     ordered: bool
     """If true, events with the same `ordering_key` are delivered one at a time, in the order in which they were
-    published. The next one follows when the previous delivery succeeded, was skipped or failed. Events without a key
-    are not ordered. Resent events keep their order among themselves.
+    published. The next one follows when the previous delivery succeeded, was skipped, or has failed and will not be
+    resent automatically. Events without a key are not ordered. Resent events keep their order among themselves.
     """
     latest_only: LatestOnly | None
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
-    customer waits too. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null
-    to send every event.
+    customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
+    out. Null to send every event.
     """
     auto_replay: bool
-    """If true, deliveries that failed while the receiver was down are sent again when it works, by a replay job with
-    `automatic`. With `ordered`, events with an `ordering_key` keep their order: the next ones wait until the receiver
-    works.
+    """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
+    400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
+    same `ordering_key` wait for them.
     """
     plugins: list[PluginUse]
     """The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one
@@ -4025,9 +4025,9 @@ class Routes(Runner):
     def dismiss_failures(self, id: str, /, **body: Unpack[DismissFailuresRequest]) -> Dismissed:
         """Dismiss failed deliveries.
 
-        Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay
-        in the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't dismiss the
-        failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others.
+        Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them.
+        They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat. A customer can't
+        dismiss the failures of plugins: it gets the warning `failed_at_sender`, or 409 if it selects no others.
 
         Selects the deliveries in the same way as a replay.
         """
@@ -4036,8 +4036,8 @@ class Routes(Runner):
     def dismiss_all_failures(self, **body: Unpack[DismissAllFailuresRequest]) -> Dismissed:
         """Dismiss failed deliveries of all webhooks.
 
-        Dismissed deliveries no longer count as `failed_deliveries`, and bulk and automatic replays skip them. They stay
-        in the list with the status `dismissed`, and can still be resent. Safe to repeat.
+        Dismissed deliveries no longer count as `failed_deliveries`, and bulk replays and automatic resends skip them.
+        They stay in the list with the status `dismissed`, and can still be resent. Safe to repeat.
 
         Selects the deliveries in the same way as a replay.
         """
