@@ -27,7 +27,7 @@ func runWithBroker(t *testing.T, b realBroker) {
 }
 
 const (
-	oneAttempt   = `,"max_retries":1`
+	oneAttempt   = `,"max_retries":1,"auto_replay":false`
 	manyAttempts = `,"max_retries":50,"retry":{"initial_delay_ms":200,"max_delay_ms":2000}`
 	orderingKeys = 30
 )

@@ -21,10 +21,10 @@ func (l *lab) subscribe() map[string]*client.Webhook {
 	l.check(err)
 	hooks := map[string]*client.Webhook{}
 	for at, f := range map[string]client.WebhookFields{
-		atAll:     {MaxRetries: 50},
+		atAll:     {MaxRetries: 50, Ordered: new(false)},
 		atOrdered: {MaxRetries: 50, Ordered: new(true)},
 		atLarge:   {MaxRetries: 50, Plugins: []client.PluginUse{{Name: "large", Config: json.RawMessage(`{"min_total":50}`)}}},
-		atBroken:  {MaxRetries: 1, Events: []string{"order.cancelled"}},
+		atBroken:  {MaxRetries: 1, AutoReplay: new(false), Events: []string{"order.cancelled"}},
 	} {
 		f.Name, f.URL = at, l.seen.url+at
 		if f.Events == nil {

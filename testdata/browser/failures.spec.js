@@ -243,12 +243,13 @@ test('an address opens a failed delivery', async ({page, node, receiver, guard})
   await expect(page.getByRole('dialog').getByText('No longer in this list')).toBeVisible();
 });
 
-test('after an outage, the list offers longer retries and a resend', async ({
+test('after an outage, the list offers automatic resends and a resend', async ({
   page,
   node,
   receiver,
   expectMessage,
 }) => {
+  await node.must(200, 'PATCH', '/api/webhooks/' + hook, {auto_replay: false});
   receiver.respond = () => ({status: 503});
   await node.publishMany(3);
   await expect.poll(() => node.get('/api/outages')).toMatchObject([{deliveries: 3}]);
@@ -259,11 +260,11 @@ test('after an outage, the list offers longer retries and a resend', async ({
   await expect(page.getByRole('link', {name: '3 failed'})).toBeVisible();
   await expectAccessible(page);
   await page.getByRole('link', {name: 'Change retries'}).click();
-  await page.getByLabel('Preset').selectOption('1d');
+  await page.getByLabel('Resend failed deliveries after an outage').check();
   await page.getByRole('button', {name: 'Save changes'}).click();
   await expectMessage(/^Saved$/);
   const webhook = await node.get('/api/webhooks/' + hook);
-  expect(webhook).toMatchObject({max_retries: 10, retry: {initial_delay_ms: 5000}});
+  expect(webhook).toMatchObject({auto_replay: true});
   await page.locator('[data-outage]').getByRole('button', {name: 'Resend'}).click();
 
   // The outage starts at the first failure, which is too late as the time of an event.

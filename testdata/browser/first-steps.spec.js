@@ -111,10 +111,11 @@ for (const [device, viewport] of Object.entries({desktop, phone})) {
       expect(requests[0].body).toMatch(/<Order.*1002.*TEA-1/s);
     });
 
-    await test.step('retries last for days, events have their numbers, and there is no alarm', async () => {
+    await test.step('outages are covered, events have their numbers, and there is no alarm', async () => {
       await follow('Settings');
       await openSection(page, 'Delivery');
-      await expect(page.getByLabel('Preset')).toHaveValue('3d');
+      await expect(page.getByLabel('Preset')).toHaveValue('guide');
+      await expect(page.getByLabel('Resend failed deliveries after an outage')).toBeChecked();
       await look('settings');
 
       await follow('Events');

@@ -47,7 +47,7 @@ test('a wrong secret is found and corrected, and the order arrives', async ({pag
     await page.getByRole('link', {name: 'shopify.orders.create'}).click();
     await expect(page.getByText('ada@shop.example').first()).toBeVisible();
     const [webhook] = await node.get('/api/webhooks');
-    expect(webhook.max_retries, 'the attempts of the preset 3d').toBe(13);
+    expect(webhook).toMatchObject({auto_replay: true, ordered: true});
     await node.waitForAttempts(webhook.id, 1);
   });
 });

@@ -48,11 +48,11 @@ test('only the newest state is turned on, corrected and turned off', async ({pag
 
   await types.fill('order.created\norder.cancelled');
   await page.getByRole('spinbutton', {name: 'Wait for newer events'}).fill('2');
-  await page.getByLabel('Which event is the newest').selectOption('created_at');
+  await page.getByLabel('Which event is the newest').selectOption('arrival');
   await saveSettings(page);
   expect(await stored()).toMatchObject({
     ordered: true,
-    latest_only: {events: ['order.created', 'order.cancelled'], wait_ms: 2000, by: 'created_at'},
+    latest_only: {events: ['order.created', 'order.cancelled'], wait_ms: 2000, by: 'arrival'},
   });
   await checkLayout(page, 'form');
 

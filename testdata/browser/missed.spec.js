@@ -150,7 +150,9 @@ test('a corrected filter offers the skipped events, and not the delivered ones',
   receiver,
 }) => {
   const hook = await node.addWebhook({url: receiver.url, filter: 'data.total > 100', ordered: true});
-  for (const total of [5, 50, 60, 150]) await node.publish('order.created', {total});
+  for (const total of [5, 50, 60, 150]) {
+    await node.must(202, 'POST', '/api/events', {event: 'order.created', ordering_key: '1', data: {total}});
+  }
   await node.waitForAttempts(hook, 1);
 
   await page.goto(`/webhooks/${hook}/settings#events`);

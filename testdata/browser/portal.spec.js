@@ -104,8 +104,6 @@ test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, 
     await portal.getByRole('button', {name: 'Send Test'}).click();
     await expect(portal.locator('[data-result=succeeded]')).toBeVisible();
     await portal.getByRole('link', {name: /Failed deliveries/}).click();
-    await portal.getByRole('button', {name: 'Turn on'}).click();
-    await expect(portal.getByRole('button', {name: 'Turn on'})).toHaveCount(0);
     await portal.getByRole('button', {name: 'Resend', exact: true}).click();
     await expect(portal.getByText('No failed deliveries')).toBeVisible();
     await portal.getByRole('link', {name: 'Attempts'}).click();

@@ -96,7 +96,6 @@ test('a webhook on hold is listed first, explained and released', async ({
 test('a webhook is not green while nothing arrives', async ({page, node, receiver}) => {
   const responses = {
     '/wait': {status: 429, headers: {'Retry-After': '1800'}},
-    '/gone': {status: 410},
     '/rejects': invalidSignature,
   };
   receiver.respond = ({path}) => responses[path];
@@ -105,13 +104,12 @@ test('a webhook is not green while nothing arrives', async ({page, node, receive
   const probe = on_error => ({plugins: [{name: 'probe', config: {do: 'return', code: 3}, on_error}]});
   await add('Analytics', '/');
   const waits = await add('Warehouse', '/wait');
-  await add('Old CRM', '/gone');
   await add('Big orders', '/', {filter: 'data.missing > 1'});
   await add('Dropped', '/', probe('drop'));
   const broken = await add('Fraud check', '/', {...probe('retry'), max_retries: 1});
   for (const name of ['Shop 1', 'Shop 2']) await add(name, '/rejects', {max_retries: 1});
   const event = await node.publish();
-  await expect.poll(async () => (await node.get('/api/problems')).length).toBe(7);
+  await expect.poll(async () => (await node.get('/api/problems')).length).toBe(6);
 
   await test.step('the list has the problems first, and all of them have their cause', async () => {
     await page.goto('/webhooks');
@@ -119,17 +117,15 @@ test('a webhook is not green while nothing arrives', async ({page, node, receive
       'Failing',
       'Failing',
       'Failing',
-      'Off',
       'Failing',
       'Failing',
       'Delayed',
       'Active',
     ]);
     const problems = page.getByRole('region', {name: 'Problems'});
-    await page.getByRole('link', {name: '7 webhooks need attention'}).click();
-    await expect(problems.locator('li')).toHaveCount(7);
+    await page.getByRole('link', {name: '6 webhooks need attention'}).click();
+    await expect(problems.locator('li')).toHaveCount(6);
     await expect(problems.getByText('HTTP 401: Invalid signature')).toHaveCount(2);
-    await expect(problems.getByText('was switched off because the receiver answered 410')).toBeVisible();
   });
 
   await test.step('the webhook and the event say until when the receiver asked to wait', async () => {

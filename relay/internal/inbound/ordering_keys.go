@@ -74,8 +74,8 @@ func (e *Endpoint) GivesOrderingKeys() bool {
 	return e.OrderingKey != "" || e.Plugin != nil || e.ProviderKeys && e.provider.keys.fields != nil
 }
 
-// WhyUnordered returns a message if an ordered webhook gets events from an endpoint without ordering keys, or with
-// keys that divide a purchase. Otherwise it returns "". s may be nil.
+// WhyUnordered returns a message if a webhook with latest_only gets events from an endpoint without ordering keys, or
+// an ordered one gets events with keys that divide a purchase. Otherwise it returns "". s may be nil.
 func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 	if s == nil || !w.Ordered || w.Customer != "" { // inbound events belong to no customer
 		return ""
@@ -91,6 +91,7 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 
 		switch {
 		case !slices.ContainsFunc(w.Events, covers):
+		case !e.GivesOrderingKeys() && w.LatestOnly == nil: // webhooks are ordered by default, and may not need it
 		case !e.GivesOrderingKeys():
 			return "the events of the inbound endpoint " + e.Name + " have no ordering key, so they arrive in any " +
 				"order; set the endpoint's ordering_key, for example to body.id"

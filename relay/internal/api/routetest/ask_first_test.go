@@ -30,7 +30,7 @@ func TestOldEventsForAnOrderedWebhookAreAnnounced(t *testing.T) {
 			n.Must(t, 200, "PATCH", path, fmt.Sprintf(`{"ordered":%t}`, ordered))
 			for _, c := range []struct{ path, body string }{
 				{path + "/replay", `{"all":true}`},
-				{path + "/replay", `{"failure_id":"` + failures[0].ID + `"}`},
+				{path + "/replay", `{"failure_ids":["` + failures[0].ID + `"]}`},
 				{"/api/failures/replay", `{"all":true}`},
 				{path + "/resend", `{"event_id":"old"}`},
 				{path + "/resend", `{"since":1,"missing":true}`},
@@ -51,9 +51,34 @@ func TestOldEventsForAnOrderedWebhookAreAnnounced(t *testing.T) {
 			}
 		}
 
-		n.Must(t, 428, "POST", path+"/unsent/resend", "{}", askFirst)
+		r := n.Must(t, 200, "POST", path+"/replay", `{"failure_id":"`+failures[0].ID+`"}`, askFirst)
+		if len(r.Body.Warnings) > 0 {
+			t.Errorf("the replay of the guide: %s", r.Raw)
+		}
+		requests++
 		if got := rc.Wait(t, requests); len(got) != requests {
 			t.Errorf("%d requests, want %d", len(got), requests)
+		}
+	})
+}
+
+func TestOldEventsWithoutOrderingKeysAreSentWithoutAQuestion(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		path := "/api/webhooks/" + n.Subscribe(t, servertest.Respond(t, 422, ""), `,"max_retries":1`).ID
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","id":"old","data":{}}`)
+		waitForStatus(t, n, "old", "dead")
+
+		for _, c := range []struct{ path, body string }{
+			{path + "/replay", `{"all":true}`},
+			{path + "/replay", `{"failure_ids":["` + n.Must(t, 200, "GET", path+"/replay", "").IDs(t)[0] + `"]}`},
+			{"/api/failures/replay", `{"all":true}`},
+			{path + "/resend", `{"since":1,"missing":true}`},
+		} {
+			if r := n.Must(t, 200, "POST", c.path, c.body, askFirst); len(r.Body.Warnings) > 0 {
+				t.Errorf("%v: %s", c, r.Raw)
+			}
+			<-time.After(3 * time.Second)
 		}
 	})
 }

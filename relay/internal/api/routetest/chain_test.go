@@ -20,7 +20,7 @@ func TestSameBytesAlways(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, func(*http.Request) int { return 500 })
 		n.Pushed(t, "shape", "probe")
-		w := n.Subscribe(t, rc.URL, `,"max_retries":3,"retry":{"initial_delay_ms":200},"plugins":[{"name":"shape","config":{"do":"world"}}]`)
+		w := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":3,"retry":{"initial_delay_ms":200},"plugins":[{"name":"shape","config":{"do":"world"}}]`)
 		path := "/api/webhooks/" + w.ID
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"status":"new"},"id":"e"}`)
 		rc.Wait(t, 1)

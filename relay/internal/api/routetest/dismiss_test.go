@@ -20,7 +20,7 @@ func wantOpenFailures(t *testing.T, n *servertest.Node, w servertest.Created, wa
 func TestDismissedFailureLeavesTheCountsUntilItFailsAgain(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		w := n.Subscribe(t, servertest.ReceiveOnceRepaired(t).URL, `,"max_retries":1`)
+		w := n.Subscribe(t, servertest.ReceiveOnceRepaired(t).URL, `,"auto_replay":false,"max_retries":1`)
 		path := "/api/webhooks/" + w.ID
 		makeDeadLetters(t, n, w, 3)
 		n.Must(t, 202, "POST", "/api/events", `{"id":"old","event":"order.cancelled","data":{}}`)

@@ -24,9 +24,7 @@ func TestEventSaysWhyItWasNotSent(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		url := servertest.Receive(t, servertest.OK).URL
-		gone := n.Subscribe(t, servertest.Receive(t, func(*http.Request) int { return 410 }).URL, "")
-		publishAlone(t, n, "first", 5, "")
-		want := map[string]string{gone.ID: "switched_off: The gateway had switched the webhook off"}
+		want := map[string]string{}
 		for fields, says := range map[string]string{
 			`,"is_active":false`:           "switched_off: The webhook was switched off",
 			`,"filter":"data.total > 100"`: "filter: The event did not pass the filter that the webhook had then: data.total > 100",

@@ -132,7 +132,7 @@ func TestResend(t *testing.T) {
 			}
 			return 200
 		})
-		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
+		w := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
 		settled := func(want string) {
 			t.Helper()
 			servertest.Eventually(t, "the delivery is "+want, func() bool { return statuses(t, n, "e1")[w.ID] == want })

@@ -32,7 +32,7 @@ func replayAll(t testing.TB, n *servertest.Node, body string, headers ...string)
 func failEverywhere(t testing.TB, n *servertest.Node, url string, webhooks, events int) (all []servertest.Created) {
 	t.Helper()
 	for range webhooks {
-		all = append(all, n.Subscribe(t, url, `,"max_retries":1`))
+		all = append(all, n.Subscribe(t, url, `,"auto_replay":false,"max_retries":1`))
 	}
 	n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(events, nothing))
 	servertest.Eventually(t, "the failures", func() bool {

@@ -40,7 +40,7 @@ func TestInboundEndpointAsksForABasicPassword(t *testing.T) {
 	})
 }
 
-func TestOrderedWebhookSaysIfItsEventsHaveNoKeys(t *testing.T) {
+func TestWebhookWithLatestOnlySaysIfItsEventsHaveNoKeys(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.AddInbound(t, tokenEndpoint)
@@ -49,8 +49,12 @@ func TestOrderedWebhookSaysIfItsEventsHaveNoKeys(t *testing.T) {
 		n.Must(t, 202, "POST", "/api/events", `{"event":"product.created","data":{}}`)
 
 		for events, warns := range map[string]bool{"mail.*": true, "shop.*": false, "product.*": true, "order.*": false} {
-			settings := `{"name":"erp","url":"https://erp.example/","ordered":true,"events":["` + events + `"]}`
-			created := n.Must(t, 201, "POST", "/api/webhooks", settings)
+			settings := `{"name":"erp","url":"https://erp.example/","events":["` + events + `"]`
+			if plain := n.Must(t, 201, "POST", "/api/webhooks", settings+"}"); strings.Contains(plain.Raw, "ordering key") {
+				t.Errorf("with default settings: %s", plain.Raw)
+			}
+
+			created := n.Must(t, 201, "POST", "/api/webhooks", settings+`,"latest_only":{"events":["*"]}}`)
 			if strings.Contains(created.Raw, "ordering_key_missing") != warns {
 				t.Errorf("%s: %s", events, created.Raw)
 			}

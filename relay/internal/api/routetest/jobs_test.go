@@ -252,7 +252,7 @@ func TestJobKeepsOrder(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.ReceiveOnceRepaired(t)
-		w := n.Subscribe(t, rc.URL, `,"ordered":true,"max_retries":1`)
+		w := n.Subscribe(t, rc.URL, `,"ordered":true,"auto_replay":false,"max_retries":1`)
 		const keys, each = 5, 8
 		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(keys*each, func(i int) string { return fmt.Sprintf(`,"id":"%03d","ordering_key":"k%d"`, i, i%keys) }))
 		servertest.Eventually(t, "dead letters", func() bool {

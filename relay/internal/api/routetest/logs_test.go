@@ -93,7 +93,7 @@ func TestLogFilters(t *testing.T) {
 func TestAttemptsAndFailuresHaveTheOrderingKey(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		w := n.Subscribe(t, servertest.Respond(t, 500, ""), `,"max_retries":1`)
+		w := n.Subscribe(t, servertest.Respond(t, 422, ""), `,"max_retries":1`)
 		n.Must(t, 202, "POST", "/api/events", strings.Replace(servertest.Order, "{", `{"ordering_key":"ord_789",`, 1))
 		for _, path := range []string{"/replay", "/logs"} {
 			var rows []struct {

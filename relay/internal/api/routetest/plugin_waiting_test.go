@@ -180,7 +180,7 @@ func TestQuarantinedDeliveriesCanBeMovedToNoPlugins(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
 		n.Pushed(t, "probe", "probe")
-		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"plugins":[{"name":"probe","config":{"do":"trap"}}]`).ID
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"ordered":false,"plugins":[{"name":"probe","config":{"do":"trap"}}]`).ID
 		publishWithKey(t, n, "a", "b", "c", "d", "e", "f")
 		servertest.Eventually(t, "the quarantine", func() bool {
 			return strings.Contains(n.Must(t, 200, "GET", path, "").Raw, `"quarantined":[{`)

@@ -114,12 +114,5 @@ func TestCustomerCannotStartWhatTheTenantHasStopped(t *testing.T) {
 				n.Must(t, 200, "PATCH", path, start, admin)
 			}
 		}
-
-		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"customer":"green"}`, admin)
-		servertest.Eventually(t, "the gateway to switch the webhook off", func() bool {
-			return n.Must(t, 200, "GET", path, "", admin).Object(t)["is_active"] == false
-		})
-		sendBack(admin)
-		n.Must(t, 200, "PATCH", path, `{"is_active":true}`, customer)
 	})
 }

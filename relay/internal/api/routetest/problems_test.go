@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -61,17 +62,19 @@ func TestProblems(t *testing.T) {
 		var status atomic.Int32
 		status.Store(500)
 		rc := servertest.Receive(t, func(*http.Request) int { return int(status.Load()) })
-		dead := n.Subscribe(t, rc.URL, `,"max_retries":1`)
-		gone := n.Subscribe(t, servertest.Respond(t, 410, "moved"), `,"max_retries":9`)
+		dead := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
+		gone := n.Subscribe(t, servertest.Receive(t, func(*http.Request) int { return 410 }).URL, `,"max_retries":50`)
 		n.PublishOrder(t)
 		n.PublishOrder(t)
+		<-time.After(20 * time.Minute)
+
 		var rows []problemRow
 		servertest.Eventually(t, "both problems", func() bool {
 			rows = problems(t, n, "")
-			return len(rows) == 2 && rows[0].Problem == "disabled" && rows[1].Failed == 2
+			return len(rows) == 2 && rows[0].Problem == "on_hold" && rows[1].Failed == 2
 		})
 		if p := rows[0]; p.Webhook != gone.ID || p.Message == "" || p.Since == "" {
-			t.Errorf("disabled: %+v", p)
+			t.Errorf("on hold: %+v", p)
 		}
 		if p := rows[1]; p.Webhook != dead.ID || p.Problem != "failed_deliveries" || p.Message != "HTTP 500" || p.Since == "" || p.Pending != 0 {
 			t.Errorf("failed deliveries: %+v", p)

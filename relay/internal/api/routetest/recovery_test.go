@@ -55,27 +55,3 @@ func TestDefaultRetryOfStore(t *testing.T) {
 		n.Must(t, 400, "PATCH", "/api/settings", `{"retry":{"initial_delay_ms":5000,"max_delay_ms":1}}`)
 	})
 }
-
-// A webhook that was disabled has recovered when it accepts a delivery again.
-func TestRecoveryOfADisabledWebhookIsReported(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		var status atomic.Int64
-		status.Store(http.StatusGone)
-		w := n.Subscribe(t, servertest.Receive(t, func(*http.Request) int { return int(status.Load()) }).URL, "")
-		ear := servertest.Receive(t, servertest.OK)
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"`+ear.URL+`","events":["webhook.recovered"]}`)
-		n.Must(t, 202, "POST", "/api/events", servertest.Order)
-		path := "/api/webhooks/" + w.ID
-		servertest.Eventually(t, "the webhook to be disabled", func() bool {
-			return n.Must(t, 200, "GET", path, "").Object(t)["status"] == "disabled"
-		})
-		<-time.After(time.Millisecond) // in virtual time, the recovery could have the same time as the failure
-		status.Store(http.StatusOK)
-		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
-		n.Must(t, 202, "POST", "/api/events", servertest.Order)
-		if got := string(ear.Wait(t, 1)[0].Body); !strings.Contains(got, `"webhook_id":"`+w.ID+`"`) {
-			t.Error("the event is", got)
-		}
-	})
-}

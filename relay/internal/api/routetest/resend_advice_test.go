@@ -57,7 +57,7 @@ func TestResendOfMissingEventsRepairsEveryCause(t *testing.T) {
 				n := servertest.Start(t)
 				pushScript(t, n, "throws", "export default e => { if (e.id === 'lost') throw Error('no'); return e }")
 				pushScript(t, n, "skips", "export default (e, ctx) => ctx.drop('no')")
-				w := n.Subscribe(t, rc.URL, "")
+				w := n.Subscribe(t, rc.URL, `,"auto_replay":false`)
 				changeAndPublish := func(change, id string) {
 					n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, change)
 					<-time.After(10 * time.Second)
@@ -93,7 +93,7 @@ func TestFailureThatAResendLeavesOutIsAdvisedAReplay(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.Receive(t, servertest.OK)
-		w := n.Subscribe(t, servertest.Respond(t, 503, ""), "")
+		w := n.Subscribe(t, servertest.Respond(t, 503, ""), `,"auto_replay":false`)
 		publishWithKey(t, n, "lost")
 		waitForStatus(t, n, "lost", "dead")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"url":"`+rc.URL+`","filter":"has(data.missing)"}`)

@@ -23,7 +23,7 @@ func TestResendOfATimeRangeIncludesDeliveredEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.StartCluster(t, 3).Node(1)
 		rc := servertest.Receive(t, refusePoison)
-		w := n.Subscribe(t, rc.URL, hourlyRetry)
+		w := n.Subscribe(t, rc.URL, hourlyRetry+`,"ordered":false`)
 		pause := func() int64 {
 			<-time.After(4 * time.Second)
 			return time.Now().Unix() - 2

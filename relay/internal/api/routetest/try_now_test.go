@@ -85,7 +85,7 @@ func TestTryNowEndsEachKindOfWait(t *testing.T) {
 	for _, c := range []struct{ state, retryAfter, settings string }{
 		{"retry_after", "1800", `,"ordered":true`},
 		{"retry_after", "1800", oauth},
-		{"on_hold", "", `,"max_retries":20`},
+		{"on_hold", "", `,"max_retries":20,"ordered":false`},
 	} {
 		t.Run(c.state, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {

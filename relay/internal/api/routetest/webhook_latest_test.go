@@ -39,11 +39,11 @@ func publishBurst(t *testing.T, n *servertest.Node, admin string, webhooks ...st
 	})
 }
 
-func TestLatestOnlyIsReplacedAsAWholeAndFilledWithDefaults(t *testing.T) {
+func TestLatestOnlyIsReplacedExceptForBy(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
-		const full = `{"events":["order.created"],"wait_ms":30000,"by":"created_at"}`
+		const full = `{"events":["order.created"],"wait_ms":30000,"by":"arrival"}`
 
 		for _, c := range []struct{ change, want string }{
 			{`"name":"all"`, `null`},
@@ -128,7 +128,7 @@ func TestPreviewWarnsThatItShowsNoSkips(t *testing.T) {
 
 		for change, want := range map[string]string{
 			`{"latest_only":null}`:                                  "latest_only_not_previewed",
-			`{"latest_only":{"events":["order.*"],"by":"arrival"}}`: "",
+			`{"latest_only":{"events":["order.*"],"by":"created_at"}}`: "",
 		} {
 			if got := warningCodes(n.Must(t, 200, "POST", path, change)); got != want {
 				t.Errorf("%s: got %q, want %q", change, got, want)
