@@ -189,7 +189,7 @@ test('limits and a tested filter are saved, and removed again', async ({
   await openSection(page, 'Delivery');
   await expect(page.getByLabel('order.created', {exact: true})).toBeChecked(); // order.* includes it
   await page.getByLabel('Rate limit').fill('50');
-  await page.getByLabel('One event at a time').check();
+  await page.getByLabel('One event at a time').uncheck();
   await openSection(page, 'Events');
   await page.getByLabel('delivery.dead', {exact: true}).check();
   await page.getByLabel('Filter').fill('data.total >');
@@ -203,7 +203,7 @@ test('limits and a tested filter are saved, and removed again', async ({
   await expectMessage(/^Saved$/);
   expect(await node.get('/api/webhooks/' + hook)).toMatchObject({
     rate_limit: {per_second: 50},
-    ordered: true,
+    ordered: false,
     filter: 'data.total > 1',
     events: expect.arrayContaining(['delivery.dead']),
   });

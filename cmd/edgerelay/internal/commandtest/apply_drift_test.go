@@ -85,7 +85,7 @@ webhooks:
     url: http://127.0.0.1:1/
     events: ['*']
     ordered: true
-    latest_only: «{events: [bill], wait_ms: 0, by: arrival}≈{events: [bill]}»
+    latest_only: «{events: [bill], wait_ms: 0, by: created_at}≈{events: [bill]}»
     auth: {type: aws, region: eu-west-1, service: sqs, access_key_id: a, secret_access_key: a,
       role_arn: 'arn:aws:iam::123456789012:role/«a≠b»', external_id: «aa≠bb»}
   - name: Defaults

@@ -101,7 +101,7 @@ func TestCommonValuesLeaveOtherTextReadable(t *testing.T) {
 	servertest.RunAlone(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		other := servertest.Swap(t, orders, "Orders", "ERP production")
-		before := ordersWith("ordered: true", "filter: data.total > 5000", "retry: {initial_delay_ms: 4711}")
+		before := ordersWith("allow_encoded_slashes: true", "filter: data.total > 5000", "retry: {initial_delay_ms: 4711}")
 		apply(t, n, before.and("b.yaml", other)).Want(t, 0)
 
 		t.Setenv("STAGE", "production")
@@ -110,7 +110,7 @@ func TestCommonValuesLeaveOtherTextReadable(t *testing.T) {
 		t.Setenv("PIN", "4711")
 		after := ordersWith("description: ${STAGE} ${LIMIT}", "headers: {X-On: '${ON}', X-Pin: '${PIN}'}",
 			"timeout_seconds: ${TEST_UNSET:-7}")
-		apply(t, n, after, "--prune", "--dry-run").Want(t, 4, "delete webhook ERP production", "- ordered: true",
+		apply(t, n, after, "--prune", "--dry-run").Want(t, 4, "delete webhook ERP production", "- allow_encoded_slashes: true",
 			"data.total > 5000", "+ timeout_seconds: 7", `- retry.initial_delay_ms: "***"`)
 		apply(t, n, ordersWith("is_active: ${ON}", "ordered: maybe")).Want(t, 1, "must be true or false")
 	})

@@ -48,7 +48,7 @@ func TestGeneratedSecretIsShownOnce(t *testing.T) {
 		out := apply(t, n, ordersWith().to(rc)).Want(t, 0, "created webhook Orders").Out
 		secret, err := webhook.ParseSecret(regexp.MustCompile(`whsec_\S+`).FindString(out))
 		must(t, err)
-		lacks(t, apply(t, n, ordersWith("ordered: true").to(rc)).Want(t, 0, "updated webhook Orders"), "whsec_")
+		lacks(t, apply(t, n, ordersWith("ordered: false").to(rc)).Want(t, 0, "updated webhook Orders"), "whsec_")
 		n.PublishOrder(t)
 		must(t, rc.Wait(t, 1)[0].Verify(secret))
 	})

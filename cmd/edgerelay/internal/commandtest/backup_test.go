@@ -189,7 +189,7 @@ func startFullCluster(t *testing.T) *fullCluster {
 		create("/api/webhooks", `{"name":"w","url":"`+at.URL+`","events":["order.*"]`+more+`}`).Into(t, &m)
 		return m
 	}
-	s.good, s.bad, s.off = hook(s.well, `,"plugins":[{"name":"shape@1"}]`), hook(s.ill, `,"max_retries":1`), hook(s.ill, `,"retry":{"initial_delay_ms":1000},"ordered":true`)
+	s.good, s.bad, s.off = hook(s.well, `,"plugins":[{"name":"shape@1"}]`), hook(s.ill, `,"auto_replay":false,"max_retries":1`), hook(s.ill, `,"retry":{"initial_delay_ms":1000},"ordered":true`)
 	events := servertest.Batch(20, func(i int) string { return fmt.Sprintf(`,"id":"shop-%d","ordering_key":"k%d"`, i, i%3) })
 	servertest.Eventually(t, "every partition accepts its events", func() bool {
 		return !strings.Contains(n.Must(t, 202, "POST", "/api/events/batch", events, s.header).Raw, `"error":`)

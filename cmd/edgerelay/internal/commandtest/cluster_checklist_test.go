@@ -38,7 +38,7 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t))
 		for _, row := range goingLive(t, n) {
 			checks = append(checks, row.Check)
-			if (row.Status == "ok") != (row.Check == "private-addresses" || row.Check == "no-warnings") {
+			if (row.Status == "ok") != slices.Contains([]string{"retries", "private-addresses", "no-warnings"}, row.Check) {
 				t.Errorf("with the defaults: %v", row)
 			}
 		}

@@ -27,9 +27,9 @@ func logged(n *servertest.Node, webhook, message string) (lines []map[string]any
 func TestOutage(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, address := servertest.Start(t), servertest.FreeAddress()
-		w := n.Subscribe(t, "http://"+address, `,"max_retries":2,"retry":{"initial_delay_ms":1}`)
+		w := n.Subscribe(t, "http://"+address, `,"auto_replay":false,"max_retries":2,"retry":{"initial_delay_ms":1}`)
 		refused := servertest.Receive(t, func(*http.Request) int { return 500 })
-		broken := n.Subscribe(t, refused.URL, `,"max_retries":1`)
+		broken := n.Subscribe(t, refused.URL, `,"auto_replay":false,"max_retries":1`)
 		const lost = 7
 		for range lost {
 			n.Must(t, 202, "POST", "/api/events", servertest.Order)
@@ -37,14 +37,13 @@ func TestOutage(t *testing.T) {
 		outages := func() (rows []struct {
 			Webhook    string `json:"webhook_id"`
 			Deliveries int
-			Longer     string `json:"longer_retry"`
 		}) {
 			n.Must(t, 200, "GET", "/api/outages", "").Into(t, &rows)
 			return rows
 		}
 		servertest.Eventually(t, "all deliveries to die", func() bool {
 			rows := outages()
-			return len(rows) == 1 && rows[0].Deliveries == lost && rows[0].Webhook == w.ID && rows[0].Longer == "1h"
+			return len(rows) == 1 && rows[0].Deliveries == lost && rows[0].Webhook == w.ID
 		})
 		servertest.Eventually(t, "the other webhook's, which are of no outage", func() bool {
 			return len(n.Must(t, 200, "GET", "/api/webhooks/"+broken.ID+"/replay", "").IDs(t)) == lost
@@ -65,7 +64,7 @@ func TestOutage(t *testing.T) {
 		servertest.Eventually(t, "a line in the log", func() bool { return len(logged(n, w.ID, message)) == 1 })
 		line := logged(n, w.ID, message)[0]
 		replay := strings.Fields(line["replay"].(string))[1:]
-		clitest.Run(t, n.URL, "doctor").Want(t, 0, "7 deliveries to test failed from", "edgerelay webhooks resend "+w.ID+" --missing --since ", "2 attempts within a second outlasts a deploy of the receiver. To use one, run edgerelay webhooks update "+w.ID+" --retry 1h\n")
+		clitest.Run(t, n.URL, "doctor").Want(t, 0, "7 deliveries to test failed from", "edgerelay webhooks resend "+w.ID+" --missing --since ", "edgerelay webhooks update "+w.ID+" --auto-replay\n")
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, "8 failed deliveries to test can be resent. Remove the cause first. To see them, run edgerelay webhooks failures "+broken.ID+"\n")
 		clitest.Run(t, n.URL, replay...).Want(t, 0, "7")
 		rc.Wait(t, 1+lost)

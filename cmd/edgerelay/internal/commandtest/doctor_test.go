@@ -52,7 +52,7 @@ func TestDoctorChecksEveryStore(t *testing.T) {
 			t.Fatal(err)
 		}
 		var w servertest.Created
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"shop","url":"http://`+addresses[0]+`","events":["*"],"max_retries":1}`, theirs).Into(t, &w)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"shop","url":"http://`+addresses[0]+`","events":["*"],"auto_replay":false,"max_retries":1}`, theirs).Into(t, &w)
 		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"idle","url":"http://`+addresses[0]+`","events":["*"],"paused":true}`, mine)
 		n.Must(t, 202, "POST", "/api/events", servertest.Order, theirs)
 		servertest.Eventually(t, "an outage", func() bool { return len(n.Must(t, 200, "GET", "/api/outages", "", theirs).IDs(t)) == 1 })

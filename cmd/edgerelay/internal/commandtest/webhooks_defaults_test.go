@@ -38,11 +38,9 @@ func TestOrderAndAutomaticResendsAreOnUntilSwitchedOff(t *testing.T) {
 		path := "/api/webhooks/" + n.Must(t, 200, "GET", "/api/webhooks", "").IDs(t)[0]
 		n.Must(t, 200, "PUT", path, `{"latest_only":{"events":["product.*"]}}`)
 
-		file := filepath.Join(t.TempDir(), "edgerelay.yaml")
-		if err := os.WriteFile(file, []byte(clitest.Run(t, n.URL, "export").Out), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		run(servertest.Start(t), "true false arrival", "apply", "-f", file)
+		dir := t.TempDir()
+		clitest.Run(t, n.URL, "export", "--dir", dir).Want(t, 0)
+		run(servertest.Start(t), "true false arrival", "apply", "-f", dir)
 	})
 }
 

@@ -18,15 +18,15 @@ func TestLatestFlagsChangeOnlyTheirOwnField(t *testing.T) {
 			code    int
 			want    string
 		}{
-			{create + "--latest-only order.created", 1, "set ordered to true"},
-			{create + "--ordered --latest-wait 1s", 2, "need --latest-only"},
-			{create + "--ordered --latest-only order.created", 0, "order.created (by arrival, with 0 ms"},
-			{"update shop --latest-wait 2s", 0, "order.created (by arrival, with 2000 ms"},
-			{"update shop --latest-by created_at", 0, "order.created (by created_at, with 2000 ms"},
-			{"update shop --latest-only order.*,product.*", 0, "order.*, product.* (by created_at, with 2000 ms"},
+			{create + "--no-ordered --latest-only order.created", 1, "set ordered to true"},
+			{create + "--latest-wait 1s", 2, "need --latest-only"},
+			{create + "--latest-only order.created", 0, "order.created (by created_at, with 0 ms"},
+			{"update shop --latest-wait 2s", 0, "order.created (by created_at, with 2000 ms"},
+			{"update shop --latest-by arrival", 0, "order.created (by arrival, with 2000 ms"},
+			{"update shop --latest-only order.*,product.*", 0, "order.*, product.* (by arrival, with 2000 ms"},
 			{"update shop --latest-only order.* --dry-run", 0, "removes product.* from latest_only.events"},
-			{"update shop --latest-wait 0 --latest-by arrival", 0, "(by arrival, with 0 ms"},
-			{"get shop", 0, "order.*, product.* (by arrival, with 0 ms"},
+			{"update shop --latest-wait 0 --latest-by created_at", 0, "(by created_at, with 0 ms"},
+			{"get shop", 0, "order.*, product.* (by created_at, with 0 ms"},
 			{"update shop --latest-wait 31s", 1, "30000"},
 			{"update shop --clear latest-only --latest-wait 1s", 2, "either --clear latest-only"},
 			{"update shop --clear latest-only -o json", 0, `"latest_only":null`},

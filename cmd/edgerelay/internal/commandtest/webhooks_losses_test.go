@@ -88,7 +88,7 @@ func TestDeletionsCountWaitingDeliveries(t *testing.T) {
 
 func TestCommandsWarnOfMovedCredentialsAndOldEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		const erp = `{"name":"erp","url":"%s","events":["*"],"ordered":true,"max_retries":1,"headers":{"Key":"abc"}}`
+		const erp = `{"name":"erp","url":"%s","events":["*"],"auto_replay":false,"max_retries":1,"headers":{"Key":"abc"}}`
 		file := filepath.Join(t.TempDir(), "webhooks.yaml")
 		if err := os.WriteFile(file, fmt.Appendf(nil, "webhooks: ["+erp+"]", "http://127.0.0.1:3/"), 0o600); err != nil {
 			t.Fatal(err)
@@ -99,9 +99,9 @@ func TestCommandsWarnOfMovedCredentialsAndOldEvents(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "update", "erp", "--url=http://127.0.0.1:2/").Want(t, 0, "saved credentials")
 		clitest.Run(t, n.URL, "apply", "-f", file).Want(t, 0, "saved credentials (headers.key)")
 
-		n.PublishOrder(t)
-		servertest.Eventually(t, "doctor to advise caution", func() bool {
-			return strings.Contains(clitest.Run(t, n.URL, "doctor").Out, "overwrite")
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","ordering_key":"7","data":{}}`)
+		servertest.Eventually(t, "the failure", func() bool {
+			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "failures", "erp").Out, "fail_")
 		})
 		clitest.Run(t, n.URL, "webhooks", "replay", "erp", "--all", "--wait").Want(t, 0, `"erp" are ordered`)
 	})

@@ -79,7 +79,7 @@ func TestAutoReplay(t *testing.T) {
 			accepted.Store(r.Header.Get("webhook-id"), true)
 			return http.StatusOK
 		})
-		w := n.Subscribe(t, rc.URL, `,"max_retries":1`)
+		w := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
 		failed := func() int {
 			return len(n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/replay?status=dead", "").IDs(t))
 		}
