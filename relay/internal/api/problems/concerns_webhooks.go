@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/remedy"
 )
 

@@ -3,7 +3,6 @@ package routetest_test
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -67,7 +66,7 @@ func TestEventSaysWhyItWasNotSent(t *testing.T) {
 		var root, publisher servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"shop","role":"publish"}`, root.Header()).Into(t, &publisher)
-		for _, query := range []string{"", "?webhook_id=" + gone.ID, "?webhook_id=00000000-0000-4000-8000-000000000000"} {
+		for _, query := range []string{"", "?webhook_id=" + unrelated.ID, "?webhook_id=00000000-0000-4000-8000-000000000000"} {
 			if a := n.Must(t, 200, "GET", "/api/events/order"+query, "", publisher.Header()); strings.Contains(a.Raw, "not_sent") {
 				t.Errorf("a publisher sees %s", a.Raw)
 			}

@@ -2,11 +2,7 @@ package routetest_test
 
 import (
 	"encoding/json"
-	"net/http"
-	"strings"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )

@@ -127,7 +127,7 @@ func TestPreviewWarnsThatItShowsNoSkips(t *testing.T) {
 		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", latestOrders).ID + "/preview"
 
 		for change, want := range map[string]string{
-			`{"latest_only":null}`:                                  "latest_only_not_previewed",
+			`{"latest_only":null}`: "latest_only_not_previewed",
 			`{"latest_only":{"events":["order.*"],"by":"created_at"}}`: "",
 		} {
 			if got := warningCodes(n.Must(t, 200, "POST", path, change)); got != want {

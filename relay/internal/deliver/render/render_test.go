@@ -95,7 +95,7 @@ func TestMessagesHaveNoControlCharacters(t *testing.T) {
 
 func TestMessagesOfTestEventsSaySo(t *testing.T) {
 	for name, data := range map[string]string{
-		"order.created":    `{"order_id":"ord_789"}`,
+		"order.created":   `{"order_id":"ord_789"}`,
 		"webhook.failing": `{"webhook_id":"w1","webhook_name":"Orders","reason":"gone"}`,
 	} {
 		published := event(name, data)

@@ -144,7 +144,7 @@ func (k *Keeper) shedBacklog(ctx context.Context, p *partition.Partition, webhoo
 	return shed, nil
 }
 
-// shedRetries sheds deliveries that wait for a retry, up to a number for each webhook.
+// shedRetries sheds the deliveries whose retries are due first, up to a number for each webhook.
 func (k *Keeper) shedRetries(ctx context.Context, p *partition.Partition, excess map[uint32]int) error {
 	timers, _, err := partitionstate.Timers(p.Raft().View(), partitionstate.RetryTimer{}, math.MaxInt64, maxTimersRead)
 	if err != nil {
@@ -153,14 +153,22 @@ func (k *Keeper) shedRetries(ctx context.Context, p *partition.Partition, excess
 
 	waiting := map[uint32][]uint64{}
 	for _, t := range timers {
-		if excess[t.Webhook] > 0 {
+		if len(waiting[t.Webhook]) >= excess[t.Webhook] {
+			continue
+		}
+
+		row, _, err := partitionstate.LoadDeliveryRow(p.Raft().View(), t.Sequence, t.Webhook)
+		if err != nil {
+			return err
+		}
+		if !row.AwaitsResend() { // such a delivery has failed already, and takes no room
 			waiting[t.Webhook] = append(waiting[t.Webhook], t.Sequence)
 		}
 	}
 
 	for webhook, sequences := range waiting {
 		slices.Sort(sequences)
-		for part := range slices.Chunk(sequences[:min(len(sequences), excess[webhook])], shedAtOnce) {
+		for part := range slices.Chunk(sequences, shedAtOnce) {
 			if err := k.shed(ctx, p, webhook, part); err != nil {
 				return err
 			}
