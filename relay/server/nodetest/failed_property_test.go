@@ -130,7 +130,7 @@ func checkFailedMeansOneThing(t *testing.T, nodes ...servertest.API) {
 	webhooks := make([]*faultyWebhook, 10*len(drawnSettings))
 	for i := range webhooks {
 		w := &faultyWebhook{drawn: []string{drawnSettings[i%len(drawnSettings)]}, arrived: map[string]int{}}
-		w.id = next().Subscribe(t, servertest.NewServer(t, w).URL, w.drawn[0]).ID
+		w.id = next().Subscribe(t, servertest.NewServer(t, w).URL, `,"auto_replay":false`+w.drawn[0]).ID
 		webhooks[i] = w
 	}
 

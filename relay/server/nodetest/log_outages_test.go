@@ -80,7 +80,6 @@ func TestOutageIsLoggedAtItsStartAndEnd(t *testing.T) {
 		"no retries":   {once, 500, 2, time.Minute, []string{lost, failing, recovered + " + replay"}},
 		"short":        {once, 503, 2, time.Second, []string{lost}},
 		"harmless":     {patient, 503, 2, time.Second, nil},
-		"switched off": {patient, 410, 1, time.Minute, []string{"webhook disabled", recovered}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
@@ -103,9 +102,6 @@ func TestOutageIsLoggedAtItsStartAndEnd(t *testing.T) {
 				<-time.After(c.lasts)
 
 				repaired.Store(true)
-				for id := range levels {
-					n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"is_active":true}`)
-				}
 				n.Must(t, 202, "POST", "/api/events", order)
 				<-time.After(3 * time.Minute)
 

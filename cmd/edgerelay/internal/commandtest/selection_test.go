@@ -99,7 +99,7 @@ func TestEverySelectorRefusesEmptyAndRepeatedValues(t *testing.T) {
 func TestSelectionIsWhatWasTyped(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		w := n.Subscribe(t, servertest.Respond(t, 500, ""), `,"max_retries":1`)
+		w := n.Subscribe(t, servertest.Respond(t, 422, ""), `,"max_retries":1`)
 		clitest.Run(t, n.URL, "publish", "order.created", "-d{}", "--id=e1", "--customer=", "--ordering-key=").Want(t, 0)
 
 		var row []string

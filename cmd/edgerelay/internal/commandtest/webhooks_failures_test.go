@@ -12,9 +12,9 @@ func TestFailuresOfAllWebhooks(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		rc := servertest.ReceiveOnceRepaired(t)
-		n.Subscribe(t, rc.URL, `,"max_retries":1`)
-		n.Subscribe(t, servertest.Respond(t, 422, ""), `,"max_retries":1`)
-		off := n.Subscribe(t, rc.URL, `,"max_retries":1`)
+		n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
+		n.Subscribe(t, servertest.Respond(t, 500, ""), `,"auto_replay":false,"max_retries":1`)
+		off := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order":4711}}`)
 		run := func(args ...string) clitest.Result {
 			return clitest.Run(t, n.URL, append([]string{"webhooks"}, args...)...)

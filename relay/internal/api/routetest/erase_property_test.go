@@ -56,7 +56,7 @@ func startQuotingShop(t *testing.T, seed uint64) *quotingShop {
 
 	receiver := servertest.NewServer(t, http.HandlerFunc(s.receive))
 	for _, settings := range quotingWebhooks {
-		w := s.Subscribe(t, receiver.URL, `,"max_retries":1`+settings)
+		w := s.Subscribe(t, receiver.URL, `,"auto_replay":false,"max_retries":1`+settings)
 		s.webhooks = append(s.webhooks, "/api/webhooks/"+w.ID)
 	}
 

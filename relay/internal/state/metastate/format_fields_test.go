@@ -91,13 +91,13 @@ func TestOlderNodeCannotJoin(t *testing.T) {
 	if err := join("old", state.FormatDeleteReplayed); err != nil {
 		t.Errorf("nothing newer is used: %v", err)
 	}
-	if err := refusal(raiseFormat(rows, &RaiseFormat{Format: state.Format5})); err == nil || !strings.Contains(err.Message, "node old ") {
+	if err := refusal(raiseFormat(rows, 1, &RaiseFormat{Format: state.Format5})); err == nil || !strings.Contains(err.Message, "node old ") {
 		t.Errorf("a format is used that a member does not know: %v", err)
 	}
 	if err := join("old", state.Format5); err != nil {
 		t.Errorf("it was upgraded: %v", err)
 	}
-	if err := refusal(raiseFormat(rows, &RaiseFormat{Format: state.Format5})); err != nil {
+	if err := refusal(raiseFormat(rows, 1, &RaiseFormat{Format: state.Format5})); err != nil {
 		t.Error(err)
 	}
 	if err := join("new", state.FormatDeleteReplayed); err == nil || err.Code != relay.CodeConflict {
