@@ -74,60 +74,70 @@ test.beforeEach(async ({page, node, guard}) => {
 
 test.afterEach(() => company.close());
 
-test('a customer creates, breaks and repairs a webhook', {tag: '@screenshots'}, async ({page, receiver}) => {
-  await test.step('the customer creates a webhook', async () => {
-    await page.goto(site);
-    await expect(portal.getByText('No webhooks yet')).toBeVisible();
-    await portal.getByRole('link', {name: 'Create Webhook'}).click();
-    await fillNewWebhook(portal, 'Orders', receiver.url);
-    await portal.getByRole('button', {name: 'Create Webhook'}).click();
-    await expect(portal.locator('[data-secret]')).toContainText('whsec_');
-    const secret = await portal.locator('[data-secret]').textContent();
-    await expect(portal.getByText(`export WEBHOOK_SECRET='${secret}'`)).toBeVisible();
-    await portal.getByRole('link', {name: 'I have saved the secret'}).click();
-    await expect(portal.getByText('No attempts yet')).toBeVisible();
-  });
+test(
+  'a customer creates, breaks and repairs a webhook',
+  {tag: '@screenshots'},
+  async ({page, node, receiver}) => {
+    await test.step('the customer creates a webhook', async () => {
+      await page.goto(site);
+      await expect(portal.getByText('No webhooks yet')).toBeVisible();
+      await portal.getByRole('link', {name: 'Create Webhook'}).click();
+      await fillNewWebhook(portal, 'Orders', receiver.url);
+      await portal.getByRole('button', {name: 'Create Webhook'}).click();
+      await expect(portal.locator('[data-secret]')).toContainText('whsec_');
+      const secret = await portal.locator('[data-secret]').textContent();
+      await expect(portal.getByText(`export WEBHOOK_SECRET='${secret}'`)).toBeVisible();
+      await portal.getByRole('link', {name: 'I have saved the secret'}).click();
+      await expect(portal.getByText('No attempts yet')).toBeVisible();
+    });
 
-  await test.step('a failed attempt shows the response', async () => {
-    receiver.respond = () => databaseDown;
-    await page.getByRole('button', {name: 'Place an order'}).click();
-    const failed = portal.getByRole('row', {name: /Failed.*order.created/});
-    await failed.getByRole('button').click();
-    await expect(portal.getByRole('dialog').getByText('the database is down').first()).toBeVisible();
-    await screenshots(page, 'portal-frame');
-    await portal.getByRole('button', {name: 'Close'}).click();
-    await expectNoDialog(portal);
-  });
+    await test.step('a failed attempt shows the response', async () => {
+      const [webhook] = await node.get('/api/webhooks');
+      expect(webhook).toMatchObject({auto_replay: true, ordered: true});
+      await node.must(200, 'PATCH', '/api/webhooks/' + webhook.id, {auto_replay: false});
 
-  await test.step('after a repair, the customer tests the webhook and resends the delivery', async () => {
-    receiver.respond = () => {};
-    await portal.getByRole('button', {name: 'Send Test'}).click();
-    await expect(portal.locator('[data-result=succeeded]')).toBeVisible();
-    await portal.getByRole('link', {name: /Failed deliveries/}).click();
-    await portal.getByRole('button', {name: 'Resend', exact: true}).click();
-    await expect(portal.getByText('No failed deliveries')).toBeVisible();
-    await portal.getByRole('link', {name: 'Attempts'}).click();
-    await expect(portal.getByRole('row', {name: /Delivered.*order.created.*resent/})).toBeVisible();
-  });
+      receiver.respond = () => databaseDown;
+      await page.getByRole('button', {name: 'Place an order'}).click();
+      const failed = portal.getByRole('row', {name: /Failed.*order.created/});
+      await failed.getByRole('button').click();
+      await expect(portal.getByRole('dialog').getByText('the database is down').first()).toBeVisible();
+      await screenshots(page, 'portal-frame');
+      await portal.getByRole('button', {name: 'Close'}).click();
+      await expectNoDialog(portal);
+    });
 
-  await test.step('the statistics count the event, and not the test', async () => {
-    await portal.getByRole('link', {name: 'Statistics'}).click();
-    await expect(portal.locator('.card', {hasText: 'success rate'})).toContainText('100');
-    await expect(portal.locator('.card', {hasText: 'delivery'}).locator('b')).toHaveText('1');
-    await expect(portal.locator('main')).not.toContainText('/api/events');
-  });
+    await test.step('after a repair, the customer tests the webhook and resends the delivery', async () => {
+      receiver.respond = () => {};
+      await portal.getByRole('button', {name: 'Send Test'}).click();
+      await expect(portal.locator('[data-result=succeeded]')).toBeVisible();
+      await portal.getByRole('link', {name: /Failed deliveries/}).click();
+      await portal.getByRole('button', {name: 'Turn on'}).click();
+      await expect(portal.getByRole('button', {name: 'Turn on'})).toHaveCount(0);
+      await portal.getByRole('button', {name: 'Resend', exact: true}).click();
+      await expect(portal.getByText('No failed deliveries')).toBeVisible();
+      await portal.getByRole('link', {name: 'Attempts'}).click();
+      await expect(portal.getByRole('row', {name: /Delivered.*order.created.*resent/})).toBeVisible();
+    });
 
-  await test.step("the help has the verification code, and the platform's retries and headers", async () => {
-    await portal.getByRole('link', {name: 'Help'}).click();
-    await expect(portal.getByText('X-Teahouse-Test')).toBeVisible();
-    await expect(portal.getByText(/By default, a delivery gets (1|one) attempt/)).toBeVisible();
-    for (const {title, program, install, run} of Object.values(sampleReceivers)) {
-      await portal.getByRole('tab', {name: title}).click();
-      const commands = [install, "export WEBHOOK_SECRET='whsec_…'", run].join('\n');
-      await expect.poll(() => portal.locator('pre').allTextContents()).toEqual([program, commands]);
-    }
-  });
-});
+    await test.step('the statistics count the event, and not the test', async () => {
+      await portal.getByRole('link', {name: 'Statistics'}).click();
+      await expect(portal.locator('.card', {hasText: 'success rate'})).toContainText('100');
+      await expect(portal.locator('.card', {hasText: 'delivery'}).locator('b')).toHaveText('1');
+      await expect(portal.locator('main')).not.toContainText('/api/events');
+    });
+
+    await test.step("the help has the verification code, and the platform's retries and headers", async () => {
+      await portal.getByRole('link', {name: 'Help'}).click();
+      await expect(portal.getByText('X-Teahouse-Test')).toBeVisible();
+      await expect(portal.getByText(/By default, a delivery gets (1|one) attempt/)).toBeVisible();
+      for (const {title, program, install, run} of Object.values(sampleReceivers)) {
+        await portal.getByRole('tab', {name: title}).click();
+        const commands = [install, "export WEBHOOK_SECRET='whsec_…'", run].join('\n');
+        await expect.poll(() => portal.locator('pre').allTextContents()).toEqual([program, commands]);
+      }
+    });
+  },
+);
 
 test('a customer changes and deletes a webhook', async ({page, node, receiver, guard, expectMessage}) => {
   guard.allowErrors('status of 400');
