@@ -206,7 +206,7 @@ bin/edgerelay-%:
 
 vulncheck: ## Look for known vulnerabilities in the dependencies, if VULNDB can be reached
 	@if curl -fsS --max-time 20 -o /dev/null $(VULNDB)/index/modules.json; then \
-		go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 -db $(VULNDB) ./...; \
+		go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./...; \
 	else \
 		echo 'govulncheck was skipped, because $(VULNDB) cannot be reached'; \
 	fi
