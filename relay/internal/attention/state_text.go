@@ -105,14 +105,17 @@ var stateKinds = []StateKind{
 	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: relay.SeverityProblem,
 		problem: "failing",
 		describe: func(r *access.Principal, c *Condition) (string, string) {
-			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".",
-				"Remove the cause, then resend the failed events."
+			advice := "Remove the cause, then resend the failed events."
+			if c.Webhook.AutoReplay {
+				advice = "Remove the cause. The failures of an outage are then resent automatically."
+			}
+			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".", advice
 		}},
 	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: relay.SeverityProblem,
 		problem: "key_blocked",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return fmt.Sprintf("Event %s keeps failing, and blocks the ordering key %s.", c.EventID, c.OrderingKey),
-				"Later events of the key wait until it is delivered or has failed. Other keys may be blocked too."
+				"Later events of the key wait until it is delivered or given up. Other keys may be blocked too."
 		}},
 	{wait: relay.WaitFilterFailing, Summary: summaryFailing, label: "Filter failing", Severity: relay.SeverityProblem,
 		problem:     "failing",

@@ -109,26 +109,6 @@ func TestLastEventBeforeAnOutageIsReplayed(t *testing.T) {
 	})
 }
 
-// An event that the receiver refuses while it accepts others becomes a dead letter. The next events of its key follow.
-func TestRefusedEventDoesNotBlockItsKey(t *testing.T) {
-	t.Parallel()
-	longtest.Skip(t)
-	startTestCluster(t, func(r *testCluster) {
-		o := r.subscribeAutoReplay("picky", true)
-		r.mu.Lock()
-		o.refuses = "a-0000"
-		r.mu.Unlock()
-		r.keyed(o.watchedWebhook, "a", 0)
-		r.keyed(o.watchedWebhook, "a", 1)
-		const others = 100
-		for n := range others {
-			r.keyed(o.watchedWebhook, "b", n)
-			time.Sleep(4 * time.Second)
-		}
-		r.awaitAccepted(o, others+1)
-	})
-}
-
 // A receiver that has just started accepts some events and still fails others. Ordered events and replayed
 // deliveries still arrive.
 func TestNothingIsLostWhileAReceiverWarmsUp(t *testing.T) {

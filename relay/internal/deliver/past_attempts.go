@@ -11,7 +11,8 @@ type deliveryKey struct {
 // committed. A new leader starts without it, which only costs requests. Guarded by Engine.mu.
 type pastAttempts struct {
 	tooFast    tooFastCount
-	refusals   int       // see maxRefusals
+	refusals   int       // see noteFailedResend
+	resentAt   time.Time // start of the last automatic resend
 	timedOutAt time.Time // start of the last attempt that has timed out
 	doubtful   bool      // its next retry has the class turn.Doubtful
 }

@@ -37,6 +37,7 @@ func (l *lane) arrange() {
 		until := l.endpoint.nextResend(l.queue.FirstOf(s))
 		if s == turn.FromFailure {
 			until = l.endpoint.nextAutoResend(l.queue.FirstOf(s))
+			l.endpoint.resting = l.endpoint.resting || !until.IsZero() // the next success ends the wait
 		}
 		if s.HasRetries() {
 			until = health.Later(until, l.endpoint.nextProbe())

@@ -77,7 +77,7 @@ func TestDataMatchesTheCatalogueSample(t *testing.T) {
 		}
 	}
 	const dead = `{"webhook_id":"id-7","webhook_name":"a <name>","webhook_url":"https://a.example/hook/x","reason":"because","failure_id":"`
-	if d := string(all(r)["delivery.dead"].Data); !strings.HasPrefix(d, dead+relay.FailureID(1, "k", "evt_1", 7)+`"`) || !strings.HasSuffix(d, `"event_id":"evt_1","event":"order.created","attempts":3,"last_response_code":500,"last_error":"status_500","failed_at":"2025-01-16T10:30:00Z"}`) {
+	if d := string(all(r)["delivery.dead"].Data); !strings.HasPrefix(d, dead+relay.FailureID(1, "k", "evt_1", 7)+`"`) || !strings.HasSuffix(d, `"event_id":"evt_1","event":"order.created","attempts":3,"last_response_code":500,"last_error":"status_500","failed_at":"2025-01-16T10:30:00Z","will_resend":false}`) {
 		t.Error(d)
 	}
 }

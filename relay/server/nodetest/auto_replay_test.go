@@ -1,6 +1,7 @@
 package nodetest_test
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -188,38 +189,54 @@ func TestFailureIsResentAfterARestartAndAPause(t *testing.T) {
 	})
 }
 
+// publishWithABadEvent publishes an event that gets a status for some time, another with its key, and then others at an
+// interval for half an hour. It returns how many of these there are.
+func publishWithABadEvent(t *testing.T, api servertest.API, c badEventCase) (m *marketplace, others int) {
+	began := time.Now()
+	receiver := servertest.Receive(t, func(r *http.Request) int {
+		if r.Header.Get("webhook-id") == "bad" && (c.lasts == 0 || time.Since(began) < c.lasts) {
+			return c.status
+		}
+		return 200
+	})
+	m = &marketplace{path: "/api/webhooks/" + api.Subscribe(t, receiver.URL, "").ID}
+
+	key := ""
+	if c.key != "" {
+		key = fmt.Sprintf(`,"ordering_key":%q`, c.key)
+	}
+	api.Must(t, 202, "POST", "/api/events", `{"id":"bad","event":"order.created","data":{}`+key+`}`)
+	api.Must(t, 202, "POST", "/api/events", `{"id":"next","event":"order.created","data":{}`+key+`}`)
+
+	for ; time.Since(began) < 30*time.Minute; others++ {
+		<-time.After(cmp.Or(c.interval, 15*time.Second))
+		api.PublishOrder(t)
+	}
+	return m, others
+}
+
+type badEventCase struct {
+	key             string
+	status          int
+	lasts, interval time.Duration // 0: for ever, and the usual interval
+}
+
 func TestEventThatAloneKeepsFailing(t *testing.T) {
 	for name, c := range map[string]struct {
-		key                  string
-		status, mostRequests int
-		willResend           bool
+		badEventCase
+		mostRequests int
+		willResend   bool
 	}{
-		"is gone":                {"a", 410, 3, false},
-		"frees its ordering key": {"a", 500, 8, false},
-		"is resent less often":   {"", 500, 11, true},
+		"is gone":                         {badEventCase{key: "a", status: 410}, 5, false},
+		"is gone without a key":           {badEventCase{status: 410}, 5, false},
+		"frees its ordering key":          {badEventCase{key: "a", status: 500}, 8, false},
+		"frees it with little other work": {badEventCase{key: "a", status: 500, interval: 70 * time.Second}, 10, false},
+		"is resent less often":            {badEventCase{status: 500}, 8, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				api := servertest.Start(t).API
-				receiver := servertest.Receive(t, func(r *http.Request) int {
-					if r.Header.Get("webhook-id") == "bad" {
-						return c.status
-					}
-					return 200
-				})
-				m := &marketplace{path: "/api/webhooks/" + api.Subscribe(t, receiver.URL, "").ID}
-
-				key := ""
-				if c.key != "" {
-					key = fmt.Sprintf(`,"ordering_key":%q`, c.key)
-				}
-				api.Must(t, 202, "POST", "/api/events", `{"id":"bad","event":"order.created","data":{}`+key+`}`)
-				api.Must(t, 202, "POST", "/api/events", `{"id":"next","event":"order.created","data":{}`+key+`}`)
-				const others = 400
-				for range others {
-					<-time.After(1500 * time.Millisecond)
-					api.PublishOrder(t)
-				}
+				m, others := publishWithABadEvent(t, api, c.badEventCase)
 
 				stats := m.drain(t, api)
 				if requests := stats.Attempts - stats.Succeeded; stats.Succeeded != others+1 || requests > c.mostRequests {
@@ -231,6 +248,41 @@ func TestEventThatAloneKeepsFailing(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEventArrivesAfterAPartOfItsReceiverWasDown(t *testing.T) {
+	for name, c := range map[string]badEventCase{
+		"with 500": {key: "a", status: 500, lasts: 12 * time.Minute},
+		"with 503": {key: "a", status: 503, lasts: 19 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				api := servertest.Start(t).API
+				m, others := publishWithABadEvent(t, api, c)
+
+				if stats := m.drain(t, api); stats.Succeeded != others+2 || stats.Failed != 0 {
+					t.Errorf("the statistics are %+v", stats)
+				}
+			})
+		})
+	}
+}
+
+func TestRestartDoesNotMakeAnOutageOf410Final(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		node := servertest.Start(t)
+		m := newMarketplace(t, node.API, "")
+		m.respond(410)
+		publishUpdates(t, node.API, history(refunded, refunded)...)
+		for _, wait := range []time.Duration{2 * time.Second, 20 * time.Second, 30 * time.Second, 30 * time.Second} {
+			<-time.After(wait)
+			node = node.Restart()
+		}
+
+		m.respond(200)
+		<-time.After(time.Minute)
+		m.want(t, 1, 2)
+	})
 }
 
 func TestDeadReceiverGetsFewRequestsAndRaisesTheAlarm(t *testing.T) {

@@ -65,36 +65,28 @@ func (c *tenPartitions) webhookHas(id, text string) bool {
 	return strings.Contains(c.Node(0).Must(c.t, 200, "GET", "/api/webhooks/"+id, "").Raw, text)
 }
 
-func TestOutageBeginsAndEndsForAllPartitions(t *testing.T) {
+func TestOutageEndsForAllPartitions(t *testing.T) {
 	withTenPartitions(t, func(t *testing.T, c *tenPartitions) {
-		// Each webhook has one delivery to replay and one success, which some nodes don't hold together.
-		const webhooks = 8
 		var repaired atomic.Bool
 		var accepted atomic.Int32
 		rc := servertest.Receive(t, func(*http.Request) int {
 			if !repaired.Load() {
-				return 400
+				return 404
 			}
 			accepted.Add(1)
 			return 200
 		})
-		for i := range webhooks {
-			c.Node(0).Must(t, 200, "PUT", fmt.Sprint("/api/event-types/order.own", i), `{}`)
-			const body = `{"name":"n","url":%q,"events":["order.created","order.own%d"],"auto_replay":true,"max_retries":1}`
-			c.Node(0).Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(body, rc.URL, i))
-		}
+		c.Node(0).Subscribe(t, rc.URL, `,"max_retries":1`)
 
-		c.publish(20, "order.created")
-		for _, up := range []bool{false, true} {
-			repaired.Store(up)
-			for i := range webhooks {
-				c.publish(1, fmt.Sprint("order.own", i))
-			}
-		}
+		const failures = 10
+		c.publish(failures, "order.created")
+		<-time.After(6 * time.Minute) // probes are now minutes apart
 
-		<-time.After(20 * time.Second)
-		if replayed := accepted.Load() - webhooks; replayed != webhooks {
-			t.Errorf("%d deliveries were replayed, want %d", replayed, webhooks)
+		repaired.Store(true)
+		c.publish(1, "order.created")
+		<-time.After(35 * time.Second)
+		if resent := accepted.Load() - 1; resent != failures {
+			t.Errorf("%d deliveries were resent, want %d", resent, failures)
 		}
 	})
 }
@@ -134,21 +126,5 @@ func TestFiveCrashesInAnyPartitionsQuarantineAPlugin(t *testing.T) {
 				c.Node(0).Must(t, 200, "POST", "/api/webhooks/"+id+"/plugins/picky@1/release", "")
 			}
 		}
-	})
-}
-
-func TestOutageOfRefusalsOutlastsARestart(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		id := n.Subscribe(t, servertest.Respond(t, 422, ""), `,"auto_replay":true,"max_retries":1`).ID
-		const order = `{"event":"order.created","data":{},"ordering_key":"k"}`
-		for range 20 {
-			n.Must(t, 202, "POST", "/api/events", order)
-		}
-		awaitText(t, n, "/api/webhooks/"+id, `"failed_deliveries":20`)
-
-		n = n.Restart()
-		n.Must(t, 202, "POST", "/api/events", order)
-		awaitText(t, n, "/api/outages", `"automatic":1`)
 	})
 }

@@ -20,6 +20,10 @@ func TestStateThatIsOlderThanOneAlreadySentIsSkipped(t *testing.T) {
 	for name, between := range map[string]func(*testing.T, *servertest.Node) *servertest.Node{
 		"at once":         func(_ *testing.T, node *servertest.Node) *servertest.Node { return node },
 		"after a restart": func(_ *testing.T, node *servertest.Node) *servertest.Node { return node.Restart() },
+		"after its data was erased": func(t *testing.T, node *servertest.Node) *servertest.Node {
+			node.Must(t, 200, "DELETE", "/api/events/a-2/data", "")
+			return node
+		},
 		"in a new partition": func(t *testing.T, node *servertest.Node) *servertest.Node {
 			addPartitions(t, node.API)
 			return node

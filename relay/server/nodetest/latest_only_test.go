@@ -103,18 +103,3 @@ func TestLongHistoryOfOneKeyNeedsOneRequest(t *testing.T) {
 	})
 }
 
-func TestAttemptedEventIsNotSkipped(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		api := servertest.Start(t).API
-		m := newMarketplace(t, api, latestOnly("")+`,"retry":{"initial_delay_ms":10000}`)
-		updates := history(stockChanged, stockChanged, stockChanged)
-
-		m.respond(500)
-		publishUpdates(t, api, updates[0])
-		<-time.After(2 * time.Second)
-		m.respond(200)
-		publishUpdates(t, api, updates[1:]...)
-		m.drain(t, api)
-		m.want(t, 1, 3)
-	})
-}

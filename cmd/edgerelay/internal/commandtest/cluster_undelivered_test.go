@@ -35,6 +35,7 @@ func TestDoctorNamesTheCommandThatFreesABlockedKey(t *testing.T) {
 		<-time.After(40 * time.Second)
 		clitest.Run(t, n.URL, "doctor").Want(t, 0, "blocks the ordering key A", "edgerelay webhooks give-up "+w.ID+" poison")
 		clitest.Run(t, n.URL, "webhooks", "give-up", w.ID, "poison").Want(t, 0, "gave up poison")
-		clitest.Run(t, n.URL, "webhooks", "failures", w.ID).Want(t, 0, "poison", "given_up")
+		<-time.After(10 * time.Second)
+		clitest.Run(t, n.URL, "webhooks", "failures", w.ID).Want(t, 0, "poison", "next")
 	})
 }

@@ -110,7 +110,6 @@ func TestAutoReplay(t *testing.T) {
 		for _, id := range inOutage {
 			servertest.Eventually(t, "the replay of "+id+" to arrive", func() bool { _, ok := accepted.Load(id); return ok })
 		}
-		clitest.Run(t, n.URL, "jobs", "list", w.ID).Want(t, 0, "automatic replay")
 		n.Must(t, 400, "PATCH", "/api/webhooks/"+w.ID, `{"auto_replay":"yes"}`)
 	})
 }

@@ -182,7 +182,7 @@ paths:
                   data: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/FailureCause'}}
                   at_least: {const: true, description: "Present if there are more failed deliveries than the groups count. The newest ones are counted."}
                   warnings: {$ref: '#/components/schemas/Warnings'}
-              example: {success: true, data: [{response_code: 500, error: status_500, response_excerpt: 'duplicate key "ord_4711"', count: 210, webhook_count: 1, first_failed_at: '2025-01-16T02:57:00.120Z', last_failed_at: '2025-01-16T02:58:31.007Z'}]}
+              example: {success: true, data: [{response_code: 500, error: status_500, response_excerpt: 'duplicate key "ord_4711"', count: 210, will_resend_count: 210, webhook_count: 1, first_failed_at: '2025-01-16T02:57:00.120Z', last_failed_at: '2025-01-16T02:58:31.007Z'}]}
   /api/failures:
     get:
       operationId: listAllFailures

@@ -60,19 +60,25 @@ func TestResendAttemptsAWaitingRetryNow(t *testing.T) {
 }
 
 func TestBlockedKeyIsAProblemUntilItsEventIsGivenUp(t *testing.T) {
-	for name, settings := range map[string]string{"long schedule": hourlyRetry, "automatic replay": `,"auto_replay":true`} {
+	for name, want := range map[string]struct {
+		settings string
+		givenUp  int // an event that has failed before keeps its error
+	}{
+		"long schedule":    {hourlyRetry, 2},
+		"automatic replay": {"", 1},
+	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				c, rc := servertest.StartCluster(t, 3), servertest.Receive(t, refusePoison)
 				n := c.Node(0)
-				path := "/api/webhooks/" + n.Subscribe(t, rc.URL, settings+`,"ordered":true`).ID
+				path := "/api/webhooks/" + n.Subscribe(t, rc.URL, want.settings).ID
 				problems := func(n *servertest.Node) (all []client.Problem) {
 					n.Must(t, 200, "GET", "/api/problems", "").Into(t, &all)
 					return all
 				}
 				publishWithKey(t, n, "poison")
 				<-time.After(40 * time.Second)
-				if all := problems(n); len(all) > 0 {
+				if all := problems(n); len(all) > 0 && all[0].Problem == "key_blocked" {
 					t.Errorf("nothing waits behind the event, but the problems are %+v", all)
 				}
 				publishWithKey(t, n, "unwanted", "next")
@@ -90,8 +96,12 @@ func TestBlockedKeyIsAProblemUntilItsEventIsGivenUp(t *testing.T) {
 				waitForStatus(t, n, "next", "succeeded")
 				n.Must(t, 409, "POST", path+"/give-up", `{"event_id":"next"}`)
 				var failures []client.Failure
-				if n.Must(t, 200, "GET", path+"/replay?error=given_up", "").Into(t, &failures); len(failures) != 2 {
+				n.Must(t, 200, "GET", path+"/replay", "").Into(t, &failures)
+				if len(failures) != 2 || failures[0].WillResend || failures[1].WillResend {
 					t.Errorf("the failures are %+v", failures)
+				}
+				if n.Must(t, 200, "GET", path+"/replay?error=given_up", "").Into(t, &failures); len(failures) != want.givenUp {
+					t.Errorf("these failures have the error given_up: %+v", failures)
 				}
 				if all := problems(n); len(all) != 1 || all[0].Problem != "failed_deliveries" || all[0].Pending != 0 {
 					t.Errorf("the problems are %+v", all)

@@ -73,7 +73,8 @@ func TestFailuresOfAllWebhooksAreListedOnceAndGrouped(t *testing.T) {
 				t.Errorf("pages of %d have %d failures, want each of %d once", limit, len(got), len(want))
 			}
 		}
-		if raw := n.Must(t, 200, "GET", "/api/failures/causes", "").Raw; !strings.Contains(raw, `"count":60,"webhook_count":4`) {
+		const counts = `"count":60,"will_resend_count":0,"webhook_count":4`
+		if raw := n.Must(t, 200, "GET", "/api/failures/causes", "").Raw; !strings.Contains(raw, counts) {
 			t.Errorf("causes: %s", raw)
 		}
 		for body, field := range map[string]string{`{}`: "since", `{"failure_id":"` + want[0] + `"}`: "failure_id"} {

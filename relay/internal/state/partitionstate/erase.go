@@ -94,7 +94,6 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *
 		return erased
 	}
 
-	a.forgetNewestStates([]*relay.Event{e})
 	a.unindexReferences(e)
 	e.References = nil
 	e.ErasedAt = stamp

@@ -88,6 +88,9 @@ func (a *applier) eraseLabels(erased *Erased, chosen EventToErase) {
 	}
 
 	e := erased.Event
+	if chosen.OrderingKey || chosen.Customer { // nothing could find the rows afterwards
+		a.forgetNewestStates([]*relay.Event{e})
+	}
 	if chosen.OrderingKey {
 		erased.Spans = append(erased.Spans, a.moveID(e))
 		e.OrderingKey = erasedOrderingKey(e.Sequence)

@@ -56,7 +56,7 @@ func LoadNewestState(r state.Reader, webhook uint32, of Subject) (SentState, err
 // noteNewestState remembers the event of a successful delivery, unless the webhook has got a newer one.
 func (a *applier) noteNewestState(o *relay.Outcome) {
 	e := a.header(o.Sequence)
-	if e == nil || e.ErasedAt != 0 {
+	if e == nil {
 		return
 	}
 
