@@ -61,7 +61,7 @@ func needNode(t *testing.T, component, major string) {
 // runNode runs a module in Node.js in UTC, and decodes its JSON output into result.
 func runNode(t *testing.T, module string, result any) {
 	t.Helper()
-	needNode(t, "node", "20")
+	needNode(t, "node", "26")
 
 	var stderr bytes.Buffer
 	node := exec.CommandContext(t.Context(), "node", "--input-type=module")

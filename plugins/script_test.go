@@ -68,6 +68,23 @@ func TestScriptsChangeTheBody(t *testing.T) {
 }
 
 // Some publishers write more digits than a double has. Scripts can calculate with such numbers all the same.
+// Node.js has neither weekInfo nor minimalDays, and ignores these hour cycles, so it can't be the reference here.
+func TestScriptsGetWeekRulesAndHourCycles(t *testing.T) {
+	t.Parallel()
+	h := openHost(t)
+	for expression, want := range map[string]string{
+		`new Intl.Locale('en-US').weekInfo`:                        `{"firstDay":7,"weekend":[6,7],"minimalDays":1}`,
+		`new Intl.Locale('de').getWeekInfo()`:                      `{"firstDay":1,"weekend":[6,7],"minimalDays":4}`,
+		`new Date(0).toLocaleTimeString('en', {hourCycle: 'h11'})`: `"0:00:00 AM"`,
+		`new Date(0).toLocaleTimeString('en', {hourCycle: 'h24'})`: `"24:00:00"`,
+	} {
+		out := h.runModule(transform(t, "return "+expression), "", event("evt_1", data))
+		if string(out.Body) != want {
+			t.Errorf("%s is %s %s, want %s", expression, out.Body, out.Reason, want)
+		}
+	}
+}
+
 func TestScriptsCalculateWithLongFractions(t *testing.T) {
 	t.Parallel()
 	const data = `{"price":99.989999999999995,"ratio":0.12345678901234567890}`
@@ -111,16 +128,16 @@ func TestScriptsDecide(t *testing.T) {
 		`return event.data.total > 1000`:                     "error transform returned true or false: return the event, or call ctx.drop(reason)",
 		`return event.data.total < 1000 && event`:            "error transform returned true or false",
 		`console.log('\ud83d'); ctx.drop('\ud83d')`:          "drop \ufffd",
-		`throw 'text'`:                       "error the script threw text",
-		`return null`:                        "error TypeError: transform returned null: return the event, or call ctx.drop(reason)",
-		`await fetch('https://example.com')`: "error ReferenceError: fetch is not defined: a script has no network at transform.js:2:",
-		`structuredClone(() => 1)`:           "error TypeError: a value of type Function can't be cloned at transform.js:2:",
-		`return () => 1`:                     "error transform returned a value that JSON can't represent",
-		`await new Promise(() => {})`:        "error the promise never settles: a script has no timers and no network",
-		`ctx.setHeader('Host', 'x')`:         "error TypeError: the header Host can't be set",
-		`return (5).toLocaleString('ar-EG')`: "error RangeError: the locale ar-EG is not available in scripts",
-		`return new Intl.ListFormat()`:       "error RangeError: Intl.ListFormat is not available",
-		`await import('lodash')`:             "error ReferenceError: could not load module 'lodash': a script is one file, so bundle it",
+		`throw 'text'`:                                       "error the script threw text",
+		`return null`:                                        "error TypeError: transform returned null: return the event, or call ctx.drop(reason)",
+		`await fetch('https://example.com')`:                 "error ReferenceError: fetch is not defined: a script has no network at transform.js:2:",
+		`structuredClone(() => 1)`:                           "error TypeError: a value of type Function can't be cloned at transform.js:2:",
+		`return () => 1`:                                     "error transform returned a value that JSON can't represent",
+		`await new Promise(() => {})`:                        "error the promise never settles: a script has no timers and no network",
+		`ctx.setHeader('Host', 'x')`:                         "error TypeError: the header Host can't be set",
+		`return (5).toLocaleString('ar-EG')`:                 "error RangeError: the locale ar-EG is not available in scripts",
+		`return new Intl.ListFormat()`:                       "error RangeError: Intl.ListFormat is not available",
+		`await import('lodash')`:                             "error ReferenceError: could not load module 'lodash': a script is one file, so bundle it",
 	} {
 		step := h.runModule(transform(t, body), "", event("evt_1", data)).Steps[0]
 		if got := step.Decision + " " + step.Reason; !strings.HasPrefix(got, want) || step.Crashed {

@@ -95,8 +95,11 @@ func zoneCrateDir(t *testing.T) string {
 	return ""
 }
 
-// zoneRange matches an entry of the crate's index, such as (r"Africa/Abidjan", 3982..4112).
-var zoneRange = regexp.MustCompile(`r"(.+)", (\d+)\.\.(\d+)`)
+// The crate's index lists the names of the zones, and then the ranges of their rules in the same order.
+var (
+	zoneName  = regexp.MustCompile(`(?m)^ +"(.+)",$`)
+	zoneRange = regexp.MustCompile(`tzif: (\d+)\.\.(\d+)`)
+)
 
 // zipZones returns an archive with one file for each time zone of the crate in dir.
 func zipZones(t *testing.T, dir, comment string) []byte {
@@ -105,17 +108,23 @@ func zipZones(t *testing.T, dir, comment string) []byte {
 	rules, err := os.ReadFile(filepath.Join(dir, "concatenated-zoneinfo.dat"))
 	must(t, err)
 
+	names := zoneName.FindAllStringSubmatch(string(index), -1)
+	ranges := zoneRange.FindAllStringSubmatch(string(index), -1)
+	if len(names) == 0 || len(names) != len(ranges) {
+		t.Fatalf("the index of %s has another format: found %d names and %d ranges", zoneCrate, len(names), len(ranges))
+	}
+
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
 	must(t, w.SetComment(comment))
 
-	for _, entry := range zoneRange.FindAllStringSubmatch(string(index), -1) {
-		from, err := strconv.Atoi(entry[2])
+	for i, entry := range ranges {
+		from, err := strconv.Atoi(entry[1])
 		must(t, err)
-		to, err := strconv.Atoi(entry[3])
+		to, err := strconv.Atoi(entry[2])
 		must(t, err)
 
-		file, err := w.CreateHeader(&zip.FileHeader{Name: entry[1], Method: zip.Store})
+		file, err := w.CreateHeader(&zip.FileHeader{Name: names[i][1], Method: zip.Store})
 		must(t, err)
 		_, err = file.Write(rules[from:to])
 		must(t, err)

@@ -4,8 +4,8 @@
 // Each line is a record in JSON, and records refer to each other by their byte offsets. Equal records are stored once.
 // The last one is the root.
 
-if (process.versions.cldr !== '48.0' || !process.version.startsWith('v20.')) {
-  throw new Error('the locale data must come from Node.js 20 with CLDR 48.0, such as 20.20.2')
+if (process.versions.cldr !== '48.0' || !process.version.startsWith('v26.')) {
+  throw new Error('the locale data must come from Node.js 26 with CLDR 48.0, such as 26.15.1')
 }
 
 // They must use Latin digits and the Gregorian calendar.
@@ -205,6 +205,15 @@ function collation(locale) {
   return { order: order.join(''), levels: levels.join(''), tails, pairs }
 }
 
+// In these regions of CLDR's weekData, the first week of a year has at least four days. Elsewhere one day is enough.
+// Node.js doesn't report this number, but date libraries need it to count weeks.
+const fourDayRegions = 'AT BE BG CH CZ DE DK EE ES FI FR GB GR HU IE IT LT NL NO PL PT RU SE SK'.split(' ')
+
+function week(tag) {
+  const locale = new Intl.Locale(tag)
+  return { ...locale.getWeekInfo(), minimalDays: fourDayRegions.includes(locale.maximize().region) ? 4 : 1 }
+}
+
 function localeData(locale) {
   const sets = nameSets.map(set => JSON.parse(set)[tags.indexOf(locale)])
   const zoneNames = (style, i) => ({
@@ -223,7 +232,7 @@ function localeData(locale) {
     joints: tree(['weekday', 'month'], options => joint(locale, options)),
     zoneNames: store({ ...zoneNames('short', 0), ...zoneNames('long', 1) }),
     collation: store(collation(locale)),
-    week: store(new Intl.Locale(locale).weekInfo),
+    week: store(week(locale)),
   })
 }
 

@@ -11,7 +11,7 @@ mod c {
     pub const WRITTEN: i32 = 0;
     pub const OMITTED: i32 = 1;
 
-    extern "C" {
+    unsafe extern "C" {
         pub fn out_of_memory() -> !;
         pub fn start_region(size: usize);
         pub fn create_built_ins(ctx: *mut JSContext);
@@ -93,8 +93,11 @@ pub fn read_event<'js>(ctx: &Ctx<'js>, length: usize) -> Value<'js> {
 /// The getter of `ctx.config`. It returns a new object each time.
 unsafe extern "C" fn read_config(ctx: *mut qjs::JSContext, _: JSValue, _: i32, _: *mut JSValue) -> JSValue {
     thread_local!(static JSON: OnceCell<*const u8> = const { OnceCell::new() });
-    let json = || fetch(ctx, 256, host::copy_config).map_or(c"{}".as_ptr().cast(), <[u8]>::as_ptr);
-    c::read_json(ctx, JSON.with(|known| *known.get_or_init(json)))
+    // SAFETY: QuickJS passes a live context, and the host's configuration is canonical JSON that a NUL follows.
+    unsafe {
+        let json = || fetch(ctx, 256, host::copy_config).map_or(c"{}".as_ptr().cast(), <[u8]>::as_ptr);
+        c::read_json(ctx, JSON.with(|known| *known.get_or_init(json)))
+    }
 }
 
 /// Returns a value of the host in a `buffer`, if there is one. It probably fits into the given capacity.
@@ -103,25 +106,32 @@ unsafe fn fetch(
     capacity: usize,
     copy: fn(&mut [u8]) -> Option<usize>,
 ) -> Option<&'static [u8]> {
-    let mut value = buffer(ctx, capacity);
+    // SAFETY: the caller passes a live context.
+    let allocate = |length| unsafe { buffer(ctx, length) };
+
+    let mut value = allocate(capacity);
     let length = copy(value)?;
     if length > value.len() {
-        value = buffer(ctx, length);
+        value = allocate(length);
         copy(value);
     }
 
-    value.as_mut_ptr().add(length).write(0);
+    // SAFETY: a buffer has room for a NUL after its end.
+    unsafe { value.as_mut_ptr().add(length).write(0) };
     Some(&value[..length])
 }
 
 /// Returns memory that a NUL follows, and that stays until the end of the call.
 unsafe fn buffer(ctx: *mut qjs::JSContext, length: usize) -> &'static mut [u8] {
-    let start = qjs::js_malloc(ctx, (length + 8) as _).cast::<u8>();
-    if start.is_null() {
-        c::out_of_memory()
+    // SAFETY: the caller passes a live context. The block is longer than the slice, and is never freed.
+    unsafe {
+        let start = qjs::js_malloc(ctx, (length + 8) as _).cast::<u8>();
+        if start.is_null() {
+            c::out_of_memory()
+        }
+        start.add(length).write(0);
+        slice::from_raw_parts_mut(start, length)
     }
-    start.add(length).write(0);
-    slice::from_raw_parts_mut(start, length)
 }
 
 /// Returns the JSON of a value, which has about this length, or None if JSON can't represent the value.
@@ -147,9 +157,12 @@ fn exact_number<'js>(ctx: Ctx<'js>, text: CString<'js>) -> Result<Value<'js>> {
 }
 
 unsafe fn checked<'js>(ctx: &Ctx<'js>, value: JSValue) -> Result<Value<'js>> {
-    match qjs::JS_IsException(value) {
-        true => Err(Error::Exception),
-        false => Ok(Value::from_raw(ctx.clone(), value)),
+    // SAFETY: the caller passes a value that it owns and that belongs to ctx.
+    unsafe {
+        match qjs::JS_IsException(value) {
+            true => Err(Error::Exception),
+            false => Ok(Value::from_raw(ctx.clone(), value)),
+        }
     }
 }
 

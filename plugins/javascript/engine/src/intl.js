@@ -129,10 +129,10 @@
           Boolean(useGrouping) && choose(options, 'useGrouping', 'auto', 'always', 'min2'),
         notation: choose(options, 'notation', 'standard'),
         signDisplay: choose(options, 'signDisplay', 'auto', 'always', 'exceptZero', 'negative', 'never'),
-        roundingMode: choose(options, 'roundingMode', ...Object.keys(roundingModes)),
         roundingIncrement: choose(options, 'roundingIncrement', 1),
-        trailingZeroDisplay: choose(options, 'trailingZeroDisplay', 'auto', 'stripIfInteger'),
+        roundingMode: choose(options, 'roundingMode', ...Object.keys(roundingModes)),
         roundingPriority: choose(options, 'roundingPriority', 'auto'),
+        trailingZeroDisplay: choose(options, 'trailingZeroDisplay', 'auto', 'stripIfInteger'),
       })
     const layout = read(layoutAt)
 
@@ -203,7 +203,6 @@
       fractionalSecondDigits: integer(options, 'fractionalSecondDigits', 1, 3),
     }
     for (const [name, values] of choices) if (options[name] !== undefined) o[name] = choose(options, name, ...values)
-    // This follows the standard. Node.js 20 writes 24:00 in en-US and 0:00 pm in en-GB, which later versions corrected.
     if (options.hour12 !== undefined) o.hourCycle = !options.hour12 ? 'h23' : /^ja/.test(locale.name) ? 'h11' : 'h12'
     o.hourCycle ??= data.hourCycle
     const styled = o.dateStyle || o.timeStyle
@@ -254,8 +253,7 @@
         ...Object.fromEntries(components.map(name => [name, widths[name] ?? o[name]])), dateStyle, timeStyle,
       })
     }
-    // Node.js has the narrow no-break space only in parts.
-    return { formatToParts, format: value => join(formatToParts(value)).replaceAll('\u202f', ' '), resolvedOptions }
+    return { formatToParts, format: value => join(formatToParts(value)), resolvedOptions }
   }
 
   // Sorting
@@ -333,14 +331,15 @@
   }
   const formatMethods = ['format', 'formatToParts', 'formatRange', 'formatRangeToParts']
 
-  // Libraries assume Monday as the first day of the week if this class has no weekInfo.
+  // Libraries assume Monday as the first day of the week if this class has no information about weeks.
   class Locale {
     #locale
     constructor(tag, options) { this.#locale = options ? refuse('Intl.Locale with options') : findLocale(String(tag)) }
     get baseName() { return this.#locale.name }
     get language() { return this.baseName.split('-')[0] }
     get region() { return this.baseName.split('-')[1] }
-    get weekInfo() { return parse(host.record(read(this.#locale.data).week)) }
+    getWeekInfo() { return parse(host.record(read(this.#locale.data).week)) }
+    get weekInfo() { return this.getWeekInfo() } // Node.js has removed it, but stored scripts may use it
     toString() { return this.baseName }
   }
   for (const name of ['calendars', 'collations', 'hourCycles', 'numberingSystems', 'textInfo', 'timeZones']) {
