@@ -59,7 +59,7 @@ func TestChainAppliesEachPluginInOrder(t *testing.T) {
 		{"too much output", relay.OnErrorRetry, []string{`{"do":"bulk","size":98305}`}, "fail probe1@1: its output of 98305 bytes is over the limit of 98304 (see --max-event-bytes) error"},
 		{"output that is not JSON", relay.OnErrorRetry, []string{`{"do":"output","text":"[1,]"}`}, "fail probe1@1: its output is not valid JSON: remove the trailing comma (in [1], at byte 3) error"},
 		{"more memory than it may have", relay.OnErrorRetry, []string{`{"do":"bulk","size":99000000}`}, "fail probe1@1: out of memory (the limit is 32 MB, see --plugin-memory-bytes) error!"},
-		{"a call that never ends", relay.OnErrorRetry, []string{`{"do":"recurse"}`}, "fail probe1@1: nested its calls too deeply (the limit is 16 MB of stack) error!"},
+		{"a call that never ends", relay.OnErrorRetry, []string{`{"do":"recurse"}`}, "fail probe1@1: nested its calls too deeply (the limit is 24 MB of stack) error!"},
 		{"a pointer outside", relay.OnErrorRetry, []string{`{"args":[131072,1],"do":"call","import":"fail"}`}, "fail probe1@1: trapped: fail was given bytes 131072 to 131073 of a memory of 131072 error!"},
 	} {
 		t.Run(c.about, func(t *testing.T) {

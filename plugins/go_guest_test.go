@@ -98,11 +98,17 @@ func TestE2E_ErrorsOfGoGuestsAreReported(t *testing.T) {
 func TestE2E_DeeplyNestedBodiesAreDecoded(t *testing.T) {
 	t.Parallel()
 	const depth = canonical.MaxDepth - 2 // for the body and its data
-	data := strings.Repeat(`{"a":[`, depth/2) + "1" + strings.Repeat("]}", depth/2)
 	h := openHost(t)
-	var out relay.ChainResult
-	h.Run([]relay.ResolvedPlugin{h.add("world", goGuest(t, "testdata/world"), `{"do":"decode"}`)}, event("evt_1", data), &out)
-	if string(out.Body) != data {
-		t.Errorf("%.200s", show(&out))
+	chain := []relay.ResolvedPlugin{h.add("world", goGuest(t, "testdata/world"), `{"do":"decode"}`)}
+
+	for _, data := range []string{
+		strings.Repeat(`{"a":[`, depth/2) + "1" + strings.Repeat("]}", depth/2),
+		strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth),
+	} {
+		var out relay.ChainResult
+		h.Run(chain, event("evt_1", data), &out)
+		if string(out.Body) != data {
+			t.Errorf("%.200s", show(&out))
+		}
 	}
 }

@@ -22,9 +22,12 @@ const (
 // each call. A start function runs before the host can do that: it starts without fuel, so it requests some, and with
 // InitialStackBytes.
 const (
-	FuelGlobal        = "edgerelay.fuel"
-	StackGlobal       = "edgerelay.stack" // in bytes; the estimate is never too low
-	InitialStackBytes = 16 << 20
+	FuelGlobal  = "edgerelay.fuel"
+	StackGlobal = "edgerelay.stack" // in bytes; the estimate is never too low
+
+	// InitialStackBytes lets Go's encoding/json decode the deepest body that a node accepts. It counts for 43 KB with
+	// each of the 512 levels.
+	InitialStackBytes = 24 << 20
 )
 
 // ReservedPrefix is the prefix of export names that only rewritten modules may use.
