@@ -51,9 +51,27 @@ func attemptAt() int64
 //go:wasmexport edgerelay_abi_v1
 func abi() {}
 
-// init lets encoding/json fill its caches and pools. Every call starts from the state after init, so each one would
-// otherwise fill them again.
-func init() {
+// spareHeap is the free memory with which a call starts. It is enough for most events.
+const spareHeap = 512 << 10
+
+// spare keeps the compiler from removing the allocation in prepare.
+var spare []byte
+
+// prepare runs after all init functions of the plugin. Every call starts from the state that it leaves.
+//
+//go:wasmexport init
+func prepare() int32 {
+	// An instance whose memory grows in a call is not used again, so the heap grows now.
+	spare = make([]byte, spareHeap)
+	spare = nil
+	runtime.GC()
+
+	warmUpJSON()
+	return 0
+}
+
+// warmUpJSON lets encoding/json fill its caches and pools, which each call would otherwise fill again.
+func warmUpJSON() {
 	type sample struct {
 		Text   string          `json:"text"`
 		Number float64         `json:"number,omitempty"`
