@@ -49,39 +49,21 @@ function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
-/**
- * Returns the JSON of a value, with each BigInt as a number.
- *
- * Node.js 20 has no `JSON.rawJSON`, so a BigInt first becomes a string that starts with a marker. The marker is random
- * and new for each call, so no text of the value contains it.
- */
+/** Returns the JSON of a value, with each BigInt as a number. */
 function stringify(value: unknown): string {
   try {
     return JSON.stringify(value); // faster without a replacer
   } catch {
-    const marker = crypto.randomUUID();
-    const text = JSON.stringify(value, (_, v) => (typeof v === 'bigint' ? marker + v : v));
-    return text.replace(new RegExp(`"${marker}(-?\\d+)"`, 'g'), '$1');
+    return JSON.stringify(value, (_, v) => (typeof v === 'bigint' ? JSON.rawJSON(String(v)) : v));
   }
 }
 
 const longNumber = /(?:^|[:,[\s])-?\d{16}/;
-const escapeQuoteOrNumber = /\\.|"|[-\d][-+.\deE]*/g; // a pattern for whole strings would overflow the stack
 
 /** Returns the value of a JSON text. A whole number that would lose digits is a BigInt. */
 export function fromJson(text: string): any {
-  const value: unknown = JSON.parse(text);
-  if (!longNumber.test(text)) return value;
-  const marker = crypto.randomUUID();
-  let inString = false;
-  const marked = text.replace(escapeQuoteOrNumber, token => {
-    if (token === '"') inString = !inString;
-    return !inString && losesDigits(token) ? `"${marker}${token}"` : token;
-  });
-  if (marked === text) return value;
-  return JSON.parse(marked, (_, v) =>
-    typeof v === 'string' && v.startsWith(marker) ? BigInt(v.slice(marker.length)) : v,
-  );
+  if (!longNumber.test(text)) return JSON.parse(text); // faster without a reviver
+  return JSON.parse(text, (_, value, {source}) => (source && losesDigits(source) ? BigInt(source) : value));
 }
 
 /** Reports whether a token is a whole number that a double doesn't hold, or prints with other digits. */
