@@ -2,7 +2,7 @@
 
 import os
 import threading
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -35,7 +35,7 @@ else:
     raise AssertionError("the batch was accepted")
 
 # A list has more than one page.
-since = datetime(2025, 1, 16, tzinfo=timezone.utc)
+since = datetime(2025, 1, 16, tzinfo=UTC)
 deliveries = [event["deliveries"][0] for event in client.list_events(event="order.created", since=since)]
 assert [delivery["webhook_id"] for delivery in deliveries] == 151 * [webhook["id"]]
 

@@ -1,7 +1,5 @@
 """A node that gives prepared answers."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Callable

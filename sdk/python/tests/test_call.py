@@ -1,13 +1,13 @@
-from __future__ import annotations
-
 import gzip
+import inspect
 import os
 import ssl
 import time
-from datetime import datetime, timezone
+import unittest
+from datetime import UTC, datetime
 from unittest import mock
 
-from edgerelay import Client, EdgerelayError, Warning
+from edgerelay import AsyncClient, BatchError, Client, EdgerelayError, Warning
 
 from .case import NodeTest, WithAsyncClient
 from .node import LOST, Reply, answer, failure
@@ -84,7 +84,7 @@ class CallTest(NodeTest):
         client = self.node.client(
             answer(rows[:100], next_cursor="a&b"), answer([], next_cursor="c"), answer(rows[100:130], next_cursor="d")
         )
-        since = datetime(2025, 1, 16, tzinfo=timezone.utc)
+        since = datetime(2025, 1, 16, tzinfo=UTC)
         ids = [event["id"] for event in client.list_events(limit=130, since=since)]
         self.assertEqual(ids, [row["id"] for row in rows[:130]])
         query = "since=2025-01-16T00%3A00%3A00%2B00%3A00"
@@ -187,3 +187,10 @@ class ClientTest(NodeTest):
                 Client(server)
         with self.assertRaises(ValueError):
             Client(key="a\nb")
+
+
+class SignatureTest(unittest.TestCase):
+    def test_help_and_mocks_can_read_the_signature_of_every_method(self) -> None:
+        for kind in Client, AsyncClient, BatchError:
+            for _, method in inspect.getmembers(kind, inspect.isfunction):
+                inspect.signature(method)

@@ -1,10 +1,9 @@
-from __future__ import annotations
-
 import contextvars
 import json
 import os
 import threading
 import unittest
+import warnings
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
@@ -151,7 +150,9 @@ class CollectTest(NodeTest):
     def test_child_process_does_not_wait_for_the_calls_of_its_parent(self) -> None:
         self.busy(retries=0)
         waiting = self.start("a")
-        if not (child := os.fork()):
+        with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # about forking with threads
+            child = os.fork()
+        if not child:
             try:
                 os._exit(self.publish("child") != "child")
             finally:

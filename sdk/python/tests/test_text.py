@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import json
 import random
 import time
@@ -41,7 +39,7 @@ class TextTest(unittest.TestCase):
         self.assertEqual(sent, {"created_at": "2025-06-30T22:30:00.000001+00:00", "data": {"at": at.isoformat()}})
 
     def test_enum_in_a_parameter_is_its_value(self) -> None:
-        class Kind(str, Enum):
+        class Kind(str, Enum):  # noqa: UP042 - unlike a StrEnum, its str() is not its value
             CREATED = "order.created"
 
         self.assertEqual(text_of("event", Kind.CREATED), "order.created")

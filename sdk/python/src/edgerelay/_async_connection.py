@@ -1,7 +1,5 @@
 """Single requests with httpx. Only `AsyncClient` imports this module."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
@@ -53,7 +51,7 @@ class AsyncConnections:
         except _FAULTS as error:
             raise _unreachable(error) from error
 
-    async def stream(self, request: Request) -> AsyncGenerator[bytes, None]:
+    async def stream(self, request: Request) -> AsyncGenerator[bytes]:
         """Yields the body of a stream as it arrives. The request's timeout applies until the body starts."""
         try:
             async with AsyncExitStack() as stack:

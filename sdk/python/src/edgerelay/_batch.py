@@ -1,22 +1,18 @@
 """Batches of events."""
 
-from __future__ import annotations
-
 import os
 import time
 import uuid
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from ._errors import BatchError, EdgerelayError
 from ._http import Steps
 from ._json import encoded
 from ._retry import RETRIES, Tries
 from ._servers import Servers
-
-if TYPE_CHECKING:
-    from ._routes import NewEvent, Receipt
+lazy from ._routes import NewEvent, Receipt
 
 MAX_EVENTS = 1000
 MAX_BYTES = 1 << 20

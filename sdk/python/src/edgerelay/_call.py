@@ -1,12 +1,10 @@
 """Calls of the API as steps without I/O."""
 
-from __future__ import annotations
-
 import re
 import ssl
 import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import Any, cast
 from urllib.parse import quote
 
 from ._batch import Batch, id_of
@@ -16,11 +14,7 @@ from ._json import ParseFloat, encoded
 from ._retry import Tries
 from ._servers import Servers
 from ._stream import Stream
-
-if TYPE_CHECKING:
-    from ._routes import NewEvent, Receipt, Warning
-
-T = TypeVar("T")
+lazy from ._routes import NewEvent, Receipt, Warning
 
 _PAGE_SIZE = 100  # the API allows 200, but attempts contain whole bodies
 
@@ -53,7 +47,7 @@ class Caller:
         self._servers = Servers(server, ssl_context)
         self._timeout, self._retries, self._on_warning, self._parse_float = timeout, retries, on_warning, parse_float
 
-    def _call(
+    def _call[T](
         self,
         method: str,
         path: str,

@@ -1,25 +1,15 @@
 """The clients."""
 
-from __future__ import annotations
-
 import ssl
-import sys
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self, Unpack
+
+lazy import httpx
 
 from ._collect import Collector
 from ._connection import Connections
 from ._routes import AsyncRoutes, NewEvent, Receipt, Routes, Warning
 from ._stream import StreamMessage
-
-if TYPE_CHECKING:
-    import httpx
-    from typing_extensions import Self
-
-if sys.version_info >= (3, 11):
-    from typing import Unpack
-elif TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 class Client(Routes):
@@ -185,6 +175,6 @@ class AsyncClient(AsyncRoutes):
 
     def stream(
         self, *, kind: str | None = None, event: str | None = None, webhook_id: str | None = None, after: str = ""
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Follows accepted events and attempts as they happen. See `Client.stream`."""
         return self._follow(self._stream(after, kind=kind, event=event, webhook_id=webhook_id))

@@ -1,7 +1,5 @@
 """Concurrent calls that publish an event each, in shared requests."""
 
-from __future__ import annotations
-
 import contextvars
 import os
 import threading

@@ -1,7 +1,5 @@
 """Single requests with the standard library."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import io
@@ -57,7 +55,7 @@ class Connections:
             connection.close()
         return whole
 
-    def stream(self, request: Request) -> Generator[bytes, None, None]:
+    def stream(self, request: Request) -> Generator[bytes]:
         """Yields the body of a stream as it arrives. The request's timeout applies until the body starts."""
         deadline = _Deadline(request.timeout)
         try:

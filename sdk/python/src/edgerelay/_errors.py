@@ -1,12 +1,8 @@
 """The errors of calls."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from ._routes import Receipt
+lazy from ._routes import Receipt
 
 _TEMPORARY_CODES = {"overloaded", "unavailable", "meta_unavailable", "outcome_unknown"}
 

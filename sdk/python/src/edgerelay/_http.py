@@ -1,22 +1,18 @@
 """Requests, and the meaning of their responses."""
 
-from __future__ import annotations
-
 import email.utils
 import json
 import re
 import time
 from collections.abc import Generator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, TypeGuard, TypeVar, cast
+from email.message import Message
+from typing import Any, TypeGuard, cast
 from urllib.parse import urlencode
 
 from ._errors import RAISE_PROXY_LIMIT, EdgerelayError
 from ._json import ParseFloat, parsed, text_of
 from ._servers import Server
-
-if TYPE_CHECKING:
-    from email.message import Message
 
 
 @dataclass
@@ -44,9 +40,7 @@ class Response:
     """False if only the end of the connection ended the body, which may then be incomplete."""
 
 
-T = TypeVar("T")
-
-Steps = Generator[Request | float, Any, T]
+type Steps[T] = Generator[Request | float, Any, T]
 """A call without I/O, which both clients can run. It yields a number of seconds to wait, or a request to send. For a
 request it gets the `Response`, or an `EdgerelayError` if there was no whole one.
 """

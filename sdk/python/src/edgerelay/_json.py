@@ -1,17 +1,15 @@
 """JSON that keeps values as they are."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from collections.abc import Callable
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from enum import Enum
 from typing import Any
 from uuid import UUID
 
-ParseFloat = Callable[[str], Any] | None
+type ParseFloat = Callable[[str], Any] | None
 
 _NUMBER = "\ud800"
 """Holds the place of a Decimal, which `json` can't write. It has no form in UTF-8, so no valid text contains it."""
@@ -27,7 +25,7 @@ def encoded(body: object) -> bytes:
 
     try:
         return _dumped(body)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         _check(body, "", ())
         raise
 
@@ -92,7 +90,7 @@ def text_of(name: str, value: object) -> str:
     if not isinstance(value, datetime):
         return str(value)
 
-    utc = value.astimezone(timezone.utc)
+    utc = value.astimezone(UTC)
     if value.utcoffset() is None and utc.replace(tzinfo=None) != value:
         message = f"edgerelay: {name} has no time zone and is taken as local time; set tzinfo, or call astimezone()"
         warnings.warn(message, RuntimeWarning, stacklevel=1)
@@ -103,5 +101,5 @@ def parsed(text: bytes, parse_float: ParseFloat = None) -> Any:
     """Returns the value of a JSON text, or None if the text is not JSON."""
     try:
         return json.loads(text, parse_float=parse_float)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None

@@ -1,7 +1,5 @@
 """When and where a failed call is tried again."""
 
-from __future__ import annotations
-
 import random
 import ssl
 import time

@@ -1,29 +1,23 @@
 """Runs the steps of calls, with or without asyncio."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from contextlib import aclosing, closing
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import Any, cast
 
 from ._call import Caller
 from ._errors import EdgerelayError
 from ._http import Request, Response, Steps
 from ._stream import Stream, StreamMessage
-
-if TYPE_CHECKING:
-    from ._async_connection import AsyncConnections
-    from ._connection import Connections
-
-T = TypeVar("T")
+lazy from ._async_connection import AsyncConnections
+lazy from ._connection import Connections
 
 
 class Runner(Caller):
     _connections: Connections
     _send: Callable[[Request], Response]
 
-    def _run(self, steps: Steps[T]) -> T:
+    def _run[T](self, steps: Steps[T]) -> T:
         outcome: object = None
         while True:
             try:
@@ -43,7 +37,7 @@ class Runner(Caller):
         for page in pages:
             yield from self._run(page)
 
-    def _follow(self, stream: Stream) -> Generator[StreamMessage, None, None]:
+    def _follow(self, stream: Stream) -> Generator[StreamMessage]:
         while True:
             fault = None
             try:
@@ -58,7 +52,7 @@ class Runner(Caller):
 class AsyncRunner(Caller):
     _connections: AsyncConnections
 
-    async def _run(self, steps: Steps[T]) -> T:
+    async def _run[T](self, steps: Steps[T]) -> T:
         io = self._connections
         outcome: object = None
         while True:
@@ -71,12 +65,12 @@ class AsyncRunner(Caller):
             except EdgerelayError as error:
                 outcome = error
 
-    async def _each(self, pages: Iterator[Steps[list[Any]]]) -> AsyncGenerator[Any, None]:
+    async def _each(self, pages: Iterator[Steps[list[Any]]]) -> AsyncGenerator[Any]:
         for page in pages:
             for result in await self._run(page):
                 yield result
 
-    async def _follow(self, stream: Stream) -> AsyncGenerator[StreamMessage, None]:
+    async def _follow(self, stream: Stream) -> AsyncGenerator[StreamMessage]:
         while True:
             fault = None
             try:

@@ -1,7 +1,5 @@
 """The addresses of servers and of their proxies."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import ipaddress

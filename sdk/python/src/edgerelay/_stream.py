@@ -1,18 +1,14 @@
 """The stream of events and attempts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._errors import EdgerelayError
 from ._http import Request, Response
 from ._json import ParseFloat, parsed
 from ._retry import Tries
-
-if TYPE_CHECKING:
-    from ._routes import Attempt, Event
+lazy from ._routes import Attempt, Event
 
 LONGEST_SILENCE = 60
 """A connection is broken if nothing arrives for this many seconds. The node sends heartbeats more often."""

@@ -1,7 +1,5 @@
 """Verification of received webhooks."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hmac
