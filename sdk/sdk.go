@@ -27,9 +27,9 @@ type starter struct {
 }
 
 var starters = map[string]starter{
-	"go": {folder: "plugin", copied: "plugin", needs: "Go 1.24 or newer",
+	"go": {folder: "plugin", copied: "plugin", needs: "Go 1.27 or newer",
 		edits: []string{"NAME = enrich", "NAME = {name}", `"github.com/omnisales/edgerelay/sdk/plugin"`, `"example.com/{name}/plugin"`}},
-	"rust": {folder: "rust", copied: "edgerelay", needs: "cargo",
+	"rust": {folder: "rust", copied: "edgerelay", needs: "Rust 1.100 or newer",
 		edits: []string{"NAME = redact", "NAME = {name}", "plugin-redact", "plugin-{name}", `path = ".."`, `path = "edgerelay"`}},
 	"assemblyscript": {folder: "assemblyscript", needs: "node with npm",
 		edits: []string{"NAME = slack", "NAME = {name}", `"../edgerelay"`, `"./edgerelay"`}},
@@ -54,7 +54,7 @@ func New(language, name string) []File {
 	edit := strings.NewReplacer(strings.Split(strings.ReplaceAll(strings.Join(s.edits, "\n"), "{name}", name), "\n")...)
 	made := []File{{".gitignore", "*.wasm\nnode_modules/\ntarget/\n"}}
 	if language == "go" { // beside the example it would cut it out of this module
-		made = append(made, File{"go.mod", "module example.com/" + name + "\n\ngo 1.24\n"})
+		made = append(made, File{"go.mod", "module example.com/" + name + "\n\ngo 1.27\n"})
 	}
 	err := fs.WalkDir(files, s.folder, func(from string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -6,7 +6,7 @@ EDGERELAY ?= edgerelay
 .PHONY: $(NAME).wasm test
 
 $(NAME).wasm:
-	@command -v go >/dev/null || { echo "go is missing: install Go 1.24 or newer (https://go.dev/dl)" >&2; exit 1; }
+	@command -v go >/dev/null || { echo "go is missing: install Go 1.27 or newer (https://go.dev/dl)" >&2; exit 1; }
 	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -ldflags="-s -w" -o $@ .
 
 test: $(NAME).wasm

@@ -8,8 +8,8 @@ EDGERELAY ?= edgerelay
 
 # The stack that Rust takes by default, 1 MiB, is more than a plugin needs.
 $(NAME).wasm:
-	@command -v cargo >/dev/null || { echo "cargo is missing: install Rust (https://rustup.rs, or Debian: apt install cargo libstd-rust-dev-wasm32)" >&2; exit 1; }
-	@test -d "$$(rustc --print target-libdir --target $(TARGET))" || rustup target add $(TARGET) || { echo "Rust's library for $(TARGET) is missing (rustup target add $(TARGET), or Debian: apt install libstd-rust-dev-wasm32)" >&2; exit 1; }
+	@command -v cargo >/dev/null || { echo "cargo is missing: install Rust 1.100 or newer (https://rustup.rs)" >&2; exit 1; }
+	@test -d "$$(rustc --print target-libdir --target $(TARGET))" || rustup target add $(TARGET) || { echo "Rust's library for $(TARGET) is missing (rustup target add $(TARGET))" >&2; exit 1; }
 	RUSTFLAGS="$$RUSTFLAGS -C link-arg=-zstack-size=65536" cargo build --release --target $(TARGET) --target-dir target
 	cp target/$(TARGET)/release/plugin.wasm $@
 

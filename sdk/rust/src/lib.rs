@@ -51,7 +51,7 @@ impl Event {
 
 mod host {
     #[link(wasm_import_module = "edgerelay")]
-    extern "C" {
+    unsafe extern "C" {
         pub fn input(at: *mut u8, cap: usize) -> i32;
         pub fn output(at: *const u8, len: usize);
         pub fn config(key: *const u8, key_len: usize, at: *mut u8, cap: usize) -> i32;
@@ -186,13 +186,13 @@ pub fn log(level: Level, line: &str) {
 #[macro_export]
 macro_rules! plugin {
     ($transform:path) => {
-        #[export_name = "edgerelay_abi_v1"]
+        #[unsafe(export_name = "edgerelay_abi_v1")]
         pub extern "C" fn edgerelay_abi() {}
-        #[export_name = "init"]
+        #[unsafe(export_name = "init")]
         pub extern "C" fn edgerelay_init() -> i32 {
             $crate::init()
         }
-        #[export_name = "transform"]
+        #[unsafe(export_name = "transform")]
         pub extern "C" fn edgerelay_transform(len: usize) -> i32 {
             $crate::call(len, $transform)
         }
