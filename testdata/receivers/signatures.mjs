@@ -20,7 +20,10 @@ const shopify = shopifyApi({
 });
 
 const verifiers = {
-  svix: (body, req) => new Webhook(secret).verify(body, req.headers),
+  svix: (body, req) => {
+    new Webhook(secret).verify(body, req.headers); // throws if the signature is wrong
+    return true;
+  },
   stripe: (body, req) => Stripe.webhooks.constructEvent(body, req.get('Stripe-Signature'), secret),
   github: (body, req) => verify(secret, body, req.get('X-Hub-Signature-256')),
   shopify: async (body, req, res) =>
