@@ -37,16 +37,11 @@ jobs:
         with:
           fetch-depth: 0 # earlier releases are built from their commits
       - uses: ./.github/actions/setup
-      - if: matrix.target == 'slow-interop' || matrix.target == 'slow-kubernetes'
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
       - run: make ${{ matrix.target }}
 
   engine:
     runs-on: ubuntu-latest
-    container: rust:1.95.0-bookworm # the toolchain of plugins/javascript/engine/build
+    container: rust:1.100.1-bookworm # the toolchain of plugins/javascript/engine/build
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
