@@ -38,11 +38,15 @@ func syntaxError(text []byte) *SyntaxError {
 	if !errors.As(json.Unmarshal(text, &value), &syntax) {
 		return nil
 	}
-	at := int(syntax.Offset) - 1 // the byte that does not fit
+	at := int(syntax.Offset) - 1 // the last byte of the character that does not fit
 	if strings.HasPrefix(syntax.Error(), "unexpected end") {
 		at = len(text)
 	}
 	at = min(max(at, 0), len(text))
+	for at < len(text) && !utf8.RuneStart(text[at]) {
+		at--
+	}
+
 	return &SyntaxError{Line: lineAt(text, at), Message: misfit(text, at)}
 }
 
