@@ -235,8 +235,7 @@ func (m *model) outcomeCommitted(o *relay.Outcome) {
 		newer, older := m.events[m.ids[o.SupersededBy]], m.events[o.Sequence]
 		isNewer := newer != nil && newer.Sequence > older.Sequence && slices.Contains(replaceable, older.Type) &&
 			newer.Type == older.Type && older.OrderingKey != "" && newer.OrderingKey == older.OrderingKey
-		untried := f.attempts == 0 && !f.inFlight
-		because = isNewer && f.respond == 0 && (f.resent || untried && m.follows(newer, older, o.Webhook))
+		because = isNewer && f.respond == 0 && (f.resent || !f.inFlight && m.follows(newer, older, o.Webhook))
 	}
 	if !because {
 		m.fail("delivery %v is %v without a cause: outcome %+v of %+v", p, o.State, o, f)

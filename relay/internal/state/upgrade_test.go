@@ -40,7 +40,8 @@ func TestLogOfAnEarlierReleaseIsApplied(t *testing.T) {
 		"erase events", "confirm purge", "positions", "claim refresh", "finish refresh", "select chain",
 		"put inbound", "delete inbound", "end session", "dismiss", "try now", "note refused events",
 		"claim access token", "finish access token", "note silences", "adopt errors", "skip filter",
-		"accept kept", "release kept", "supersede", "accept micros"} {
+		"accept kept", "release kept", "supersede", "accept micros",
+		"accept untimed", "await resend", "newest state", "shed"} {
 		later[name] = all[name]
 		delete(all, name)
 	}
