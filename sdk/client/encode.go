@@ -38,7 +38,7 @@ func encodeExactly(v any) ([]byte, error) {
 
 	// Each change leaves a trace in the text, so most values need no search.
 	text, err := encode(v)
-	if err == nil && !bytes.Contains(text, []byte(`\ufffd`)) && !bytes.Contains(text, []byte("{}")) {
+	if err == nil && !bytes.Contains(text, []byte("\ufffd")) && !bytes.Contains(text, []byte("{}")) {
 		return text, nil
 	}
 
