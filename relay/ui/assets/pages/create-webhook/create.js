@@ -26,6 +26,7 @@ import {
   requireFields,
   isRepeatedClick,
 } from '../../components/parts.js';
+import {isSameSchedule} from '../webhook-settings/retries.js';
 import {attemptTimes} from '../webhook-settings/schedule.js';
 import {Panels, shownSections} from '../webhook-settings/sections.js';
 import {blankWebhook, changedFields, formOf} from '../webhook-settings/settings-fields.js';
@@ -81,6 +82,13 @@ function CreateForm({schedule: {max_retries, retry}, onCreate}) {
     const webhook = changedFields(blank, {...values, customer: values.customer.trim() || undefined});
     const {format} = kindOf(webhook.url);
     if (format) webhook.format ??= format;
+
+    // The node gives mail and chat services a longer schedule, but only if the request has none.
+    if (isSameSchedule({max_retries, retry}, webhook)) {
+      delete webhook.max_retries;
+      delete webhook.retry;
+    }
+
     onCreate(await apiRequest('POST', '/api/webhooks', webhook));
   };
   const initial = {...blank, max_retries, retry, customer, events: events ? events.split(',') : []};

@@ -28,7 +28,7 @@ export function RetryPlan({attempts, retry}) {
     <line x1="18" x2="600" y1="26" y2="26"/>${times.map(point)}</svg>`;
 }
 
-const isSame = (a, b) =>
+export const isSameSchedule = (a, b) =>
   a.max_retries === b.max_retries && Object.keys(a.retry).every(name => +a.retry[name] === +b.retry[name]);
 
 const capitalized = text => text[0].toUpperCase() + text.slice(1);
@@ -57,6 +57,6 @@ export function RetryPreset({form: {values, change}}) {
 
   return html`<${RetryPlan} attempts=${+values.max_retries} retry=${values.retry}/>
     <${Field} label="Preset" hint=${outageHint(values)}>
-      <${Select} name="preset" value=${presets.find(preset => isSame(preset, values))?.name || ''} options=${options}
+      <${Select} name="preset" value=${presets.find(preset => isSameSchedule(preset, values))?.name || ''} options=${options}
         onChange=${choose}/></>`;
 }
