@@ -72,7 +72,7 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, na
   }, [load]);
   useInterval(1500, load, found?.status === 'replaying');
   const replayOne = async () => {
-    await replay({failure_id: id});
+    await replay({failure_ids: [id]}); // with failure_id, the API would not warn about order
     setFound({...found, status: 'replaying'}); // until the next load
   };
   const dismissOne = async () => {

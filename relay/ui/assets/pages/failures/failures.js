@@ -227,7 +227,7 @@ function Deliveries({id, list, causes, filter, params, onChange, replay, dismiss
     <td class="hide"><${Time} at=${f.failed_at}/></td>
     <td class="num">${
       f.status === selectable && replay
-        ? html`<${ActionButton} class="mini" action=${() => replay({failure_id: f.id}, f.webhook_id)}
+        ? html`<${ActionButton} class="mini" action=${() => replay({failure_ids: [f.id]}, f.webhook_id)}
           success="Resending">Resend</>`
         : html`<${Badge} is=${f.status}/>${f.status === 'dismissed' && html`<div class="soft small">dismissed</div>`}`
     }</td></tr>`;
