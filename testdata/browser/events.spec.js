@@ -24,7 +24,7 @@ async function addOrders(node, receiver) {
     if (path === '/crm') return {status: 401, body: 'Invalid signature'};
   };
   const add = (name, path, more) =>
-    node.addWebhook({name, url: receiver.url + path, max_retries: 1, ...more});
+    node.addWebhook({name, url: receiver.url + path, max_retries: 1, auto_replay: false, ...more});
   const failing = [await add('ERP', '/erp'), await add(longName, '/crm')];
   const shop = await add('Shop', '/shop', {events: ['order.*', 'customer.*']});
   await add('Analytics', '/all', {paused: true});

@@ -2,8 +2,6 @@ import test from 'node:test';
 import assert from 'node:assert/strict';
 import {apiRequest, eventAddress, isTemporary, session} from '../assets/api/api.js';
 
-globalThis.localStorage ??= /** @type {any} */ ({getItem: () => null});
-
 // serve answers like a node whose current session has the given role and the token "new".
 const serve = role => {
   const saved = [];
