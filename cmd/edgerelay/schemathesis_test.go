@@ -24,8 +24,7 @@ var (
 
 // Schemathesis reads the API description, and looks for behaviour that the description doesn't allow: statuses,
 // headers, media types, members, methods, invalid requests that are accepted, and access without a key. The stream is
-// excluded because it never ends. There is only one worker, because the parser of CPython 3.11 sometimes fails with
-// more.
+// excluded because it never ends. There is only one worker, so that the seed decides the order of the requests.
 func TestE2E_Schemathesis(t *testing.T) {
 	t.Parallel()
 	home, err := filepath.Abs("../../testdata/schemathesis")
