@@ -33,7 +33,7 @@ func putOnHold(t *testing.T, node servertest.API, settings string) *heldWebhook 
 		}
 		return 200
 	})
-	w.id = node.Subscribe(t, rc.URL, settings).ID
+	w.id = node.Subscribe(t, rc.URL, settings+`,"auto_replay":false`).ID // so that each bad event frees the key
 
 	for range 15 {
 		node.Must(t, 202, "POST", "/api/events", badEvent)

@@ -68,10 +68,13 @@ func (w *spreadWebhook) count(e spreadEvent) int {
 	return len(slices.DeleteFunc(w.received(), func(other spreadEvent) bool { return other != e }))
 }
 
-const twoPerSecond = `,"rate_limit":{"per_second":2,"burst":1}`
+const (
+	twoPerSecond = `,"rate_limit":{"per_second":2,"burst":1}`
+	unordered    = `,"ordered":false` // keys then only select partitions
+)
 
 func TestE2E_PartitionsShareARateLimitByAge(t *testing.T) {
-	withSpreadWebhook(t, twoPerSecond, func(t *testing.T, w *spreadWebhook) {
+	withSpreadWebhook(t, twoPerSecond+unordered, func(t *testing.T, w *spreadWebhook) {
 		var want []spreadEvent
 		for i := range 20 {
 			want = append(want, spreadEvent{Key: i})
@@ -90,7 +93,7 @@ func TestE2E_PartitionsRetryBesideTheBacklogOfAnother(t *testing.T) {
 	const keys = 6
 	const retry = `,"retry":{"initial_delay_ms":10000,"max_delay_ms":10000,"multiplier":1}`
 
-	withSpreadWebhook(t, twoPerSecond+retry, func(t *testing.T, w *spreadWebhook) {
+	withSpreadWebhook(t, twoPerSecond+unordered+retry, func(t *testing.T, w *spreadWebhook) {
 		for key := range keys {
 			w.publish("order.created", spreadEvent{Key: key, Failures: 1})
 		}
@@ -109,7 +112,7 @@ func TestE2E_PartitionsRetryBesideTheBacklogOfAnother(t *testing.T) {
 }
 
 func TestE2E_PartitionsLetANewEventPassTheBadOnesOfAHold(t *testing.T) {
-	withSpreadWebhook(t, twoPerSecond, func(t *testing.T, w *spreadWebhook) {
+	withSpreadWebhook(t, twoPerSecond+unordered, func(t *testing.T, w *spreadWebhook) {
 		for key := range 100 {
 			w.publish("order.updated", spreadEvent{Key: key, Failures: 100})
 		}
@@ -127,7 +130,7 @@ func TestE2E_PartitionsLetANewEventPassTheBadOnesOfAHold(t *testing.T) {
 }
 
 func TestE2E_PauseAfterAHoldKeepsTheOldestEventsFirst(t *testing.T) {
-	withSpreadWebhook(t, twoPerSecond+`,"max_retries":1`, func(t *testing.T, w *spreadWebhook) {
+	withSpreadWebhook(t, twoPerSecond+unordered+`,"max_retries":1,"auto_replay":false`, func(t *testing.T, w *spreadWebhook) {
 		const bad, good = 70, 200
 		for i := range bad {
 			w.publish("order.created", spreadEvent{Number: i, Failures: 1})

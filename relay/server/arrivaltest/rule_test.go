@@ -29,7 +29,7 @@ const slack = 5 * time.Second
 type verdict struct {
 	*shop
 	nodes, partitions int
-	listed            map[string]bool // failures, by event id
+	listed            map[string]bool // final failures, by event id
 	holds             []period        // in which the circuit breaker may have been open
 	excused           []period        // in which nothing needs to arrive
 	faults            []string
@@ -141,9 +141,8 @@ func (v *verdict) checkGoodEvent(n int, ready time.Duration) time.Duration {
 		// Only an outage may use up the attempts of a good event, and only until the breaker opens.
 		mayHaveFailed := inOutage > 0 && i >= v.Attempts && !v.isHeld(e.requests[0].from) ||
 			counted && i >= v.Attempts
-		replayed := v.AutoReplay && v.Down != 401 // the first 20 such answers are not taken for an outage
 		switch {
-		case mayHaveFailed && !replayed:
+		case mayHaveFailed && !v.AutoReplay:
 			return v.endOfSchedule(e, ready)
 		case mayHaveFailed:
 			ready = max(ready, v.firstSuccessAfter(v.Outage.to)) + autoReplayWithin
@@ -270,7 +269,7 @@ func (v *verdict) checkBadEvent(n int, ready time.Duration) time.Duration {
 	e := v.events[n]
 	ended := v.endOfSchedule(e, ready)
 	mayBeDown := !v.Bad.blamesEvent() && (len(v.holds) > 0 || v.AutoReplay)
-	if mayBeDown {
+	if mayBeDown || v.AutoReplay && v.Bad == refusesItem { // a receiver that is down may refuse each item
 		return ended
 	}
 

@@ -243,17 +243,18 @@ func (s *shop) record(body []byte) *request {
 	return r
 }
 
-// failures returns the ids of the events that are listed as failed.
+// failures returns the ids of the events that have failed for good.
 func (s *shop) failures() map[string]bool {
 	listed := map[string]bool{}
 	for query := ""; ; {
 		var page []struct {
-			EventID string `json:"event_id"`
+			EventID    string `json:"event_id"`
+			WillResend bool   `json:"will_resend"`
 		}
 		r := s.node.Must(s.t, 200, "GET", s.path+"/replay?limit=100"+query, "")
 		r.Into(s.t, &page)
 		for _, f := range page {
-			listed[f.EventID] = true
+			listed[f.EventID] = !f.WillResend
 		}
 
 		if r.Body.Next == nil {
