@@ -103,7 +103,7 @@ plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.
 	testdata/plugins/build
 
 # In a parallel run with tests, e2e waits for them, because both choose free ports.
-e2e: $(filter test test-all,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, receivers, brokers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python)
+e2e: $(filter test test-all,$(MAKECMDGOALS)) ## Run the end-to-end tests: clusters, receivers, brokers, SDKs, plugins, outbox, Helm chart, alerts (needs Linux with apt, Node.js, Python, rustup, Java, Maven)
 	testdata/databases/install
 	testdata/kafka/install
 	testdata/rabbitmq/install

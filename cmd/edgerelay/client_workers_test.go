@@ -20,7 +20,7 @@ import (
 const workerProject = `
 $SDK/install
 $SDK/node_modules/.bin/tsc --project $SDK --outDir .
-npm install --silent --prefix . workerd@1.20261217.1
+npm install --silent --prefix . workerd@1.20270101.1
 ln -s "$(node --print 'require("workerd").default')" workerd
 
 cat >worker.mjs <<END

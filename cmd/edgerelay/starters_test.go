@@ -30,8 +30,7 @@ func TestE2E_Starters(t *testing.T) {
 	if err := os.Symlink(self, filepath.Join(bin, "edgerelay")); err != nil {
 		t.Fatal(err)
 	}
-	// Debian's cargo and rustc come first, because those of rustup may lack the target.
-	t.Setenv("PATH", bin+":/usr/bin:"+os.Getenv("PATH"))
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	n := startNode(t, t.TempDir())
 	for _, language := range []string{"go", "rust", "assemblyscript", "c"} {
 		t.Run(language, func(t *testing.T) {

@@ -11,18 +11,12 @@ const pythonHeader = `# Generated from the OpenAPI document by ` + "`make refere
 
 from __future__ import annotations
 
-import sys
 from collections.abc import AsyncGenerator, Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
+from typing import Any, Literal, NotRequired, TypedDict, Unpack, cast
 
 from ._call import path
 from ._run import AsyncRunner, Runner
-
-if sys.version_info >= (3, 11):
-    from typing import NotRequired, Unpack
-elif TYPE_CHECKING:
-    from typing_extensions import NotRequired, Unpack
 `
 
 // pythonRoutes returns the types and methods of the client in Python.
