@@ -155,6 +155,9 @@ type Attempt struct {
 	RequestVersion uint32 `json:",omitempty" since:"9"` // see Outcome.RequestVersion
 }
 
+// AwaitedResend reports whether the attempt has left its delivery as a failure that is resent automatically.
+func (a *Attempt) AwaitedResend() bool { return a.State == Dead && a.NextAt != 0 }
+
 // SentBatch describes a request whose body joins events.
 type SentBatch struct {
 	ID   string `json:"id"`

@@ -45,6 +45,7 @@ type Attempt struct {
 	CreatedAt     time.Time `json:"created_at"`
 	// NextAttemptAt is zero if there is no further attempt.
 	NextAttemptAt time.Time `json:"next_attempt_at"`
+	WillResend    bool      `json:"will_resend"` // an automatic resend was scheduled after it
 }
 
 // Phases are the durations of an attempt's parts.

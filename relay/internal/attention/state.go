@@ -110,7 +110,9 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 
 	failing := relay.Obstacle{Wait: relay.WaitFailing, Since: cmp.Or(health.Since, attempts.First)}
 	paced := slices.ContainsFunc(f.obstacles[w.Ordinal], func(o relay.Obstacle) bool { return o.Pace.Cause != 0 })
-	blocked := slices.ContainsFunc(f.obstacles[w.Ordinal], blocksKey) // then one event may explain a few failures
+	oneEventFails := slices.ContainsFunc(f.obstacles[w.Ordinal], func(o relay.Obstacle) bool {
+		return o.Wait == relay.WaitKeyBlocked && streaks.SucceededAt > o.Since
+	})
 	lost := attempts.Dead && counts.Failed > 0
 	switch {
 	case pluginFails && (lost || health.Status != "" || counts.Pending > 0):
@@ -118,7 +120,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 		failing.Plugin = plugin
 		failing.OnError = onErrorOf(w, plugin)
 		add(failing)
-	case !inPlugin && (lost && !blocked || health.Status == "failing"):
+	case !inPlugin && (lost && !oneEventFails || health.Status == "failing"):
 		add(failing)
 	case attempts.N > 0 && counts.Pending > 0 && !paced: // finding a pace takes a failure now and then
 		add(relay.Obstacle{Wait: relay.WaitRetry, Since: attempts.First})
@@ -146,8 +148,6 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	})
 	return all
 }
-
-func blocksKey(o relay.Obstacle) bool { return o.Wait == relay.WaitKeyBlocked }
 
 // onErrorOf returns the effect of a plugin's errors that have failed attempts.
 func onErrorOf(w *relay.Webhook, ref string) string {

@@ -107,7 +107,7 @@ var stateKinds = []StateKind{
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			advice := "Remove the cause, then resend the failed events."
 			if c.Webhook.AutoReplay {
-				advice = "Remove the cause. The failures of an outage are then resent automatically."
+				advice = "Remove the cause. Failures of an outage are then resent automatically. Resend any others."
 			}
 			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".", advice
 		}},

@@ -149,6 +149,22 @@ func TestReplayByHandSendsTheEventAfterAnAutomaticResend(t *testing.T) {
 	})
 }
 
+func TestSuccessfulTestEventStartsTheResends(t *testing.T) {
+	inAnOutage(t, func(t *testing.T, node *servertest.Node, m *marketplace, _ client.Failure) {
+		var attempts []client.Attempt
+		node.Must(t, 200, "GET", m.path+"/logs", "").Into(t, &attempts)
+		if last := attempts[0]; !last.WillResend || !last.NextAttemptAt.IsZero() || attempts[1].WillResend {
+			t.Errorf("the attempts are %+v", attempts)
+		}
+
+		<-time.After(3 * time.Minute)
+		m.respond(200)
+		node.Try(t, strings.TrimPrefix(m.path, "/api/webhooks/"))
+		<-time.After(2 * time.Second)
+		m.want(t, 1, 2)
+	})
+}
+
 func TestEndingAResendFreesItsOrderingKey(t *testing.T) {
 	for name, c := range map[string]struct{ method, path, body string }{
 		"dismiss":        {"POST", "{webhook}/dismiss", `{"all":true}`},

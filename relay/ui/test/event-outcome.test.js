@@ -32,6 +32,12 @@ test('the words name what is worst', () => {
   assert.equal(textOf(), 'Skipped');
 });
 
+test('failures say if all of them will be resent', () => {
+  const resent = {...delivery('crm', 'dead'), will_resend: true};
+  assert.equal(textOf(resent), 'Failed, will be resent');
+  assert.equal(textOf(resent, delivery('shop', 'dead')), '2 failed');
+});
+
 test('each webhook has a dot, also those whose delivery has not begun', () => {
   const deliveries = [delivery('shop', 'succeeded'), delivery('gone', 'dead')];
   const {dots} = outcomeOf({matched: 3, deliveries}, {...webhooks, gone: null});

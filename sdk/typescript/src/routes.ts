@@ -77,6 +77,8 @@ export interface Attempt {
   response_bytes: number;
   created_at: string | null;
   next_attempt_at: string | null;
+  /** Present if the delivery has failed and an automatic resend was scheduled after this attempt. */
+  will_resend?: true;
 }
 
 export interface AttemptBatch {

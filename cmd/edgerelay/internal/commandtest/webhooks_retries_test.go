@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay"
@@ -111,5 +112,31 @@ func TestAutoReplay(t *testing.T) {
 			servertest.Eventually(t, "the replay of "+id+" to arrive", func() bool { _, ok := accepted.Load(id); return ok })
 		}
 		n.Must(t, 400, "PATCH", "/api/webhooks/"+w.ID, `{"auto_replay":"yes"}`)
+	})
+}
+
+func TestWaitSaysWhyDeliveriesKeepWaiting(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		upAt := time.Now().Add(25 * time.Second)
+		rc := servertest.Receive(t, func(*http.Request) int {
+			if time.Now().Before(upAt) {
+				return http.StatusNotFound
+			}
+			return http.StatusOK
+		})
+		w := n.Subscribe(t, rc.URL, "")
+		for range 2 {
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"ordering_key":"a"}`)
+		}
+		<-time.After(5 * time.Second)
+
+		r := clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--missing", "--since", "1h", "--wait").Want(t, 0)
+		if !strings.Contains(r.Err, "HTTP 404") || !strings.Contains(r.Err, "Ctrl-C") {
+			t.Errorf("it does not say why it waits:\n%s", r.Err)
+		}
+		if strings.Contains(r.Err, "after newer ones") {
+			t.Errorf("the events keep their place, but it warns of their order:\n%s", r.Err)
+		}
 	})
 }

@@ -107,7 +107,7 @@ func (c *eventListCmd) find(ctx context.Context, s *cli.Session, f client.EventF
 func countByStatus(e *client.Event) string {
 	by := map[string]int{}
 	for _, d := range e.Deliveries {
-		by[statusOf(&d)]++
+		by[statusOf(&d)+cli.Unless(!d.WillResend, " (will be resent)")]++
 	}
 	if e.FailedFilters > by["failed"]+by["waiting"] { // nodes before 0.6.0 have no deliveries for them
 		by["failed"] += e.FailedFilters

@@ -100,18 +100,32 @@ func printLeftOut(w io.Writer, all []client.LeftOut) {
 	}
 }
 
-const watchEvery = 500 * time.Millisecond
+const (
+	watchEvery = 500 * time.Millisecond
+	// explainAfter is longer than the default retry schedule.
+	explainAfter = 10 * time.Second
+)
 
 // watchJob shows the progress of a job until the job ends or, with untilSent, until none of its deliveries waits.
 func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) error {
 	bar := cli.NewProgress(s.Err, 0)
 	defer bar.End()
+
+	explain := time.After(explainAfter)
 	for {
 		j, err := s.GetJob(ctx, id)
 		if err != nil || !j.Running() && (!untilSent || !stillWaits(ctx, s, j)) {
 			bar.End()
 			return showJob(s, j, err)
 		}
+
+		select {
+		case <-explain:
+			bar.End()
+			explainWait(ctx, s, j)
+		default:
+		}
+
 		if j.Count != nil {
 			bar.Size = int64(*j.Count)
 		}
@@ -124,6 +138,21 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 		if !sleep.For(ctx, watchEvery) {
 			return ctx.Err()
 		}
+	}
+}
+
+// explainWait warns if the webhook of a job is not working. Its deliveries may then wait for days.
+func explainWait(ctx context.Context, s *cli.Session, j *client.Job) {
+	if j.WebhookID == "" {
+		return
+	}
+
+	w, err := s.GetWebhook(ctx, j.WebhookID)
+	if err != nil {
+		return // if the error matters, the next request for the job has it too
+	}
+	if summary, reason := cli.StateOf(w); summary != "active" {
+		s.Warn("the webhook is " + summary + ". " + reason + " You can press Ctrl-C: the deliveries keep waiting")
 	}
 }
 

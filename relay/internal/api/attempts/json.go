@@ -62,6 +62,7 @@ type JSON struct {
 	ResponseBytes       int               `json:"response_bytes"`
 	CreatedAt           any               `json:"created_at"`
 	NextAttemptAt       any               `json:"next_attempt_at"`
+	WillResend          bool              `json:"will_resend,omitempty"`
 }
 
 func attemptStatus(s relay.State) string {
@@ -90,6 +91,10 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 		ResponseBytes: a.ResponseBytes,
 		CreatedAt:     web.TimeOfMS(a.StartedAt),
 		NextAttemptAt: web.TimeOfMS(a.NextAt),
+	}
+	if a.AwaitedResend() { // the time depends on the receiver
+		s.NextAttemptAt = nil
+		s.WillResend = true
 	}
 	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
 		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)

@@ -692,6 +692,7 @@ components:
         response_bytes: {type: integer, minimum: 0, description: "Size of the response body, as far as it was read."}
         created_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
+        will_resend: {const: true, description: Present if the delivery has failed and an automatic resend was scheduled after this attempt.}
     Message:
       type: object
       required: [headers, body]

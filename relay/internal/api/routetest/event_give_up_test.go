@@ -82,6 +82,7 @@ func TestBlockedKeyIsAProblemUntilItsEventIsGivenUp(t *testing.T) {
 					t.Errorf("nothing waits behind the event, but the problems are %+v", all)
 				}
 				publishWithKey(t, n, "unwanted", "next")
+				n.PublishOrder(t) // shows that the receiver works
 				<-time.After(2 * time.Second)
 				for i := range 3 {
 					if all := problems(c.Node(i)); len(all) != 1 || all[0].Problem != "key_blocked" || all[0].EventID != "poison" || all[0].OrderingKey != "A" {

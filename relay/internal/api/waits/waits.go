@@ -112,11 +112,15 @@ func (h Handler) LeavesReceiverAlone(w *relay.Webhook) bool {
 	return h.Judge.Receivers.OfWebhook(w.Ordinal).NextAt != 0
 }
 
-// wasUnavailable reports whether the last failed attempt in any partition found the receiver down or overloaded, and
-// its retry is not due yet. It skips partitions that it can't read.
+// wasUnavailable reports whether the last failed attempt in any partition awaits a resend, or found the receiver down
+// or overloaded and its retry is not due yet. It skips partitions that it can't read.
 func (h Handler) wasUnavailable(w *relay.Webhook) bool {
 	results, _ := lastFailedQuery.All(context.Background(), h.Node.Partitions, w.Ordinal)
 	for a := range results.Values {
+		if a != nil && a.AwaitedResend() {
+			return true
+		}
+
 		waits := a != nil && a.NextAt > h.Node.Now().UnixMilli()
 		if waits && (a.StatusCode == http.StatusTooManyRequests || relay.Unavailable(a.StatusCode, a.Error)) {
 			return true

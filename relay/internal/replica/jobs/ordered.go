@@ -64,21 +64,33 @@ var keyedQuery = query.Define("jobs.keyed", func(s query.Source, args failuresAr
 // keySample is how many events startsWithKeys reads. A publisher that uses ordering keys gives them to most events.
 const keySample = 200
 
-// startsWithKeys reports whether one of the first events of the part has an ordering key. It also returns true if it
-// has stopped searching before it found any event.
+// startsWithKeys reports whether one of the first events of the part has an ordering key. Deliveries that wait, also
+// for an automatic resend, don't count, because they keep their place. It also returns true if it has stopped searching
+// before it found any event.
 func (p *part) startsWithKeys() (bool, error) {
 	if err := p.fill(); err != nil {
 		return false, err
 	}
 
-	for _, sequence := range p.pending[:min(len(p.pending), keySample)] {
-		e, err := partitionstate.LoadEvent(p.p.Reader(), sequence)
+	read := 0
+	for _, sequence := range p.pending {
+		row, _, err := partitionstate.LoadDeliveryRow(p.p.Reader(), sequence, p.job.Webhook)
 		if err != nil {
 			return false, err
 		}
-		if e != nil && e.OrderingKey != "" {
-			return true, nil
+		if _, waits := slices.BinarySearch(p.waiting, sequence); waits || row.AwaitsResend() {
+			continue
+		}
+
+		e, err := partitionstate.LoadEvent(p.p.Reader(), sequence)
+		if err != nil || e != nil && e.OrderingKey != "" {
+			return err == nil, err
+		}
+
+		read++
+		if read == keySample {
+			break
 		}
 	}
-	return len(p.pending) == 0 && !p.complete, nil
+	return read == 0 && !p.complete, nil
 }

@@ -261,6 +261,7 @@ export function withAttempt(event, attempt) {
     response_code: attempt.response_code,
     last_attempt_at: attempt.created_at,
     next_attempt_at: attempt.next_attempt_at,
+    will_resend: attempt.will_resend,
   };
   return {
     ...event,

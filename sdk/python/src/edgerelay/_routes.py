@@ -3,18 +3,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import AsyncGenerator, Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
+from typing import Any, Literal, NotRequired, TypedDict, Unpack, cast
 
 from ._call import path
 from ._run import AsyncRunner, Runner
-
-if sys.version_info >= (3, 11):
-    from typing import NotRequired, Unpack
-elif TYPE_CHECKING:
-    from typing_extensions import NotRequired, Unpack
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
 "BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "Concern", "ConfirmBackupRequest",
@@ -142,6 +136,8 @@ class Attempt(TypedDict):
     """Size of the response body, as far as it was read."""
     created_at: str | None
     next_attempt_at: str | None
+    will_resend: NotRequired[Literal[True]]
+    """Present if the delivery has failed and an automatic resend was scheduled after this attempt."""
 
 
 class AttemptBatch(TypedDict):

@@ -169,6 +169,7 @@ export const Attempt = ({
 }) => html`<div class="stack" data-attempt=${a.id}>
   ${!test && html`<${Summary} a=${a}/>`}
   ${a.next_attempt_at && html`<div class="note warn">Next attempt <${TimeUntil} at=${a.next_attempt_at}/></div>`}
+  ${a.will_resend && html`<div class="note warn">An automatic resend was scheduled after this attempt.</div>`}
   <${Timing} a=${a}/>
   <${Actions} a=${a} onEventPage=${onEventPage}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>

@@ -4,7 +4,7 @@ import {outcomes} from '../../text/words.js';
 
 /**
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
- *   response_code?: number | null}} Delivery
+ *   response_code?: number | null, will_resend?: boolean}} Delivery
  * @typedef {{matched: number, deliveries?: Delivery[]}} Event
  * @typedef {{name: string, state?: import('../../text/words.js').State}} Webhook
  * @typedef {{tone: string, label: string}} Dot
@@ -33,7 +33,14 @@ export function outcomeOf({matched, deliveries = []}, webhooks) {
     tone: word.tone,
     label: `${webhook?.name ?? 'Webhook'}: ${word.label.toLowerCase()}`,
   }));
-  return {dots, tone: found[0].word.tone, text: describeWorst(found)};
+
+  const failed = deliveries.filter(d => outcomes[d.status] === outcomes.failed);
+  const willResend = failed.length > 0 && failed.every(d => d.will_resend);
+  return {
+    dots,
+    tone: found[0].word.tone,
+    text: describeWorst(found) + (willResend ? ', will be resent' : ''),
+  };
 }
 
 /**
