@@ -79,6 +79,7 @@ func encodeForDisk(b []byte, l *raft.Log) []byte {
 	start := len(b)
 	b = appendEntryHead(b, compressedVersion, l)
 	b = slices.Grow(b, s2.MaxEncodedLen(len(l.Data)))
+	//lint:ignore SA1019 S2 is part of the stored format.
 	b = append(b, s2.Encode(b[len(b):cap(b)], l.Data)...)
 	return binary.BigEndian.AppendUint32(b, entrySum(l.Index, b[start:]))
 }

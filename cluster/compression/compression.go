@@ -53,6 +53,7 @@ func Append(b, data []byte, spans Spans) []byte {
 // appendCompressed appends a block without its length. S2 allows blocks to be joined in this way: see s2.ConcatBlocks.
 func appendCompressed(b, data []byte) []byte {
 	b = slices.Grow(b, s2.MaxEncodedLen(len(data)))
+	//lint:ignore SA1019 S2 is part of the stored format.
 	block := s2.Encode(b[len(b):cap(b)], data)
 	_, lengthBytes := binary.Uvarint(block)
 	return append(b, block[lengthBytes:]...)

@@ -62,12 +62,12 @@ func TestEffectsOfHTTPStatuses(t *testing.T) {
 func TestEffectsOfTransportErrors(t *testing.T) {
 	down, other := effects{replays: true, outage: true}, effects{replays: true}
 	for text, want := range map[relay.AttemptCode]effects{
-		relay.AttemptTimeout:           down,
-		relay.AttemptConnectionRefused: down,
-		relay.AttemptConnectionReset:   down,
-		relay.AttemptConnectionFailed:  down,
-		relay.AttemptDNS:               down,
-		relay.AttemptProxy:             down,
+		relay.AttemptTimeout:                                      down,
+		relay.AttemptConnectionRefused:                            down,
+		relay.AttemptConnectionReset:                              down,
+		relay.AttemptConnectionFailed:                             down,
+		relay.AttemptDNS:                                          down,
+		relay.AttemptProxy:                                        down,
 		"tls: the peer ended the connection during the handshake": down,
 		"tls: the certificate has expired":                        other,
 		relay.AttemptDestinationRefused:                           other,

@@ -103,6 +103,7 @@ func (c *Call) Keep(e *Endpoint, plugin, reason string, random io.Reader) (*rela
 	}
 
 	text, _ := json.Marshal(head) // texts and numbers can always be encoded
+	//lint:ignore SA1019 S2 is part of the stored format.
 	plain := s2.EncodeBetter(nil, slices.Concat(text, []byte("\n"), c.compiled.hidden.maskJSON(c.Usual.Data)))
 	if len(plain) > maxSealed {
 		return nil, nil, errKeptTooLarge

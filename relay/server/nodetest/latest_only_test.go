@@ -102,4 +102,3 @@ func TestLongHistoryOfOneKeyNeedsOneRequest(t *testing.T) {
 		m.want(t, 2500)
 	})
 }
-
