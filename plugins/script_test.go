@@ -67,8 +67,7 @@ func TestScriptsChangeTheBody(t *testing.T) {
 	}
 }
 
-// Some publishers write more digits than a double has. Scripts can calculate with such numbers all the same.
-// Node.js has neither weekInfo nor minimalDays, and ignores these hour cycles, so it can't be the reference here.
+// Node.js lacks weekInfo and minimalDays, and ignores these hour cycles, so it can't be the reference here.
 func TestScriptsGetWeekRulesAndHourCycles(t *testing.T) {
 	t.Parallel()
 	h := openHost(t)
@@ -85,6 +84,7 @@ func TestScriptsGetWeekRulesAndHourCycles(t *testing.T) {
 	}
 }
 
+// Some publishers write more digits than a double has. Scripts can calculate with such numbers all the same.
 func TestScriptsCalculateWithLongFractions(t *testing.T) {
 	t.Parallel()
 	const data = `{"price":99.989999999999995,"ratio":0.12345678901234567890}`

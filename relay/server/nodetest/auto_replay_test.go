@@ -234,7 +234,7 @@ func publishWithABadEvent(t *testing.T, api servertest.API, c badEventCase) (m *
 type badEventCase struct {
 	key             string
 	status          int
-	lasts, interval time.Duration // 0: for ever, and the usual interval
+	lasts, interval time.Duration // 0: forever, and the usual interval
 }
 
 func TestEventThatAloneKeepsFailing(t *testing.T) {

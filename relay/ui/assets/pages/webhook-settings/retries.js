@@ -55,8 +55,8 @@ export function RetryPreset({form: {values, change}}) {
     if (preset) change({max_retries: preset.max_retries, retry: preset.retry});
   };
 
+  const chosen = presets.find(preset => isSameSchedule(preset, values))?.name || '';
   return html`<${RetryPlan} attempts=${+values.max_retries} retry=${values.retry}/>
     <${Field} label="Preset" hint=${outageHint(values)}>
-      <${Select} name="preset" value=${presets.find(preset => isSameSchedule(preset, values))?.name || ''} options=${options}
-        onChange=${choose}/></>`;
+      <${Select} name="preset" value=${chosen} options=${options} onChange=${choose}/></>`;
 }
