@@ -75,10 +75,12 @@ func (l *lane) wantsEvents() bool {
 	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom()
 }
 
-// rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too.
+// rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too,
+// except the deliveries of ordering keys.
 func (l *lane) rowsComeFirst() bool {
 	unreadNeedRows := l.position.isUnread(l.rowsThrough)
-	return l.backlog.exists && l.ordering == nil && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
+	hasKeys := l.ordering != nil && len(l.ordering.byGroup) > 0
+	return l.backlog.exists && !hasKeys && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.

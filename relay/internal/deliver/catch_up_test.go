@@ -36,7 +36,10 @@ func withLaneBehind(t *testing.T, test func(t *testing.T, s *testNode, w *relay.
 		s.open()
 		defer s.Close(t)
 
-		w := s.subscribe("http://127.0.0.1:1000", func(w *relay.Webhook) { w.MaxInFlight = 1 })
+		w := s.subscribe("http://127.0.0.1:1000", func(w *relay.Webhook) {
+			w.MaxInFlight = 1
+			w.Ordered = true // as by default; the events have no keys
+		})
 		last := s.publish(eventsBehind, w)[eventsBehind-1]
 		time.Sleep(5 * time.Second)
 		s.wantState(last, relay.Pending)
