@@ -12,6 +12,8 @@ import (
 	"time"
 )
 
+const batchPath = "/api/events/batch"
+
 // Limits of one batch request.
 const (
 	maxBatchEvents = 1000
@@ -310,7 +312,7 @@ func (b *batch) request(ctx context.Context, r *retrier, named []int) ([]batchAn
 		body.Write(b.items[i].line)
 		body.WriteByte('\n')
 	}
-	k := call{method: http.MethodPost, path: "/api/events/batch", body: body.Bytes(), mediaType: "application/x-ndjson"}
+	k := call{method: http.MethodPost, path: batchPath, body: body.Bytes(), mediaType: "application/x-ndjson"}
 	k.idempotent, k.timeout = true, max(b.client.timeout, time.Minute)
 	k.splittable = len(named) > 1
 	var answers []batchAnswer
@@ -320,6 +322,19 @@ func (b *batch) request(ctx context.Context, r *retrier, named []int) ([]batchAn
 	}
 	_, err := b.client.repeat(ctx, k, r)
 	return answers, err
+}
+
+// readRefusedBatch returns the results in the error response to a batch, or the error if there are none.
+func readRefusedBatch(resp *http.Response, body []byte) (*page, *Error) {
+	refusal := responseError(resp, body)
+
+	var a struct {
+		Data json.RawMessage `json:"data"`
+	}
+	if refusal.foreign() || json.Unmarshal(body, &a) != nil || !bytes.HasPrefix(a.Data, []byte("[")) {
+		return nil, refusal
+	}
+	return &page{Answer: Answer{Raw: a.Data, RequestID: refusal.RequestID}, status: resp.StatusCode, refusal: refusal}, nil
 }
 
 // batchAnswer is one element of the response to a batch: a receipt or an error.

@@ -17,6 +17,9 @@ import (
 	"time"
 )
 
+// userAgent has a version, because a node gives clients without one a 202 even for a batch of which it stored nothing.
+const userAgent = "edgerelay-client-go/2"
+
 // call is a request that may be sent several times.
 type call struct {
 	server       string // of the current try
@@ -50,20 +53,31 @@ type page struct {
 	status    int
 	success   bool   // the response says so; mocks often don't
 	mediaType string // of a download, whose content is in Raw
+	refusal   *Error // of a batch of which nothing was stored; Raw has the error of each event
 }
 
 // Do calls a route that has no method of its own. If in is not nil, it is sent as JSON; a json.RawMessage is sent
-// unchanged. If out is not nil, the response's data is decoded into it.
+// unchanged. If out is not nil, the response's data is decoded into it. The error of a batch of which nothing was
+// stored has data too.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	k := call{method: method, path: path}
 	if method == http.MethodDelete {
 		k.fits = isObject
 	}
 	p, err := c.json(ctx, k, in)
-	if err != nil || out == nil {
+	if err != nil {
 		return err
 	}
-	return decode(p.Raw, out)
+
+	if out != nil {
+		if err := decode(p.Raw, out); err != nil {
+			return err
+		}
+	}
+	if p.refusal != nil {
+		return p.refusal
+	}
+	return nil
 }
 
 func (c *Client) json(ctx context.Context, k call, in any) (*page, error) {
@@ -213,6 +227,9 @@ func (c *Client) try(ctx context.Context, k call, idempotencyKey string) (*page,
 		}
 		return &page{Answer: Answer{Raw: body}, mediaType: mediaTypeOf(resp)}, nil
 	}
+	if k.path == batchPath && resp.StatusCode >= 400 {
+		return readRefusedBatch(resp, body)
+	}
 	if k.download || resp.StatusCode >= 300 {
 		return nil, responseError(resp, body)
 	}
@@ -290,7 +307,7 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 	if k.uncompressed {
 		req.Header.Set("Accept-Encoding", "identity")
 	}
-	req.Header.Set("User-Agent", "edgerelay-client-go")
+	req.Header.Set("User-Agent", userAgent)
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}

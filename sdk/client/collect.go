@@ -123,7 +123,7 @@ func (co *collector) send(ctx context.Context, calls []*collected, size int) {
 	for _, w := range calls {
 		body = append(append(body, w.body...), '\n')
 	}
-	k := call{method: http.MethodPost, path: "/api/events/batch", body: body, mediaType: "application/x-ndjson"}
+	k := call{method: http.MethodPost, path: batchPath, body: body, mediaType: "application/x-ndjson"}
 	k.server, k.uncompressed = co.client.servers.urls[co.client.servers.current.Load()], true
 	p, err := co.client.try(ctx, k, "")
 	co.sendNext()

@@ -21,7 +21,10 @@ class Batches:
     def __call__(self, sent: Sent) -> Reply:
         events = [json.loads(line) for line in sent.body.splitlines()]
         self.requests.append([e["id"] for e in events])
-        return answer([self.result(e) for e in events], 202)
+        results = [self.result(e) for e in events]
+        if any("error" not in result for result in results):
+            return answer(results, 202)
+        return answer(results, 400, success=False, error={"code": "invalid", "message": "none"})
 
     def result(self, event: dict[str, Any]) -> dict[str, Any]:
         id, tries = event["id"], self.seen[event["id"]]

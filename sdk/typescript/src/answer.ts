@@ -20,11 +20,16 @@ export const isObject: Fits = data => typeof data === 'object' && data !== null 
 
 export const isReceipt: Fits = data => typeof data?.id === 'string' && !('error' in data);
 
-/** Reads a response. It throws unless the response is a whole, successful answer of the API whose data fits. */
-export async function answerOf(response: Response, fits?: Fits): Promise<Answer> {
+/**
+ * Reads a response. It throws unless the response is a whole, successful answer of the API whose data fits. With
+ * `isBatch`, it also returns an error response that has the error of each event.
+ */
+export async function answerOf(response: Response, fits?: Fits, isBatch = false): Promise<Answer> {
   const text = await response.text();
-  const answer = response.ok ? parsed(text) : undefined;
-  if (answer?.data === undefined || answer.success === false) throw responseError(response, text);
+  const answer = parsed(text);
+  const succeeded = response.ok && answer?.data !== undefined && answer.success !== false;
+  const hasResults = isBatch && response.status >= 400 && answer?.success === false && Array.isArray(answer.data);
+  if (!succeeded && !hasResults) throw responseError(response, text);
   if (fits && !fits(answer.data)) throw unexpected(response, 'the answer does not fit the request');
   return answer;
 }

@@ -137,7 +137,8 @@ export class Batch {
     const fits = (data: any) =>
       Array.isArray(data) && data.length === items.length && data.every(r => r?.error?.code || isReceipt(r));
     const file = joined(items);
-    const {data} = await this.#post({file, mediaType: 'application/x-ndjson', publishes: true, fits, tries});
+    const parts = {file, mediaType: 'application/x-ndjson', publishes: true, isBatch: true};
+    const {data} = await this.#post({...parts, fits, tries});
     items.forEach((item, i) => (item.result = resultOf((data as BatchElement[])[i]!, item.id)));
   }
 

@@ -25,6 +25,8 @@ export interface Parts {
   timeoutMs?: number;
   /** @internal A try fails unless the data of its response fits. */
   fits?: Fits;
+  /** @internal An error response with the error of each event counts as an answer. */
+  isBatch?: boolean;
   /** @internal The call makes only the current one of these tries. */
   tries?: Tries;
 }
@@ -46,7 +48,7 @@ export class Caller {
 
   /** Calls a route that has no method of its own, and returns the whole response. */
   request(method: string, path: string, parts: Parts = {}, options?: CallOptions): Promise<Answer> {
-    return this.#call(method, path, parts, options, response => answerOf(response, parts.fits));
+    return this.#call(method, path, parts, options, response => answerOf(response, parts.fits, parts.isBatch));
   }
 
   protected async one<T>(method: string, path: string, parts: Parts, options?: CallOptions, fits: Fits = isObject) {

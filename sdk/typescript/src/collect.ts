@@ -113,7 +113,7 @@ export class Collector {
     const request = post('/api/events/batch', 'application/x-ndjson', calls.map(call => call.body).join('\n'));
     try {
       const response = await this.#connection.open(server, request, controller.signal);
-      const {data} = await answerOf(response);
+      const {data} = await answerOf(response, undefined, true);
       const results = Array.isArray(data) && data.length === calls.length ? data : [];
       calls.forEach((call, i) => call.settle(resultOf(results[i], response)));
     } catch (cause) {

@@ -56,7 +56,8 @@ export class Connection implements Servers {
     this.urls = urlsOf(options.server ?? 'http://127.0.0.1:8080');
     this.current = this.urls[0]!;
     this.retries = options.retries ?? undefined;
-    this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript'});
+    // Without a version, a node answers 202 even to a batch of which it stored nothing.
+    this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript/2'});
     if (options.key) this.#headers.set('Authorization', `Bearer ${options.key}`);
     const tenant = options.tenant || options.store;
     if (options.store && options.store !== tenant) {

@@ -19,7 +19,8 @@ function batches() {
       const code = data.fail?.[tries];
       return code ? {id, error: {code, reason: 'r', message: 'm', field: 'f'}} : {id, matched: tries};
     });
-    return Response.json({success: true, data}, {status: 202});
+    if (data.some(result => !result.error)) return Response.json({success: true, data}, {status: 202});
+    return Response.json({success: false, data, error: {code: 'invalid', message: 'none'}}, {status: 400});
   };
   return {reply, requests};
 }

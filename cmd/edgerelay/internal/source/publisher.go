@@ -126,7 +126,8 @@ func (p *publisher) request(ctx context.Context, records []*record) (answers []a
 	body[len(body)-1] = ']'
 	err := p.nodes[p.current].Do(ctx, http.MethodPost, batchRoute, json.RawMessage(body), &answers)
 	e, failed := errors.AsType[*client.Error](err)
-	if !failed && len(answers) == len(records) {
+	isDamaged := failed && e.Status == 0
+	if !isDamaged && len(answers) == len(records) { // also after an error status, if no event was stored
 		return answers
 	}
 	e = cmp.Or(e, &client.Error{Code: "http_202", Message: "the answer doesn't have a result for each event"})

@@ -63,7 +63,7 @@ paths:
       operationId: publishBatch
       tags: [Events]
       summary: Publish many events
-      description: "Publishes up to 1,000 events in up to 8 MiB, as a JSON array or as NDJSON with one event per line. Each event is accepted or rejected individually, even if it isn't valid JSON; the results are in the same order. If an event is rejected for a reason that passes, so are the later events with its ordering key. If the server can't accept any events at the moment, the whole batch is rejected with 429 or 503."
+      description: "Publishes up to 1,000 events in up to 8 MiB, as a JSON array or as NDJSON with one event per line. Each event is accepted or rejected individually, even if it isn't valid JSON; the results are in the same order. If an event is rejected for a reason that passes, so are the later events with its ordering key. If no event is stored, the status is an error: 429, 500 or 503 if one of them may pass later, and otherwise 400. Duplicates count as stored."
       parameters:
         - name: Idempotency-Key
           in: header
@@ -90,11 +90,34 @@ paths:
               {"event":"payment.received","id":"pay-789","data":{"payment_id":"pay_789","amount":99.99}}
       responses:
         "202":
-          description: "One result per event. Check each one: the status is 202 even if some events were rejected."
+          description: "At least one event is stored. Check each result, because others may have been rejected."
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/BatchResult'}}}}
               example: {success: true, data: [{id: order-789-created, event: order.created, created_at: '2025-01-16T10:30:00Z', matched: 1, duplicate: false}, {id: pay-789, error: {code: invalid, message: data is required and must be an object, field: data}}]}
+        "400":
+          description: "The body is invalid, or each event was rejected permanently. Then `data` has their errors."
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RefusedBatch'}
+              example: {success: false, data: [{id: pay-789, error: {code: invalid, message: data is required and must be an object, field: data}}], error: {code: invalid, message: data is required and must be an object}}
+        "429":
+          description: "No event was stored, and there is no room for at least one of them now. Send the batch again."
+          headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RefusedBatch'}
+        "500":
+          description: "Internal error. The server's log has details under the X-Request-Id."
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RefusedBatch'}
+        "503":
+          description: "No event was stored, or with `outcome_unknown`, none is known to be stored. Send the batch again with the same ids or `Idempotency-Key`."
+          headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RefusedBatch'}
   /api/events/{id}:
     parameters:
       - {name: id, in: path, required: true, description: The event's `id`., schema: {type: string, minLength: 1}, example: evt_550e8400e29b41d4a716446655440000}
@@ -137,7 +160,7 @@ paths:
       tags: [Events]
       summary: Erase all events with a reference
       description: |
-        Erases the data of every event that has the value in one of its type's `references`, as `DELETE /api/events/{id}/data` does for one. That includes events from before the type had these references. With `dry_run`, the events are only counted.
+        Erases the data of every event that has the value in one of its type's `references`, as `DELETE /api/events/{id}/data` does for one. That includes events from before the type had these references. An e-mail address is looked for in all fields, unless `field` is set. With `dry_run`, the events are only counted. Before you erase another value, count with `anywhere` too, to see how many events have it elsewhere.
         A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request again with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it succeeds, even if no events are left, because their data may still be on a disk.
         The value is not logged or stored, so an `Idempotency-Key` has no effect. With an admin key, the request also erases in deleted tenants of the same name.
       requestBody:
@@ -152,10 +175,10 @@ paths:
               properties:
                 ref: {type: string, minLength: 1, maxLength: 256, description: "The whole value, such as an e-mail address or a customer's id. At most 256 bytes."}
                 field: {type: string, minLength: 1, description: "Looks only at this reference, such as `customer_id`. That name also selects `customer.id`, and `id` in a customer's own events. By default, all references count."}
-                anywhere: {type: boolean, default: false, description: "Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It reads all stored events of the tenant. Not with `field`."}
+                anywhere: {type: boolean, default: false, description: "Also covers events that have the whole value in any other field. An e-mail address needs no `anywhere`, and is found inside texts too. It reads all stored events of the tenant. Not with `field`."}
                 dry_run: {type: boolean, default: false, description: Only counts the events.}
                 cursor: {type: [string, 'null'], description: "The `next_cursor` of the previous response. The other fields must stay the same."}
-            example: {ref: john@example.com, anywhere: true, dry_run: true}
+            example: {ref: john@example.com, dry_run: true}
       responses:
         "200":
           description: "The result of this request. If work is left, it has the warning `erasure_incomplete`."
@@ -235,6 +258,14 @@ components:
         created_at: {$ref: '#/components/schemas/Seconds'}
         matched: {type: integer, minimum: 0, description: The number of webhooks that receive the event.}
         duplicate: {type: boolean, description: "True if the event was already accepted before. `matched` is then the number from the first time. So is `created_at`, except that a key with the role `send` gets the current time."}
+    RefusedBatch:
+      type: object
+      required: [success, error]
+      additionalProperties: false
+      properties:
+        success: {const: false}
+        data: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/BatchResult'}, description: "The error of each event, in their order. Absent if the request was rejected as a whole."}
+        error: {$ref: '#/components/schemas/Fault'}
     BatchResult:
       anyOf:
         - allOf: [{$ref: '#/components/schemas/Receipt'}]

@@ -123,6 +123,12 @@ func (h Handler) PublishBatch() error {
 			h.Judge.CountRefused(h.Tenant, h.Node.KeyStore.KeyIn(h.Access().Authorization), err)
 		}
 	}
+
+	if refusal := refusalOf(receipts); refusal != nil && !readsOnlySuccess(h.UserAgent()) {
+		h.FailWithData(refusal, items)
+		h.ErrorCode = "" // the error of each event is already counted
+		return nil
+	}
 	return h.Succeed(202, items)
 }
 

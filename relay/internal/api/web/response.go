@@ -118,7 +118,10 @@ func OrNull[T comparable](v T) *T {
 }
 
 // Fail responds with an error. An internal error is only logged; the user gets a general message.
-func (r *Request) Fail(err error) {
+func (r *Request) Fail(err error) { r.FailWithData(err, nil) }
+
+// FailWithData is Fail for a response that has data too.
+func (r *Request) FailWithData(err error, data any) {
 	e, ok := relay.AsError(r.asPrecondition(err))
 	if !ok {
 		e = &relay.Error{Code: relay.CodeInternal, Message: "internal error; the server's log has details under the request id " + r.RequestID}
@@ -141,7 +144,7 @@ func (r *Request) Fail(err error) {
 		r.Response.Header.Set("WWW-Authenticate", "Bearer")
 	}
 	r.ErrorCode = e.Code
-	_ = r.WriteEnvelope(status, Envelope{Error: NewErrorJSON(e)}) // text can always be encoded
+	_ = r.WriteEnvelope(status, Envelope{Data: data, Error: NewErrorJSON(e)}) // texts and numbers can always be encoded
 }
 
 // TimeOfMS formats unix ms with milliseconds. It returns nil for 0.

@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from ._batch import Batch, id_of
 from ._errors import RAISE_PROXY_LIMIT, EdgerelayError
-from ._http import Request, Response, Steps, answer_of, is_error, plugin_of, response_error, target
+from ._http import Request, Response, Steps, answer_of, is_error, plugin_of, response_error, results_of, target
 from ._json import ParseFloat, encoded
 from ._retry import Tries
 from ._servers import Servers
@@ -39,7 +39,8 @@ class Caller:
             raise ValueError("tenant and store name different tenants; pass only tenant")
         if not re.fullmatch(r"[\t -~]*", (key or "") + (tenant or "")):
             raise ValueError("the key and the tenant must be one line of ASCII each")
-        self._headers = {"User-Agent": "edgerelay-client-python", "Accept-Encoding": "identity"}
+        # Without a version, a node answers 202 even to a batch of which it stored nothing.
+        self._headers = {"User-Agent": "edgerelay-client-python/2", "Accept-Encoding": "identity"}
         if key:
             self._headers["Authorization"] = f"Bearer {key}".strip()
         if tenant:
@@ -91,16 +92,14 @@ class Caller:
             if pause:
                 yield pause
 
-    def _answer(
-        self, method: str, path: str, shape: type, fits: Callable[[Any], bool] = lambda _: True, **parts: Any
-    ) -> Steps[dict[str, Any]]:
-        """Returns the content of a successful response whose `data` has a shape and fits the request."""
+    def _answer(self, method: str, path: str, shape: type, **parts: Any) -> Steps[dict[str, Any]]:
+        """Returns the content of a successful response whose `data` has a shape."""
 
         def read(response: Response, _: Tries) -> dict[str, Any]:
             answer = answer_of(response, shape, self._parse_float)
             data = answer["data"]
             has_id = isinstance(data, dict) and isinstance(data.get("id"), str)
-            if not answer.get("success", method == "GET" or shape is list or has_id) or not fits(data):
+            if not answer.get("success", method == "GET" or shape is list or has_id):
                 raise response_error(response)
             return answer
 
@@ -158,12 +157,17 @@ class Caller:
 
     def _publish_batch(self, events: Iterable[NewEvent]) -> Steps[list[Receipt]]:
         def post(count: int, lines: bytes, tries: Tries) -> Steps[dict[str, Any]]:
-            def fits(results: list[Any]) -> bool:
-                return len(results) == count and all(is_error(r["error"]) for r in results if r.get("error"))
+            def read(response: Response, _: Tries) -> dict[str, Any]:
+                answer = results_of(response, self._parse_float)
+                results = answer["data"]
+                fits = len(results) == count and all(is_error(r["error"]) for r in results if r.get("error"))
+                if not answer.get("success", True) or not fits:
+                    raise response_error(response)
+                return answer
 
             parts: dict[str, Any] = {"file": lines, "media_type": "application/x-ndjson", "publishes": True}
             timeout = max(self._timeout, 60)
-            return self._answer("POST", "/api/events/batch", list, fits, timeout=timeout, one_of=tries, **parts)
+            return self._call("POST", "/api/events/batch", read, timeout=timeout, one_of=tries, **parts)
 
         return Batch(post, self._servers, self._retries).publish(events)
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ._batch import MAX_BYTES, MAX_EVENTS
 from ._connection import Connections
 from ._errors import EdgerelayError, unreachable
-from ._http import Request, Response, answer_of, is_error
+from ._http import Request, Response, is_error, results_of
 from ._json import encoded
 
 _MAX_REQUESTS = 2
@@ -111,7 +111,7 @@ class Collector:
         headers = {**request.headers, "Content-Type": "application/x-ndjson"}
         try:
             response = self._send(replace(request, target="/api/events/batch", body=lines, headers=headers), end)
-            results = answer_of(response, list)["data"]
+            results = results_of(response)["data"]
         except EdgerelayError as error:
             if error.temporary and error.code != "unavailable" and (self._retries != 0 or error.code != "overloaded"):
                 for call in calls:

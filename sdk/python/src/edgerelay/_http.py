@@ -62,6 +62,15 @@ def answer_of(response: Response, shape: type, parse_float: ParseFloat = None) -
     return answer
 
 
+def results_of(response: Response, parse_float: ParseFloat = None) -> dict[str, Any]:
+    """Does the same as `answer_of` for a batch. If no event was stored, the results are in an error response."""
+    answer = parsed(response.body) if response.status >= 400 else None
+    results = answer.get("data") if isinstance(answer, dict) and answer.get("success") is False else None
+    if isinstance(results, list) and all(isinstance(row, dict) for row in cast("list[object]", results)):
+        return {"data": results}
+    return answer_of(response, list, parse_float)
+
+
 def plugin_of(response: Response) -> bytes:
     """Returns a whole script or module, or raises the error of any other response."""
     is_plugin = re.search("wasm|javascript|octet-stream|^$", response.headers.get("Content-Type", ""))
