@@ -159,5 +159,5 @@ func join(m *sender.Message, webhook *sender.Webhook, attempts []attempt, now ti
 	if sent.Shared() {
 		m.Trace, m.Time = nil, now // the first chain may have run long ago
 	}
-	m.Path = relay.JoinPath(m.Path, render.BatchPath(webhook.Batch, sent.ID, m.Time))
+	m.Path = relay.JoinPath(m.Path, render.BatchPath(render.BatchOf(webhook.Webhook), sent.ID, m.Time))
 }

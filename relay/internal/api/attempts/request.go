@@ -77,7 +77,7 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 		delete(x.Headers, "webhook-signature")
 	}
 	if b := a.Batch; b != nil {
-		x.batch = cmp.Or(w.Batch, &relay.DefaultBatch)
+		x.batch = cmp.Or(render.BatchOf(w), &relay.DefaultBatch)
 		x.batchPath = render.BatchPath(x.batch, b.ID, time.UnixMilli(a.StartedAt))
 		x.SetURL(x.URL)
 		x.Headers["webhook-id"] = b.ID

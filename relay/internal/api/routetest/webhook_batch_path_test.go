@@ -133,3 +133,16 @@ func TestCustomerKeepsTheBatchPathAndCannotSetIt(t *testing.T) {
 		}
 	})
 }
+
+func TestBatchesInS3NeverShareAPath(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		pushScript(t, n, "daily", "export default (e, ctx) => { ctx.setPath('/' + ctx.attemptAt.slice(0, 10)); return e }")
+		b, url := startBucket(t)
+		n.Subscribe(t, url, `,"method":"PUT","plugins":[{"name":"daily"}],"batch":{"format":"lines","max_events":5},`+
+			`"auth":{"type":"aws","service":"s3","region":"eu-west-1","access_key_id":"AKIDEXAMPLE","secret_access_key":"s3cret"}`)
+
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(20, func(int) string { return "" }))
+		b.await(t, 20)
+	})
+}

@@ -23,6 +23,22 @@ func ContentTypeOf(w *relay.Webhook) string {
 	return ContentType(w.Format)
 }
 
+// objectPath names the batches of a bucket that has no path for them.
+const objectPath = "/{time}-" + relay.BatchID
+
+// BatchOf returns the settings with which a webhook sends batches, or nil. In S3, a request replaces the object that
+// has its path. A URL or a plugin can't tell two batches apart, so they always get a path there.
+func BatchOf(w *relay.Webhook) *relay.Batch {
+	isBucket := w.Auth != nil && w.Auth.Service == "s3"
+	if w.Batch == nil || w.Batch.Path != "" || !isBucket {
+		return w.Batch
+	}
+
+	b := *w.Batch
+	b.Path = objectPath
+	return &b
+}
+
 // BatchPath returns the path of the batch with an id that is sent at a time, for relay.JoinPath. It is "" if b has
 // none. The time has no colons, because file systems and tools for object storage have trouble with them.
 func BatchPath(b *relay.Batch, id string, at time.Time) string {
