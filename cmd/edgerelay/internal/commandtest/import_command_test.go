@@ -52,7 +52,8 @@ func TestImport(t *testing.T) {
 		}
 
 		run("--dry-run").Want(t, 0, "invoice.paid", "Billing", "Left out: metadata\n  keep it", "new: 1 event type, 3 webhooks", "left out: 0 event types, 1 webhook", `"a+b" has characters other than`, "Nothing was created",
-			"method is an unknown field (switched off)", "update WEBHOOK --clear filter --active", "are done: 1 webhook", "import with --data-only")
+			"method is an unknown field (switched off)", "update WEBHOOK --clear filter --active", "are done: 1 webhook", "10.50 is sent as 10.5")
+		run("--dry-run", "--no-data-only").Want(t, 0, "import with --data-only")
 		if s := run("--dry-run", "--ignore", "method").Want(t, 0); strings.Contains(s.Out, "switched off") {
 			t.Errorf("an ignored field switches a webhook off:\n%s", s.Out)
 		}
@@ -60,7 +61,7 @@ func TestImport(t *testing.T) {
 			t.Errorf("a dry run created a webhook:\n%s", s.Out)
 		}
 		var r importer.Report
-		s := run("-o", "json", "--data-only").Want(t, 1, "1 event types and webhooks were refused")
+		s := run("-o", "json").Want(t, 1, "1 event types and webhooks were refused")
 		if s.JSON(t, &r); len(r.Webhooks) != 4 || r.Webhooks[0].Result != importer.Created || r.Webhooks[0].ID == "" || r.Webhooks[3].Result != importer.Failed || !strings.Contains(r.Webhooks[3].Reason, "Svix-Id") || strings.Contains(s.Out, secret) {
 			t.Errorf("%s", s.Out)
 		}

@@ -52,7 +52,7 @@ type importFlags struct {
 	DryRun    bool     `help:"Only show what would be created."`
 	Retry     string   `default:"1d" placeholder:"PRESET" help:"Retry schedule of the new webhooks (${default}): ${presets}, or default for that of other new webhooks."`
 	Plugins   []string `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin for each new webhook, as in webhooks create."`
-	DataOnly  bool     `help:"Send only the data of each event, as the other systems do, by a plugin. Default: the whole event."`
+	DataOnly  *bool    `negatable:"" help:"Send only the data of each event, as the other systems do, by a plugin. This is the default without --plugin."`
 	Signature string   `placeholder:"PRESET" help:"Additional signature of the new webhooks, as in webhooks create. Default: that of the system."`
 	Ignore    []string `placeholder:"NAME" help:"Field that the import doesn't understand, as a note names it. Webhooks are not switched off because of it."`
 	Schemas   bool     `default:"true" negatable:"" help:"Import JSON schemas. Events that don't match them are then refused."`
@@ -165,7 +165,7 @@ func (i *importFlags) run(ctx context.Context, s *cli.Session, progress func() s
 	if err != nil {
 		return err
 	}
-	settings := Settings{Retry: i.Retry, Schemas: i.Schemas, Signature: signature, Ignore: i.Ignore, DataOnly: i.DataOnly}
+	settings := Settings{Retry: i.Retry, Schemas: i.Schemas, Signature: signature, Ignore: i.Ignore, DataOnly: i.sendsDataOnly()}
 	for _, p := range i.Plugins {
 		use, err := cli.ParsePluginUse(p)
 		if err != nil {
@@ -173,7 +173,7 @@ func (i *importFlags) run(ctx context.Context, s *cli.Session, progress func() s
 		}
 		settings.Plugins = append(settings.Plugins, use)
 	}
-	if i.DataOnly {
+	if settings.DataOnly {
 		settings.Plugins = append(settings.Plugins, client.PluginUse{Name: dataOnly})
 	}
 	existing, err := ReadExisting(ctx, s.Client) // first, because reading the account may take long
@@ -204,6 +204,14 @@ func (i *importFlags) run(ctx context.Context, s *cli.Session, progress func() s
 	return nil
 }
 
+// sendsDataOnly reports whether receivers get the body that they know. A plugin of the user may shape the body itself.
+func (i *importFlags) sendsDataOnly() bool {
+	if i.DataOnly != nil {
+		return *i.DataOnly
+	}
+	return len(i.Plugins) == 0
+}
+
 // dataOnly is the plugin of --data-only.
 const dataOnly = "data-only"
 
@@ -219,7 +227,7 @@ func pushDataOnly(ctx context.Context, s *cli.Session) error {
 // apply creates what the report calls new.
 func (i *importFlags) apply(ctx context.Context, s *cli.Session, r *Report) error {
 	types, webhooks := r.Count(New)
-	if i.DataOnly && webhooks > 0 {
+	if i.sendsDataOnly() && webhooks > 0 {
 		if err := pushDataOnly(ctx, s); err != nil {
 			return err
 		}
