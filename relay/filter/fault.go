@@ -72,7 +72,7 @@ func explainSyntax(source, hint, message string) string {
 const typeHint = "use double(x) for a number in quotes, and 1.0 instead of 1 in calculations"
 
 // fault is the error of an evaluation. Its text is built only when it is read, because a filter may fail for every
-// event.
+// event. The text quotes no value of the event, because it appears in warnings and logs.
 type fault struct {
 	source string
 	err    error
@@ -86,10 +86,27 @@ func (f *fault) Error() string {
 		if path := regexp.MustCompile(`\bdata(\.\w+)*\.` + regexp.QuoteMeta(key) + `\b`).FindString(f.source); path != "" {
 			return fmt.Sprintf("the event has no %s; test for it with has(%s)", path, path)
 		}
+		if !strings.Contains(f.source, key) {
+			return "a map or object has no key that equals the event's value; test for it with the operator in"
+		}
 		return fmt.Sprintf("the event has no field %q where the filter looks for it", key)
 	}
 	if message == "no such overload" || strings.Contains(message, "filter.long") {
 		return "an operator or function got a value of the wrong type; " + typeHint
 	}
-	return message
+	return f.withoutValues(message)
+}
+
+// quotedValue matches a value in an error of CEL. Its group is the text before a value that has no quotes.
+var quotedValue = regexp.MustCompile("\"(?:[^\"\\\\]|\\\\.)*(?:\"|$)|`.*|(unknown time zone |out of bounds: ).*")
+
+// withoutValues masks the values in a message, except those that the filter itself has.
+func (f *fault) withoutValues(message string) string {
+	return quotedValue.ReplaceAllStringFunc(message, func(text string) string {
+		before := quotedValue.FindStringSubmatch(text)[1]
+		if strings.Contains(f.source, strings.Trim(text[len(before):], "\"`")) {
+			return text
+		}
+		return before + "***"
+	})
 }

@@ -116,7 +116,8 @@ func reasonOf(e *jsonschema.ValidationError) string {
 	return "violates the schema: " + shorten(e.ErrorKind.LocalizedString(english))
 }
 
-// limitOf words the constraints on a value's size and choice.
+// limitOf words the constraints on a value's size and choice. Unlike the library, it doesn't quote the value, because
+// the reason appears in warnings and logs.
 func limitOf(k jsonschema.ErrorKind) string {
 	switch k := k.(type) {
 	case *kind.Enum:
@@ -127,6 +128,15 @@ func limitOf(k jsonschema.ErrorKind) string {
 	case *kind.Maximum:
 		most, _ := k.Want.Float64()
 		return fmt.Sprintf("must be at most %v", most)
+	case *kind.ExclusiveMinimum:
+		limit, _ := k.Want.Float64()
+		return fmt.Sprintf("must be greater than %v", limit)
+	case *kind.ExclusiveMaximum:
+		limit, _ := k.Want.Float64()
+		return fmt.Sprintf("must be less than %v", limit)
+	case *kind.MultipleOf:
+		factor, _ := k.Want.Float64()
+		return fmt.Sprintf("must be a multiple of %v", factor)
 	case *kind.MinItems:
 		return fmt.Sprintf("must have at least %d items, not %d", k.Want, k.Got)
 	case *kind.MaxItems:
