@@ -29,6 +29,7 @@ type EraseOptions struct {
 	// Field selects one reference, such as customer_id. Default: all.
 	Field string
 	// Anywhere also covers events that have the whole value in a field that is not a reference. It excludes Field.
+	// Without Field, a node does that by itself for an e-mail address.
 	Anywhere bool
 	// DryRun only counts the events.
 	DryRun bool

@@ -171,9 +171,10 @@ async function eraseByReference(page) {
   await dialog.getByRole('button', {name: 'Count events'}).click();
   await dialog.getByRole('button', {name: 'Back'}).click();
   await dialog.getByRole('button', {name: 'Count events'}).click();
-  await expect(dialog).toContainText(/3 events have.*Not searched: note.added/s);
+  await expect(dialog).toContainText(/3 events have.*Not searched: note.added.*1 other event has/s);
   await dialog.getByLabel('Field').selectOption('customer_id');
   await dialog.getByRole('button', {name: 'Count events'}).click();
+  await expect(dialog).toContainText('2 other events have');
   await screenshots(page, 'erase');
 
   await dialog.getByRole('button', {name: 'Erase 2 events'}).click();
@@ -191,7 +192,7 @@ async function eraseAddressAnywhere(page, node) {
   const dialog = page.getByRole('dialog');
   await page.goto('/webhooks/search?text=ann@example.com');
   await page.getByRole('button', {name: 'Erase …'}).click();
-  await expect(dialog.getByLabel('Search all fields')).toBeChecked();
+  await expect(dialog).toContainText('is searched for in all fields');
   await dialog.getByRole('button', {name: 'Count events'}).click();
   await expect(dialog).toContainText(/note.added \(1\).*order.created to ERP: 1 waiting/s);
   await screenshots(page, 'erase-anywhere');

@@ -30,7 +30,7 @@ func TestFindAndEraseByReference(t *testing.T) {
 		} {
 			run("events "+mistake).Want(t, 2)
 		}
-		run("events erase --ref 7").Want(t, 1, "found 2 events", "1 author, 1 topic", "nothing was erased")
+		run("events erase --ref 7").Want(t, 1, "found 2 events", "1 author, 1 topic", "add --yes")
 		run("events erase --ref 7 --dry-run --yes -o json").Want(t, 0, `{"dry_run":true,"events":2,`)
 		run("events erase --ref 7 --field author --yes").Want(t, 0, "erased 1 event ", "events list --text")
 		run("events get older").Want(t, 0, "the data was erased")
@@ -65,7 +65,7 @@ func TestEraseByCustomerIDAtAProvider(t *testing.T) {
 	})
 }
 
-func TestEraseAnywhereShowsTypesAndDeliveriesFirst(t *testing.T) {
+func TestEraseOfAnAddressShowsTypesAndDeliveriesFirst(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
@@ -77,11 +77,10 @@ func TestEraseAnywhereShowsTypesAndDeliveriesFirst(t *testing.T) {
 		})
 
 		const erase = "events erase --ref ann@example.com"
-		run(erase).Want(t, 0, "found 0 events", "use --anywhere")
-		run(erase+" --anywhere").Want(t, 1, "1 order.created", "nothing was erased",
+		run(erase).Want(t, 1, "1 order.created", "add --yes",
 			"cancels 1 waiting delivery of order.created", paused.ID, "discards 1 failed delivery", broken.ID)
-		run(erase+" --anywhere --yes").Want(t, 0, "erased 1 event ", "cancels 1 waiting")
-		run(erase+" --anywhere").Want(t, 0, "found 0 events")
+		run(erase+" --yes").Want(t, 0, "erased 1 event ", "cancels 1 waiting")
+		run(erase).Want(t, 0, "found 0 events")
 	})
 }
 
@@ -101,5 +100,20 @@ func TestEraseAsksAfterTheCount(t *testing.T) {
 		if !isErased() {
 			t.Errorf("the answer yes has not erased the event:\n%s", yes.Out)
 		}
+	})
+}
+
+func TestEraseCountsTheEventsWithTheValueElsewhere(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run(`publish order.created -d {"customer_id":900}`).Want(t, 0)
+		run(`publish order.created -d {"order_id":900}`).Want(t, 0)
+		run(`publish order.created -d {"referred_by":900}`).Want(t, 0)
+
+		run("events erase --ref 900 --dry-run").Want(t, 0, "found 2 events", "1 other event has the value")
+		run("events erase --ref 900 --field customer_id --yes -o json").
+			Want(t, 0, `"events":1,`, `"elsewhere":2`, "2 other events have the value")
+		run("events erase --ref 900 --anywhere --dry-run -o json").Want(t, 0, `"events":2,`, `"elsewhere":0`)
 	})
 }

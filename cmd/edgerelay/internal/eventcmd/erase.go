@@ -20,15 +20,22 @@ type eventEraseCmd struct {
 	OrderingKey cli.NonEmpty `placeholder:"KEY" help:"Erase only events with this ordering key. Default: all events with the ids."`
 	Ref         cli.NonEmpty `placeholder:"VALUE" help:"Erase all events with this reference, such as an e-mail address."`
 	Field       cli.NonEmpty `placeholder:"NAME" help:"With --ref: look only at this reference, such as customer_id."`
-	Anywhere    bool         `help:"With --ref: look at all fields, not only at references. Use it for e-mail addresses."`
-	Yes         bool         `short:"y" help:"Erase without asking."`
+	Anywhere    bool         `help:"With --ref: look at all fields, not only at references. An e-mail address needs no flag for that."`
 	DryRun      bool         `help:"With --ref: only count the events."`
+	cli.Consent
 }
 
 // Help explains the confirmation.
 func (eventEraseCmd) Help() string {
-	return "With --ref and without --yes, the command first shows the events by type and the deliveries that it " +
-		"would cancel, and asks. Without a terminal, or with -o json, it erases only with --yes."
+	return "With --ref, the command first shows the events by type, the deliveries that it would cancel, and how " +
+		"many other events have the value in a field that it doesn't look at. Then it asks."
+}
+
+// eraseResult is the output of an erasure by reference, or of its count.
+type eraseResult struct {
+	*client.Erasure
+	// Elsewhere is the number of events that stay, although they have the value in some field.
+	Elsewhere int `json:"elsewhere"`
 }
 
 // Run erases the events' data.
@@ -39,7 +46,7 @@ func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
 	case c.Anywhere && c.Field != "":
 		return userinput.Mistake("use either --field or --anywhere")
 	case c.Ref != "":
-		return c.eraseByReference(ctx, s, s.Asker(ctx))
+		return c.eraseByReference(ctx, s)
 	case len(c.IDs) == 0:
 		return userinput.Mistake("give the ids of the events, or --ref")
 	case c.DryRun || c.Field != "" || c.Anywhere:
@@ -48,8 +55,7 @@ func (c *eventEraseCmd) Run(ctx context.Context, s *cli.Session) error {
 		return userinput.Mistake("an id must not be empty")
 	}
 
-	consent := cli.Consent{Yes: c.Yes}
-	if err := consent.ConfirmLosses(ctx, s, c.losses(ctx, s)); err != nil {
+	if err := c.ConfirmLosses(ctx, s, c.losses(ctx, s)); err != nil {
 		return err
 	}
 	return s.PrintEach(c.IDs, "erased", func(id string) error { return s.EraseEvent(ctx, id, string(c.OrderingKey)) })
@@ -74,38 +80,58 @@ func (c *eventEraseCmd) losses(ctx context.Context, s *cli.Session) (losses []st
 	return losses
 }
 
-// eraseByReference counts the events, asks, and erases them. ask is nil if there is nobody to ask.
-func (c *eventEraseCmd) eraseByReference(ctx context.Context, s *cli.Session, ask func(question string) bool) error {
-	if c.Yes && !c.DryRun {
-		return c.erase(ctx, s)
+// eraseByReference counts the events, and erases them with the user's consent.
+func (c *eventEraseCmd) eraseByReference(ctx context.Context, s *cli.Session) error {
+	// A node does this too, but the command must know whether it looks at all fields.
+	c.Anywhere = c.Anywhere || c.Field == "" && c.isAddress()
+	if c.Yes && c.Anywhere && !c.DryRun {
+		return c.erase(ctx, s, 0) // a count would show nothing that the result doesn't
 	}
 
-	count, err := c.send(ctx, s, true)
+	count, err := c.count(ctx, s)
 	if err != nil {
 		return err
 	}
-	if err := c.print(s, count); err != nil {
+	c.warn(s, count)
+
+	if c.Yes && !c.DryRun {
+		return c.erase(ctx, s, count.Elsewhere)
+	}
+	if err := c.print(s, count); err != nil || c.DryRun {
 		return err
 	}
-
-	switch {
-	case c.DryRun:
-		return nil
-	case count.Events == 0:
+	if count.Events == 0 {
 		fmt.Fprintln(s.Err, "If an earlier erasure was interrupted, run the command with --yes to finish it.")
 		return nil
-	case ask == nil:
-		return errors.New("nothing was erased. To erase these events, run the command again with --yes")
-	case !ask("Erase their data, and cancel their waiting and failed deliveries? This can't be undone."):
-		return errors.New("nothing was erased")
 	}
-	return c.erase(ctx, s)
+
+	loss := "this erases the events' data, and cancels their waiting and failed deliveries. It can't be undone"
+	if err := c.ConfirmLosses(ctx, s, []string{loss}); err != nil {
+		return err
+	}
+	return c.erase(ctx, s, count.Elsewhere)
 }
 
-func (c *eventEraseCmd) erase(ctx context.Context, s *cli.Session) error {
-	erasure, err := c.send(ctx, s, false)
+func (c *eventEraseCmd) isAddress() bool { return strings.Contains(string(c.Ref), "@") }
+
+// count counts the events that the command would erase, and those that have the value elsewhere.
+func (c *eventEraseCmd) count(ctx context.Context, s *cli.Session) (eraseResult, error) {
+	selected, err := c.send(ctx, s, client.EraseOptions{Field: string(c.Field), Anywhere: c.Anywhere, DryRun: true})
+	if err != nil || c.Anywhere {
+		return eraseResult{Erasure: selected}, err
+	}
+
+	all, err := c.send(ctx, s, client.EraseOptions{Anywhere: true, DryRun: true})
+	if err != nil {
+		return eraseResult{}, err
+	}
+	return eraseResult{Erasure: selected, Elsewhere: max(0, all.Events-selected.Events)}, nil
+}
+
+func (c *eventEraseCmd) erase(ctx context.Context, s *cli.Session, elsewhere int) error {
+	erasure, err := c.send(ctx, s, client.EraseOptions{Field: string(c.Field), Anywhere: c.Anywhere})
 	if err == nil {
-		return c.print(s, erasure)
+		return c.print(s, eraseResult{Erasure: erasure, Elsewhere: elsewhere})
 	}
 
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Temporary() {
@@ -115,14 +141,13 @@ func (c *eventEraseCmd) erase(ctx context.Context, s *cli.Session) error {
 }
 
 // send counts or erases the events, and shows the progress.
-func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (*client.Erasure, error) {
+func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, opt client.EraseOptions) (*client.Erasure, error) {
 	progress := cli.NewProgress(s.Err, 0)
 	defer progress.End()
 
-	show := func(events int) {
+	opt.Progress = func(events int) {
 		progress.Draw(func() string { return fmt.Sprintf("still working, events so far: %d", events) })
 	}
-	opt := client.EraseOptions{Field: string(c.Field), Anywhere: c.Anywhere, DryRun: dryRun, Progress: show}
 	erasure, err := s.EraseEvents(ctx, string(c.Ref), opt)
 	if err == nil && erasure.Events == 0 && listOfValues.MatchString(string(c.Ref)) {
 		return nil, userinput.Mistake("--ref looks like a list, and no event has it as one value; " +
@@ -135,7 +160,12 @@ func (c *eventEraseCmd) send(ctx context.Context, s *cli.Session, dryRun bool) (
 var listOfValues = regexp.MustCompile(`@.*[ ,;].*@|\S\s*\n\s*\S|^(\S*\d\S*, ?)+\S*\d\S*$`)
 
 // warn prints the events that an erasure leaves out, and the deliveries that it cancels.
-func (c *eventEraseCmd) warn(s *cli.Session, e *client.Erasure) {
+func (c *eventEraseCmd) warn(s *cli.Session, e eraseResult) {
+	if e.Elsewhere > 0 {
+		s.Warn(fmt.Sprintf("%d other %s the value in another field, and will not be erased. To include them, use "+
+			"--anywhere%s", e.Elsewhere, cli.Plural(e.Elsewhere, "event has", "events have"),
+			cli.Unless(c.Field == "", " instead of --field")))
+	}
 	if len(e.TypesWithoutReferences) > 0 {
 		s.Warn(fmt.Sprintf("these event types were not searched, because they have no references: %s. "+
 			"To include them, use --anywhere, or run %s",
@@ -152,7 +182,7 @@ func (c *eventEraseCmd) warn(s *cli.Session, e *client.Erasure) {
 	}
 }
 
-func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
+func (c *eventEraseCmd) print(s *cli.Session, e eraseResult) error {
 	c.warn(s, e)
 	s.Warn(s.WarningTexts(e.Warnings...)...)
 
@@ -168,19 +198,17 @@ func (c *eventEraseCmd) print(s *cli.Session, e *client.Erasure) error {
 	return s.Print(client.Answer{Raw: total}, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %d %s with this reference\n", verb, e.Events, cli.Plural(e.Events, "event", "events"))
 		cli.PrintPairs(w, "by type", joinCounts(e.ByEvent), "by field", joinCounts(e.ByField))
-		c.printAdvice(s, w, e)
+		c.printAdvice(s, w, e.Erasure)
 	})
 }
 
 func (c *eventEraseCmd) printAdvice(s *cli.Session, w io.Writer, e *client.Erasure) {
-	isAddress := strings.Contains(string(c.Ref), "@")
+	isAddress := c.isAddress()
 	if !isAddress && e.Events == 0 {
 		fmt.Fprintln(w, "Unlike a search, an erasure needs the exact spelling, with its # and capital letters.")
 	}
 
 	switch {
-	case isAddress && !c.Anywhere:
-		fmt.Fprintln(w, "Fields that are not references may have the address too. To cover them, use --anywhere.")
 	case !e.DryRun || e.Events == 0:
 		fmt.Fprintf(w, "To find other events that contain the value, run %s.\n",
 			s.Command("events", "list", "--text", "VALUE"))

@@ -167,6 +167,9 @@ func (h Handler) readErasure() (q partitionstate.ReferenceErasure, err error) {
 	if q.Anywhere && q.Field != "" {
 		return q, relay.Invalid("field", "can't be combined with anywhere, which searches all fields; remove one of them")
 	}
+	if q.Field == "" && strings.Contains(q.Value, "@") {
+		q.Anywhere = true // unlike a number, an e-mail address means the same person in every field
+	}
 	if strings.TrimSpace(q.Value) == "0" {
 		return q, relay.Invalid("ref", "must not be 0, which shops use for all guests; use the guest's e-mail address")
 	}

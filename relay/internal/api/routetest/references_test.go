@@ -194,3 +194,15 @@ func TestListsShowReferencesOnlyWithTheData(t *testing.T) {
 		check("after the erasure, an admin", admin, false)
 	})
 }
+
+func TestErasureFindsAnAddressInAllFields(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"gift":{"to":"Ada <ada@example.com>"}}}`)
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"gift":{"to":"bob@example.com"}}}`)
+
+		if r := n.Must(t, 200, "POST", "/api/events/erase", `{"ref":"ada@example.com"}`); r.Object(t)["events"] != 1.0 {
+			t.Error(r.Raw)
+		}
+	})
+}

@@ -17,6 +17,7 @@ import {
  * @typedef {{webhook_id: string, webhook_name: string, event: string, waiting: number, failed: number}} Cancelled
  * @typedef {{events: number, by_event: Record<string, number>, by_field: Record<string, number>,
  *   deliveries?: Cancelled[], types_without_references: string[], next_cursor: string | null}} Erasure
+ * @typedef {Erasure & {ref: string, anywhere?: true, inAnyField: number}} Counted
  */
 
 /** @type {(a: Record<string, number>, b: Record<string, number>) => Record<string, number>} */
@@ -61,9 +62,7 @@ export async function runSteps(send, onProgress) {
 
 /** @param {{reference?: string, onErased: () => void, onClose: () => void}} props */
 export function EraseDialog({reference = '', onErased, onClose}) {
-  const [counted, setCounted] = useState(
-    /** @type {(Erasure & {ref: string, anywhere?: true}) | null} */ (null),
-  );
+  const [counted, setCounted] = useState(/** @type {Counted | null} */ (null));
   const [erased, setErased] = useState(/** @type {Erasure | null} */ (null));
   const [typed, setTyped] = useState(reference);
   const onBack = (/** @type {string} */ ref) => {
@@ -106,23 +105,28 @@ function useSteps() {
 
 function CountForm({reference, onCounted}) {
   const {run, progress} = useSteps();
-  const [choice, setChoice] = useState(/** @type {boolean | null} */ (null));
+  const [allFields, setAllFields] = useState(false);
   // An address means the same person in every field, but a number doesn't.
-  const isAnywhere = (/** @type {string} */ ref) => choice ?? ref.includes('@');
+  const isAddress = (/** @type {string} */ ref) => ref.includes('@');
   const form = useForm({ref: reference}, async values => {
     const ref = values.ref.trim();
     if (!ref) throw {field: 'ref', message: 'Enter a reference.'};
 
-    const anywhere = isAnywhere(ref) || undefined; // older nodes refuse the field
-    onCounted({...(await run({ref, anywhere, dry_run: true})), ref, anywhere});
+    const anywhere = allFields || isAddress(ref) || undefined;
+    const selected = await run({ref, anywhere, dry_run: true});
+    const all = anywhere ? selected : await run({ref, anywhere: true, dry_run: true});
+    onCounted({...selected, ref, anywhere, inAnyField: all.events});
   });
 
   return html`<form class="stack" novalidate onSubmit=${form.onSubmit}>
     <p>Erases the payloads of all events about one shopper or order. You see their number first.</p>
     <${Field} label="Reference" hint="A whole e-mail address, customer ID or order ID." error=${form.errorOf('ref')}>
       <input spellcheck=${false} ...${form.input('ref')}/></>
-    <${Checkbox} checked=${isAnywhere(form.values.ref)} onChange=${setChoice}>
-      Search all fields, not only references</>
+    ${
+      isAddress(form.values.ref)
+        ? html`<p class="soft">An e-mail address is searched for in all fields.</p>`
+        : html`<${Checkbox} checked=${allFields} onChange=${setAllFields}>Search all fields, not only references</>`
+    }
     ${progress}
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
     <div class="row"><${SubmitButton} form=${form}>Count events</></div></form>`;
@@ -151,6 +155,7 @@ function EraseForm({counted, onErased, onBack}) {
   // by_field counts an event only once, so a selected field may match more events than it says.
   const [selection, setSelection] = useState({...counted, field: ''});
   const {events} = selection;
+  const elsewhere = counted.inAnyField - events;
   const countAgain = async () => {
     const result = await run({ref: counted.ref, field: field || undefined, dry_run: true});
     setSelection({...result, field});
@@ -162,6 +167,11 @@ function EraseForm({counted, onErased, onBack}) {
     <p class="wrap" role="status"><b>${plural(events, 'event has', 'events have')}</b> the reference
       “<${Text}>${counted.ref}</>”${counted.anywhere && ' in some field'}.</p>
     <${Details} of=${selection}/>
+    ${
+      elsewhere > 0 &&
+      html`<div class="note warn wrap"><b>${plural(elsewhere, 'other event has', 'other events have')}</b> the value in
+        another field, and won’t be erased. To include them, go back and search all fields.</div>`
+    }
     ${
       fields.length > 1 &&
       !counted.anywhere &&
