@@ -71,14 +71,19 @@ var pastTense = map[string]string{"create": "created", "update": "updated", "del
 // add adds a step that masker.step has returned.
 func (r *report) add(step reportedStep) {
 	step.ETag = "" // equal differences give equal reports
+	if step.Secret != "" && !r.session.ShowsValues {
+		step.Secret = cli.Hidden
+		r.session.NoteHidden()
+	}
 	r.Steps = append(r.Steps, step)
+
 	if r.DryRun {
 		r.line("would %s %s", step.Action, step.subject())
 	} else {
 		r.line("%s %s", pastTense[step.Action], step.subject())
 	}
 	if step.Secret != "" {
-		r.line("  secret: %s   (store it now, it is not shown again)", step.Secret)
+		r.line("  secret: %s", r.session.DescribeSecret(step.Secret, step.ID))
 	}
 	if step.URL != "" {
 		r.line("  url: %s   (enter it at the provider)", step.URL)
@@ -121,6 +126,19 @@ func (r *report) correctedWebhooks(ctx context.Context) (ids []string) {
 	return slices.Compact(ids)
 }
 
+func (r *report) printJSON() error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+
+	raw := json.RawMessage(text)
+	if err := r.session.HidePreviews(&raw, "/previews/*"); err != nil {
+		return err
+	}
+	return r.session.PrintRaw(raw)
+}
+
 // finish prints the end of the report, also after a failure. It returns the error of the command.
 func (r *report) finish(failure error) error {
 	n := len(r.Steps)
@@ -129,10 +147,10 @@ func (r *report) finish(failure error) error {
 		failure = fmt.Errorf("%w. Stopped after %s; apply again to continue", failure, changes)
 	}
 	if r.session.JSON {
-		return cmp.Or(failure, json.NewEncoder(r.session.Out).Encode(r))
+		return cmp.Or(failure, r.printJSON())
 	}
 	for i := range r.Previews {
-		cli.PrintPreview(r.session.Out, &r.Previews[i])
+		r.session.PrintPreview(r.session.Out, &r.Previews[i])
 	}
 	if r.LeftOut > 0 {
 		r.line("The preview reached its limit and left out %d %s.", r.LeftOut, cli.Plural(r.LeftOut, "webhook", "webhooks"))

@@ -39,6 +39,8 @@ type NodeFlags struct {
 	ServerCA string `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the node with, instead of the system's."`
 	APIKey   string `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key. Prefer the environment variable."`
 	Output   string `group:"connection" short:"o" enum:"text,json" default:"text" help:"Output format: text or json."`
+
+	ShowValues bool `group:"connection" help:"Print values of real events and secrets also if the output is not a terminal."`
 }
 
 // AfterApply gives a command its Session.
@@ -62,6 +64,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 
 	t.repeatFlags(k, f, tenant)
 	s := &Session{Client: api, JSON: f.Output == "json", Terminal: t}
+	s.ShowsValues = f.ShowValues || attended(t.Out, t.Err)
 	api.OnEmptyPageWarning(func(w client.Warning) { s.Warn(s.WarningTexts(w)...) })
 	k.Bind(s)
 	return nil
@@ -111,7 +114,12 @@ type Session struct {
 	*Terminal
 	JSON bool // -o json
 
-	warned []string // by Warn
+	// ShowsValues is false if the output may end up in a log. See Hide.
+	ShowsValues bool
+
+	warned      []string // by Warn
+	agreed      []string // the risks that the user has accepted at the terminal
+	notedHidden bool
 }
 
 // PrintWarnings prints the warnings of the API, except those that Warn has printed before a question.

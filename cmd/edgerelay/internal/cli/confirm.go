@@ -14,34 +14,38 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// Consent is the flag of a command that may do more than its arguments name.
+// Consent is the flag of a command that may do more than its arguments name. All questions of commands go through it.
 type Consent struct {
-	Yes bool `short:"y" help:"Continue after a warning without asking. Only a terminal is asked."`
+	Yes bool `short:"y" help:"Continue after a warning without asking. Without a terminal, the command refuses otherwise."`
 }
 
-// ConfirmLosses prints a warning for each loss that it has not printed before. If there is one, it asks at a terminal,
-// and returns an error unless the user agrees.
-func (c *Consent) ConfirmLosses(ctx context.Context, s *Session, losses []string) error {
-	hasNew := slices.ContainsFunc(losses, func(loss string) bool { return !slices.Contains(s.warned, loss) })
-	s.Warn(losses...)
+// ConfirmLosses prints a warning for each loss or risk. It returns an error unless the user has agreed to all of them:
+// earlier, with --yes, or now at the terminal.
+func (c *Consent) ConfirmLosses(ctx context.Context, s *Session, risks []string) error {
+	s.Warn(risks...)
 
-	if !hasNew || !c.asks(ctx, s) || s.Asker(ctx)("Continue?") {
+	isNew := func(risk string) bool { return !slices.Contains(s.agreed, risk) }
+	if c.Yes || !slices.ContainsFunc(risks, isNew) {
 		return nil
 	}
-	return errors.New("cancelled, because the answer was not yes")
+
+	answers := s.answers()
+	if answers == nil {
+		return errors.New("cancelled, because there is no terminal to ask at. To continue anyway, add --yes")
+	}
+	if !ask(ctx, answers, s.Err) {
+		return errors.New("cancelled, because the answer was not yes")
+	}
+
+	s.agreed = append(s.agreed, risks...)
+	return nil
 }
 
-func (c *Consent) asks(ctx context.Context, s *Session) bool {
-	// A script that reads the output may have been started at a terminal.
-	isScript := s.Asker(ctx) == nil || !IsTerminal(s.Out)
-	return !c.Yes && !isScript
-}
-
-// Confirmed makes a request. At a terminal, it asks first if the node sees a risk in it. See client.AskFirst.
+// Confirmed makes a request. If the node sees a risk in it, that needs consent. See client.AskFirst.
 func Confirmed[T any](
 	ctx context.Context, s *Session, c *Consent, request func(context.Context) (*T, error),
 ) (*T, error) {
-	if !c.asks(ctx, s) {
+	if c.Yes {
 		return request(ctx)
 	}
 
@@ -55,6 +59,32 @@ func Confirmed[T any](
 		return nil, err
 	}
 	return request(ctx)
+}
+
+// answers returns where the user answers questions, or nil if nobody can.
+func (t *Terminal) answers() io.Reader {
+	if t.Answers == nil && attended(os.Stdin, t.Err) {
+		return os.Stdin
+	}
+	return t.Answers
+}
+
+// ask reports whether the user wants to continue.
+func ask(ctx context.Context, in io.Reader, out io.Writer) bool {
+	fmt.Fprint(out, "Continue? [y/N] ")
+
+	typed := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
+		typed <- strings.ToLower(strings.TrimSpace(line))
+	}()
+
+	select {
+	case answer := <-typed:
+		return answer == "y" || answer == "yes"
+	case <-ctx.Done(): // Ctrl+C does not end the read
+		return false
+	}
 }
 
 // Warn prints warnings of the command itself, each only once.
@@ -79,36 +109,4 @@ func RepeatIfOvertaken(readAndChange func() error) error {
 			return err
 		}
 	}
-}
-
-// Asker returns a function that asks the user a question and reports whether the answer is yes. It returns nil if
-// nobody is at the terminal, or if the output is JSON.
-func (s *Session) Asker(ctx context.Context) func(question string) bool {
-	answers := s.Answers
-	if answers == nil && IsTerminal(os.Stdin) && IsTerminal(s.Err) {
-		answers = os.Stdin
-	}
-	if s.JSON || answers == nil {
-		return nil
-	}
-
-	return func(question string) bool {
-		answer := make(chan bool, 1)
-		go func() { answer <- Confirm(answers, s.Err, question) }()
-
-		select {
-		case yes := <-answer:
-			return yes
-		case <-ctx.Done(): // Ctrl+C does not end the read
-			return false
-		}
-	}
-}
-
-// Confirm asks a question and reports whether the answer is yes.
-func Confirm(in io.Reader, out io.Writer, question string) bool {
-	fmt.Fprintf(out, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes"
 }

@@ -31,6 +31,7 @@ func terminalWithInput(t *testing.T, text string) *os.File {
 	_, err = keyboard.WriteString(text)
 	must(err)
 
+	t.Setenv("CI", "")
 	stdin := os.Stdin
 	os.Stdin = terminal
 	t.Cleanup(func() {
@@ -41,25 +42,32 @@ func terminalWithInput(t *testing.T, text string) *os.File {
 	return terminal
 }
 
-func TestLossesNeedConsentAtATerminal(t *testing.T) {
+func TestLossesNeedConsent(t *testing.T) {
 	for _, c := range []struct {
-		typed                       string
-		yes, json, piped, continues bool
+		typed                            string
+		yes, json, logged, ci, continues bool
 	}{
 		{typed: "y\n", continues: true},
 		{typed: "n\n"},
 		{typed: "\n"},
 		{typed: "\x04"},
 		{typed: "n\n", yes: true, continues: true},
-		{typed: "n\n", json: true, continues: true},
-		{typed: "n\n", piped: true, continues: true},
+		{typed: "n\n", json: true},
+		{typed: "y\n", json: true, continues: true},
+		{typed: "y\n", logged: true},
+		{typed: "y\n", ci: true},
+		{typed: "n\n", logged: true, yes: true, continues: true},
 	} {
 		terminal := terminalWithInput(t, c.typed)
 		s := &Session{Terminal: &Terminal{Out: terminal, Err: terminal}, JSON: c.json}
-		if c.piped {
-			s.Out = io.Discard
+		if c.logged {
+			s.Err = io.Discard
+		}
+		if c.ci {
+			t.Setenv("CI", "true")
 		}
 
+		s.Warn("a loss") // a warning that was only printed is not agreed to
 		consent := Consent{Yes: c.yes}
 		if err := consent.ConfirmLosses(t.Context(), s, []string{"a loss"}); (err == nil) != c.continues {
 			t.Errorf("%+v: %v", c, err)

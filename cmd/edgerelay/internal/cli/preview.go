@@ -15,7 +15,7 @@ import (
 var previewWords = strings.NewReplacer("_", " ", "dropped", "skipped")
 
 // PrintPreview prints the counts of a preview and its differences.
-func PrintPreview(w io.Writer, p *client.Preview) {
+func (s *Session) PrintPreview(w io.Writer, p *client.Preview) {
 	line := func(format string, values ...any) { fmt.Fprintln(w, StripControl(fmt.Sprintf(format, values...))) }
 	line("preview for %s, %d %s: %d same, %d changed, %d newly skipped, %d newly delivered, %d newly failing%s",
 		p.WebhookName, p.Events, Plural(p.Events, "event", "events"), p.Same, p.Changed, p.NewlyDropped, p.NewlyDelivered,
@@ -26,9 +26,13 @@ func PrintPreview(w io.Writer, p *client.Preview) {
 	byKind := func(a, b client.Difference) int { return cmp.Compare(a.Kind, b.Kind) }
 	for _, d := range slices.SortedStableFunc(slices.Values(p.Differences), byKind) {
 		line("  %s: %s (%s)", previewWords.Replace(d.Kind), d.EventID, d.Event)
-		for _, text := range differenceLines(d.Before, d.After) {
+		for _, text := range differenceLines(d.Before, d.After, s.ShowsValues) {
 			line("    %s", text)
 		}
+	}
+
+	if len(p.Differences) > 0 && !s.ShowsValues {
+		s.NoteHidden()
 	}
 }
 
@@ -58,29 +62,40 @@ func StrictReason(leftOut int, previews ...client.Preview) string {
 }
 
 // differenceLines describes how two outcomes differ. It leaves out the values of headers.
-func differenceLines(before, after client.PreviewOutcome) (lines []string) {
+func differenceLines(before, after client.PreviewOutcome, showValues bool) (lines []string) {
 	add := func(was, is string) {
 		if was != is {
 			lines = append(lines, "- "+was, "+ "+is)
 		}
 	}
-	summary := func(o client.PreviewOutcome) string {
-		return previewWords.Replace(o.Outcome) + Unless(o.Reason == "", ": "+o.Reason)
+	addValues := func(part, was, is string) {
+		if showValues {
+			add(was, is)
+		} else if was != is {
+			lines = append(lines, "the "+part+" differs")
+		}
 	}
+	summary := func(o client.PreviewOutcome) string {
+		return previewWords.Replace(o.Outcome) + Unless(o.Reason == "" || !showValues, ": "+o.Reason)
+	}
+
 	add(summary(before), summary(after))
 	a, b := before.Request, after.Request
 	if a == nil || b == nil {
 		return lines
 	}
-	add(a.Method+" "+a.URL, b.Method+" "+b.URL)
-	add("Content-Type: "+a.Headers["Content-Type"], "Content-Type: "+b.Headers["Content-Type"])
+
+	addValues("method or URL", a.Method+" "+a.URL, b.Method+" "+b.URL)
+	addValues("content type", "Content-Type: "+a.Headers["Content-Type"], "Content-Type: "+b.Headers["Content-Type"])
 	all := maps.Clone(a.Headers)
 	maps.Copy(all, b.Headers)
 	maps.DeleteFunc(all, func(name, _ string) bool { return name == "Content-Type" || a.Headers[name] == b.Headers[name] })
 	if len(all) > 0 {
 		lines = append(lines, "headers differ: "+strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
-	add(Excerpts([]rune(a.Body), []rune(b.Body)))
+
+	was, is := Excerpts([]rune(a.Body), []rune(b.Body))
+	addValues("body", was, is)
 	if lines == nil {
 		return []string{"a masked part of the URL or of a header differs"}
 	}

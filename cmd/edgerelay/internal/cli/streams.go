@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 )
 
 // IsStdout reports whether a path is - or another name of the standard output, such as /dev/stdout.
@@ -25,4 +26,11 @@ func StatOutput(w io.Writer) fs.FileInfo {
 	}
 	info, _ := file.Stat()
 	return info
+}
+
+// attended reports whether a person is at all the streams. Some CI systems give a job a terminal that only its log
+// reads, but they set the variable CI.
+func attended(streams ...any) bool {
+	isUnattended := func(stream any) bool { return !IsTerminal(stream) }
+	return os.Getenv("CI") == "" && !slices.ContainsFunc(streams, isUnattended)
 }

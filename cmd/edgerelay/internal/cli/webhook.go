@@ -50,11 +50,19 @@ func (s *Session) OptionalWebhookID(ctx context.Context, given string) (string, 
 	return s.WebhookID(ctx, given)
 }
 
-// ShowWebhook prints the result of a request for a webhook.
+// ShowWebhook prints the result of a change to a webhook. It hides the settings that may be secret.
 func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 	if err != nil {
 		return err
 	}
+	if err := s.hideSecretsOf(w); err != nil {
+		return err
+	}
+	return s.PrintWebhook(w)
+}
+
+// PrintWebhook prints a webhook as the API has returned it.
+func (s *Session) PrintWebhook(w *client.Webhook) error {
 	return s.Print(w.Answer, func(out io.Writer) {
 		state, reason := StateOf(w)
 		pairs := []string{
@@ -104,11 +112,19 @@ func (s *Session) ShowWebhook(w *client.Webhook, err error) error {
 			"stopped plugins", quarantines(w),
 			"created", LocalTime(w.CreatedAt),
 			"updated", LocalTime(w.UpdatedAt),
-			"secret", Unless(w.Secret == "", w.Secret+"   (the signing secret: store it now, it is not shown again)"),
+			"secret", Unless(w.Secret == "", s.DescribeSecret(w.Secret, w.ID)),
 			"rotation", Unless(w.RotationEnds.IsZero(), "the old secret is valid until "+LocalTime(w.RotationEnds)))
 
 		PrintPairs(out, pairs...)
 	})
+}
+
+// DescribeSecret returns the signing secret of a webhook with advice.
+func (s *Session) DescribeSecret(secret, webhookID string) string {
+	if secret == Hidden {
+		return Hidden + "   (to get a new signing secret, run " + s.Command("webhooks", "rotate-secret", webhookID) + ")"
+	}
+	return secret + "   (the signing secret: store it now, it is not shown again)"
 }
 
 func limits(w *client.Webhook) string {

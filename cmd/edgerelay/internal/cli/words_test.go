@@ -26,7 +26,7 @@ func TestStatesOfOlderNodesHaveASummary(t *testing.T) {
 func TestWarningsOfAQuestionAreNotRepeatedWithTheResult(t *testing.T) {
 	var out strings.Builder
 	s := &Session{Terminal: &Terminal{Out: &out, Err: &out}}
-	if err := new(Consent).ConfirmLosses(t.Context(), s, []string{"one risk. Also, another risk"}); err != nil {
+	if err := (&Consent{Yes: true}).ConfirmLosses(t.Context(), s, []string{"one risk. Also, another risk"}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -22,7 +22,12 @@ func (c *retryCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	raw, _ := json.Marshal(r) // texts and numbers can always be encoded
+	var raw json.RawMessage
+	raw, _ = json.Marshal(r) // texts and numbers can always be encoded
+	if err := s.Hide(&r, &raw, cli.Sensitive{Values: []string{"/failures/*/reason"}}); err != nil {
+		return err
+	}
+
 	if err := s.Print(client.Answer{Raw: raw}, func(w io.Writer) { printRetry(w, r) }); err != nil {
 		return err
 	}

@@ -192,37 +192,30 @@ type settingFlags struct {
 
 	Plugin  cli.NonEmpty `placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that turns requests into events and responses: split, split@3, 'split={\"key\":1}' or split=@config.json. In an update, the same plugin without =CONFIG keeps its configuration; ={} removes it."`
 	OnError cli.NonEmpty `placeholder:"refuse|keep" help:"If the plugin fails: refuse answers 503, and keep stores the request, encrypted, for inbound retry. Default: refuse. Shops should keep."`
-	Yes     bool         `short:"y" help:"Don't ask before the endpoint uses a plugin that failed its test."`
 	Strict  bool         `help:"Save nothing and exit with code 1 if the plugin fails its test."`
+	cli.Consent
 }
 
-// save sends the fields. At a terminal, it asks before a plugin that fails its test takes effect.
+// save sends the fields. A plugin that fails its test needs consent before it takes effect.
 func (s *settingFlags) save(
 	ctx context.Context, session *cli.Session, f client.InboundFields,
 	send func(context.Context, client.InboundFields) (*client.Inbound, error),
 ) (*client.Inbound, error) {
-	var ask func(question string) bool
-	if !s.Yes && !s.Strict && s.Plugin != "" {
-		ask = session.Asker(ctx)
-	}
-
-	if s.Strict || ask != nil {
+	if s.Strict || !s.Yes && s.Plugin != "" {
 		f.OnFailedTrial = "reject"
 	}
 	in, err := send(ctx, f)
 
-	if e, ok := errors.AsType[*client.Error](err); ok && ask != nil {
-		isOlderNode := e.Field == "on_failed_trial"
-		if e.Code == client.CodeTrialFailed {
-			fmt.Fprintln(session.Err, cli.StripControl(e.Message))
-			if !ask("Attach it all the same?") {
-				return nil, errors.New("nothing was saved")
-			}
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeTrialFailed && !s.Strict {
+		if err := s.ConfirmLosses(ctx, session, []string{e.Message}); err != nil {
+			return nil, err
 		}
-		if isOlderNode || e.Code == client.CodeTrialFailed {
-			f.OnFailedTrial = ""
-			in, err = send(ctx, f)
-		}
+
+		f.OnFailedTrial = ""
+		in, err = send(ctx, f)
+	}
+	if err == nil {
+		err = session.Hide(in, &in.Raw, cli.Sensitive{Values: []string{"/plugin/config"}})
 	}
 
 	if err == nil && s.Plugin != "" && f.Plugin.OnError == "" && slices.Contains(shops, in.Provider) {

@@ -35,6 +35,12 @@ func (testCmd) Help() string {
 	return `The request needs no signature. If no flag describes it, the provider's sample is used.`
 }
 
+// requestValues has the parts of a test's result that may show the request.
+var requestValues = cli.Sensitive{Values: []string{
+	"/input", "/error", "/warnings", "/logs/*/message", "/response/body", "/response_headers/*",
+	"/events/*/data", "/events/*/id", "/events/*/ordering_key",
+}}
+
 // Run shows what the endpoint would do with the request.
 func (c *testCmd) Run(ctx context.Context, s *cli.Session) error {
 	test, err := testOf(string(c.Plugin))
@@ -50,6 +56,12 @@ func (c *testCmd) Run(ctx context.Context, s *cli.Session) error {
 	r, err := s.TestInbound(ctx, c.ID, test)
 	if err != nil {
 		return err
+	}
+
+	if c.Kept {
+		if err := s.Hide(r, &r.Raw, requestValues); err != nil {
+			return err
+		}
 	}
 
 	s.Warn(r.Warnings...)

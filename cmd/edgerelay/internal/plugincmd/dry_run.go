@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -65,8 +66,24 @@ func localRequest(w *client.Webhook, result *relay.ChainResult, binary string) *
 	return x
 }
 
+// sensitiveParts returns what a dry run must not print into a log. eventType is "" for a built-in sample.
+func (c *pluginTestCmd) sensitiveParts(ctx context.Context, s *cli.Session, eventType string) cli.Sensitive {
+	switch {
+	case s.TrialIsReal(ctx, c.TrialFlags, eventType):
+		return cli.Sensitive{Values: append(cli.RequestValues("/request"),
+			"/input", "/output", "/output_base64", "/headers/*", "/reason", "/logs/*/message")}
+	case c.Webhook != "" && cli.NamesPluginFile(c.Name): // a node masks the webhook's secrets itself
+		return cli.Sensitive{Values: []string{"/headers/*", "/request/headers/*"}, URLs: []string{"/request/url"}}
+	}
+	return cli.Sensitive{}
+}
+
 // showDecision prints a dry run. It returns an error if the plugin failed.
-func showDecision(s *cli.Session, run *client.DryRun) error {
+func showDecision(s *cli.Session, run *client.DryRun, sensitive cli.Sensitive) error {
+	if err := s.Hide(run, &run.Raw, sensitive); err != nil {
+		return err
+	}
+
 	if err := s.Print(run.Answer, func(w io.Writer) { showDryRun(w, run) }); err != nil || run.Decision != "error" {
 		return err
 	}
@@ -86,7 +103,7 @@ func showDryRun(w io.Writer, run *client.DryRun) {
 	var text string
 	if binary, _ := base64.StdEncoding.DecodeString(run.OutputBase64); len(binary) > 0 {
 		fmt.Fprintf(w, "output, raw, %d bytes\n%s", len(binary), hex.Dump(binary))
-	} else if run.OutputType != "" && json.Unmarshal(run.Output, &text) == nil {
+	} else if run.OutputType != "" && json.Unmarshal(run.Output, &text) == nil && text != cli.Hidden {
 		fmt.Fprintf(w, "output, raw, %d bytes\n%s\n", len(text), text) // the session escapes control characters
 	} else {
 		showJSON(w, "output", run.Output)

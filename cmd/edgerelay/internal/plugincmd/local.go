@@ -46,7 +46,9 @@ func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	return showDecision(s, run)
+
+	_, builtIn := catalogue.New().Find(0, c.Event)
+	return showDecision(s, run, c.sensitiveParts(ctx, s, cli.Unless(builtIn, c.Event)))
 }
 
 // localInput returns the input of a chain for the event that the flags select, the plugin's config, and the webhook

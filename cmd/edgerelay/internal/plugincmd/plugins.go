@@ -155,7 +155,7 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	return showDecision(s, run)
+	return showDecision(s, run, c.sensitiveParts(ctx, s, c.Event))
 }
 
 // config returns the configuration for the plugin: the given one, or that of a webhook, which it returns too.

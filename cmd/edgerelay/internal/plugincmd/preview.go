@@ -12,8 +12,8 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// preview returns what the upload would change. Without --strict and --dry-run, nothing depends on it, so the result is
-// nil if no webhook uses the plugin or the node has no preview for it.
+// preview returns what the upload would change. Without --strict and --dry-run, the result is nil if no webhook uses
+// the plugin, or if the user agrees to continue without a preview.
 func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.PluginFile) (*client.PluginPreview, error) {
 	if !c.Strict && !c.DryRun {
 		if newest, err := s.GetPlugin(ctx, file.Name); err != nil || len(newest.UsedBy) == 0 {
@@ -27,7 +27,7 @@ func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.Plugi
 	switch {
 	case err == nil:
 		s.PrintWarnings(p.Warnings)
-		return p, nil
+		return p, s.HidePreviews(&p.Raw, "/webhooks/*")
 	case !errors.As(err, &e) || e.Code == "invalid" || ctx.Err() != nil:
 		return nil, err
 	}
@@ -41,8 +41,7 @@ func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.Plugi
 	if c.Strict || c.DryRun {
 		return nil, errors.New("nothing was uploaded, because there is no preview: " + reason)
 	}
-	s.PrintWarnings([]client.Warning{{Message: "there is no preview: " + reason}})
-	return nil, nil
+	return nil, c.ConfirmLosses(ctx, s, []string{"there is no preview: " + reason})
 }
 
 // strictReason returns why --strict refuses a version, or "".
@@ -87,7 +86,7 @@ func showWithoutUpload(s *cli.Session, name string, p *client.PluginPreview, ref
 func showPushed(s *cli.Session, p *client.Plugin, preview *client.PluginPreview) error {
 	if preview != nil {
 		if text := cli.NewFailures(preview.Webhooks...); text != "" {
-			p.Warnings = append(p.Warnings, client.Warning{Message: text + strictHint})
+			p.Warnings = append(p.Warnings, client.Warning{Message: text})
 		}
 		p.Raw = fmt.Appendf(p.Raw[:len(p.Raw)-len("}")], `,"preview":%s}`, preview.Raw)
 		defer warnNotCompared(s, preview, ref(p))
@@ -108,11 +107,12 @@ func correctedWebhooks(p *client.Plugin, preview *client.PluginPreview) []string
 	return slices.DeleteFunc(slices.Clone(p.UsedBy), func(id string) bool { return noGain[id] })
 }
 
-func printPreview(w io.Writer, p *client.PluginPreview) {
+func printPreview(s *cli.Session, p *client.PluginPreview) {
 	for i := range p.Webhooks {
-		cli.PrintPreview(w, &p.Webhooks[i])
+		s.PrintPreview(s.Out, &p.Webhooks[i])
 	}
 	if p.LeftOut > 0 {
-		fmt.Fprintf(w, "The time ran out, so the preview left out %d %s.\n", p.LeftOut, cli.Plural(p.LeftOut, "webhook", "webhooks"))
+		fmt.Fprintf(s.Out, "The time ran out, so the preview left out %d %s.\n",
+			p.LeftOut, cli.Plural(p.LeftOut, "webhook", "webhooks"))
 	}
 }

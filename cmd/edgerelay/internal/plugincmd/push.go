@@ -23,9 +23,9 @@ type pluginPushCmd struct {
 // PushFlags are the flags of the commands that create a version.
 type PushFlags struct {
 	Event  string `placeholder:"TYPE" help:"Event type whose sample is used for the test."`
-	Yes    bool   `short:"y" help:"Don't ask before webhooks use a version that failed its test or newly fails in the preview."`
 	Strict bool   `help:"Upload nothing and exit with code 1 if the version fails its test, newly fails in the preview, or is too slow for the preview."`
 	DryRun bool   `help:"Upload nothing, and show the test and the preview."`
+	cli.Consent
 }
 
 // Run uploads the file.
@@ -40,7 +40,7 @@ func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
 			file.Name, relay.MaxPluginName, suggestName(file.Name))
 	}
 
-	p, preview, err := c.push(ctx, s, file, s.Asker(ctx))
+	p, preview, err := c.push(ctx, s, file)
 	if p == nil {
 		return err
 	}
@@ -52,57 +52,46 @@ func (c *pluginPushCmd) Run(ctx context.Context, s *cli.Session) error {
 	return nil
 }
 
-const (
-	question   = "Upload it all the same?"
-	strictHint = "; --strict refuses such a version"
-)
-
-var errDeclined = errors.New("nothing was uploaded")
-
-// push previews and uploads a module. It asks before a version that fails takes effect, unless ask is nil. The version
-// is nil after an error or a dry run.
+// push previews and uploads a module. A version that fails needs consent before it takes effect. The version is nil
+// after an error or a dry run.
 func (c *PushFlags) push(
-	ctx context.Context, s *cli.Session, file *cli.PluginFile, ask func(question string) bool,
+	ctx context.Context, s *cli.Session, file *cli.PluginFile,
 ) (*client.Plugin, *client.PluginPreview, error) {
-	if c.Yes || c.Strict {
-		ask = nil
-	}
-
 	preview, err := c.preview(ctx, s, file)
 	if err != nil {
 		return nil, nil, err
 	}
 	if preview != nil {
 		if !s.JSON {
-			printPreview(s.Out, preview)
+			printPreview(s, preview)
 		}
 		if refusal := cli.Unless(!c.Strict, strictReason(preview)); refusal != "" || c.DryRun {
 			return nil, nil, showWithoutUpload(s, file.Name, preview, refusal)
 		}
+
 		// After a failed trial, the question follows the upload.
-		if text := cli.NewFailures(preview.Webhooks...); ask != nil && text != "" && preview.Trial.Decision != "error" {
-			s.Warn(text + strictHint)
-			if !ask(question) {
-				return nil, nil, errDeclined
+		if text := cli.NewFailures(preview.Webhooks...); text != "" && preview.Trial.Decision != "error" {
+			if err := c.ConfirmLosses(ctx, s, []string{text}); err != nil {
+				return nil, nil, err
 			}
 		}
 	}
-	p, err := c.upload(ctx, s, file, ask != nil || c.Strict)
+
+	p, err := c.upload(ctx, s, file, c.Strict || !c.Yes)
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		switch {
-		case e.Code == "invalid" && e.Field == "on_failed_trial": // the node is older
-			p, err = c.upload(ctx, s, file, false)
-		case e.Code == client.CodeTrialFailed && ask != nil:
-			fmt.Fprintln(s.Err, cli.StripControl(e.Message))
-			if !ask(question) {
-				return nil, nil, errDeclined
+		case e.Code == client.CodeTrialFailed && !c.Strict:
+			if err := c.ConfirmLosses(ctx, s, []string{e.Message}); err != nil {
+				return nil, nil, err
 			}
+
 			p, err = c.upload(ctx, s, file, false)
 			if err == nil { // the user has just read about the failed test
 				p.Warnings = slices.DeleteFunc(p.Warnings, func(w client.Warning) bool { return w.Code == "plugin_trial_failed" })
 			}
 		case e.Code == "too_large":
-			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
+			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, "+
+				"or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
 		}
 	}
 	return p, preview, err

@@ -36,18 +36,9 @@ func (c *pluginRollbackCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	// A job that runs twice must not bring the bad version back, so having no terminal means no.
-	ask := s.Asker(ctx)
-	if ask == nil {
-		ask = func(string) bool {
-			s.Warn("to go back to this version all the same, add --yes")
-			return false
-		}
-	}
-
 	fmt.Fprintf(s.Err, "Rolling back from %s to the code of %s.\n", ref(replaced), ref(target))
 	file := &cli.PluginFile{Name: c.Name, MediaType: mediaType, Content: module}
-	p, preview, err := c.push(client.IfMatch(ctx, replaced.ETag), s, file, ask)
+	p, preview, err := c.push(client.IfMatch(ctx, replaced.ETag), s, file)
 	if p == nil {
 		return err
 	}

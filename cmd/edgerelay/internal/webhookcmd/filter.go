@@ -34,6 +34,12 @@ func (c *webhookFilterCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	if s.TrialIsReal(ctx, c.TrialFlags, t.Event) {
+		if err := s.Hide(t, &t.Raw, cli.Sensitive{Values: []string{"/data"}}); err != nil {
+			return err
+		}
+	}
+
 	verdict := "does not match"
 	if t.Matches {
 		verdict = "matches"

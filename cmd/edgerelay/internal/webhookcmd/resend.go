@@ -59,8 +59,7 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 		AsAccepted: c.AsAccepted, PerSecond: c.PerSecond, DryRun: c.DryRun, Waiting: many && !c.WhileSwitchedOff,
 	}
 
-	explains := many && !s.JSON
-	if explains && !c.DryRun {
+	if many && !c.DryRun {
 		if err := c.announce(ctx, s, id, request); err != nil {
 			return err
 		}
@@ -73,7 +72,7 @@ func (c *webhookResendCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
-	if explains && c.DryRun {
+	if many && c.DryRun {
 		s.Warn(duplicateWarnings(ctx, s, id, request, r)...)
 	}
 	return c.printResult(ctx, s, "resent", r)
@@ -111,12 +110,12 @@ func describeStatuses(r *client.Replayed) string {
 	return cli.Unless(parts == nil, " ("+strings.Join(parts, ", ")+")")
 }
 
-// announce says what the resend of a time range will send. At a terminal, it asks before events arrive a second time.
+// announce says what the resend of a time range will send. It needs consent if events arrive a second time.
 func (c *webhookResendCmd) announce(ctx context.Context, s *cli.Session, id string, r client.ResendRequest) error {
 	r.DryRun = true
 	selected, err := resend(ctx, s, id, r)
 	if err != nil {
-		return nil // if the error matters, the resend has it too
+		return err
 	}
 
 	fmt.Fprintf(s.Err, "to resend: %s%d %s%s\n", cli.Unless(!selected.AtLeast, "at least "), selected.Count,

@@ -43,7 +43,20 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	f.Events = c.Events
 	f.Secret = c.Secret
 	f.Customer = c.Customer
-	return s.ShowWebhook(s.CreateWebhook(ctx, f))
+	w, err := s.CreateWebhook(ctx, f)
+	if err != nil {
+		return err
+	}
+
+	// A program has no other way to get a generated secret than the JSON of this command.
+	isRequested := s.JSON && c.Secret == ""
+	if !isRequested {
+		err = s.Hide(w, &w.Raw, cli.Sensitive{Values: []string{"/secret"}})
+	}
+	if c.Secret != "" && w.Secret == cli.Hidden {
+		w.Secret = "" // the user has it
+	}
+	return s.ShowWebhook(w, err)
 }
 
 // nameFromURL returns the name of a webhook that is created without one.
@@ -162,12 +175,16 @@ func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session,
 	refusal := cli.Unless(!c.Strict, cli.StrictReason(0, *p))
 	if refusal == "" && !c.DryRun {
 		if !s.JSON {
-			cli.PrintPreview(s.Out, p)
+			s.PrintPreview(s.Out, p)
 		}
 		return c.update(ctx, s, id, current, f)
 	}
+
+	if err := s.HidePreviews(&p.Raw, ""); err != nil {
+		return err
+	}
 	err = s.Print(p.Answer, func(w io.Writer) {
-		cli.PrintPreview(w, p)
+		s.PrintPreview(w, p)
 		fmt.Fprint(w, cli.Unless(refusal != "", "Nothing was changed or sent.\n"))
 	})
 	if refusal != "" {

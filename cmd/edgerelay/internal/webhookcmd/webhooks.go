@@ -11,7 +11,7 @@ import (
 type Webhooks struct {
 	Remote cli.Connection `embed:""`
 
-	Create       webhookCreateCmd   `cmd:"" help:"Create a webhook. Prints its signing secret, which is shown only once."`
+	Create       webhookCreateCmd   `cmd:"" help:"Create a webhook. Prints its signing secret once: at a terminal, or with -o json."`
 	List         webhookListCmd     `cmd:"" help:"List webhooks."`
 	Get          webhookGetCmd      `cmd:"" help:"Show a webhook."`
 	Update       webhookUpdateCmd   `cmd:"" help:"Update a webhook. Settings without a flag stay as they are."`
@@ -42,7 +42,12 @@ func (c *webhookGetCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	return s.ShowWebhook(s.GetWebhook(ctx, id))
+
+	w, err := s.GetWebhook(ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.PrintWebhook(w)
 }
 
 type webhookDeleteCmd struct {
