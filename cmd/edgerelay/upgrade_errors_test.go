@@ -62,7 +62,7 @@ func TestUpgrade_ErrorsOfFiltersAndPluginsBecomeFailures(t *testing.T) {
 
 	for _, id := range webhooks {
 		api.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":null,"plugins":[]}`)
-		command(t, old.Nodes[0].URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--wait")
+		command(t, old.Nodes[0].URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--wait", "--yes")
 	}
 	wantAttention(`"unsent_events":0`, `"failed_deliveries":0`)
 	if arrived.Load() != 1400 {

@@ -45,7 +45,7 @@ func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 		wantAttention(t, n, relay.Attention{})
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 
-		n.Must(t, 202, "POST", "/api/events/batch", `[{"event":"a.b","data":{}},{"event":"order.created"}]`)
+		n.Must(t, 400, "POST", "/api/events/batch", `[{"event":"a.b","data":{}},{"event":"order.created"}]`)
 		n.AddShop(t).At(c.Node(1).API).Send(t, 401, "{}", servertest.ShopifyHeaders("wrong", "orders/create", "1", "{}")...)
 		c.Node(1).Must(t, 400, "POST", "/api/events", "{")
 		want := relay.Attention{Webhooks: 1, Unsent: 1, Refused: 4}

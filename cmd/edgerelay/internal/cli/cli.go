@@ -22,7 +22,7 @@ import (
 // Terminal is the output of a command. In the one that Execute gives to a command, control characters are escaped.
 type Terminal struct {
 	Out, Err io.Writer
-	// Answers replaces the person at the terminal, and answers one question. Only tests set it.
+	// Answers replaces the person at the terminal, and answers questions. Only tests set it.
 	Answers io.Reader
 	suggester
 }
@@ -64,7 +64,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 
 	t.repeatFlags(k, f, tenant)
 	s := &Session{Client: api, JSON: f.Output == "json", Terminal: t}
-	s.ShowsValues = f.ShowValues || attended(t.Out, t.Err)
+	s.ShowsValues = f.ShowValues || t.Answers != nil || attended(t.Out, t.Err)
 	api.OnEmptyPageWarning(func(w client.Warning) { s.Warn(s.WarningTexts(w)...) })
 	k.Bind(s)
 	return nil

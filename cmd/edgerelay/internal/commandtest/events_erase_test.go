@@ -11,7 +11,7 @@ import (
 func TestFindAndEraseByReference(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run := func(line string) clitest.Result { return clitest.RunUnattended(t, n.URL, strings.Split(line, " ")...) }
 		run("event-types put note").Want(t, 0)
 		run(`publish note --id older -d {"author":7}`).Want(t, 0)
 		run("events erase --ref 7").Want(t, 0, "found 0 events", "have no references: note")
@@ -42,7 +42,7 @@ func TestFindAndEraseByReference(t *testing.T) {
 func TestEraseTellsAnOrderFromACustomerWithTheSameID(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run := func(line string) clitest.Result { return clitest.RunUnattended(t, n.URL, strings.Split(line, " ")...) }
 		run(`publish order.created -d {"id":900}`).Want(t, 0)
 		run(`publish customer.created -d {"id":900}`).Want(t, 0)
 
@@ -54,7 +54,7 @@ func TestEraseTellsAnOrderFromACustomerWithTheSameID(t *testing.T) {
 func TestEraseByCustomerIDAtAProvider(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run := func(line string) clitest.Result { return clitest.RunUnattended(t, n.URL, strings.Split(line, " ")...) }
 		run("event-types put shop.customers.create --references id").Want(t, 0)
 		run("event-types put shop.orders.create --references id,customer.id").Want(t, 0)
 		run(`publish shop.customers.create -d {"id":7}`).Want(t, 0)
@@ -68,7 +68,7 @@ func TestEraseByCustomerIDAtAProvider(t *testing.T) {
 func TestEraseOfAnAddressShowsTypesAndDeliveriesFirst(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run := func(line string) clitest.Result { return clitest.RunUnattended(t, n.URL, strings.Split(line, " ")...) }
 		paused := n.Subscribe(t, "https://erp.example/", `,"paused":true`)
 		broken := n.Subscribe(t, servertest.Respond(t, 500, ""), `,"max_retries":1`)
 		run(`publish order.created -d {"gift_for":"ann@example.com"}`).Want(t, 0)
@@ -106,7 +106,7 @@ func TestEraseAsksAfterTheCount(t *testing.T) {
 func TestEraseCountsTheEventsWithTheValueElsewhere(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		run := func(line string) clitest.Result { return clitest.Run(t, n.URL, strings.Split(line, " ")...) }
+		run := func(line string) clitest.Result { return clitest.RunUnattended(t, n.URL, strings.Split(line, " ")...) }
 		run(`publish order.created -d {"customer_id":900}`).Want(t, 0)
 		run(`publish order.created -d {"order_id":900}`).Want(t, 0)
 		run(`publish order.created -d {"referred_by":900}`).Want(t, 0)

@@ -44,7 +44,7 @@ func TestRollbackOffersToResendOnlyWhatTheReplacedVersionFailed(t *testing.T) {
 		wantNewestShape(t, n, "4", "e.good = 1")
 
 		// A second rollback would undo the first.
-		rollBack(t, n, "shape").Want(t, 1, "add --yes")
+		clitest.RunUnattended(t, n.URL, "plugins", "rollback", "shape").Want(t, 1, "add --yes")
 		rollBack(t, n, "shape", "--strict").Want(t, 1, "nothing was uploaded")
 		clitest.RunAnswering(t, n.URL, "n\n", "plugins", "rollback", "shape").Want(t, 1, "[y/N]")
 		wantNewestShape(t, n, "4", "e.good = 1")

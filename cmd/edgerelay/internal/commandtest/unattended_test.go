@@ -50,7 +50,7 @@ func (s unattendedShop) run(t *testing.T, line string) clitest.Result {
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "DIR", s.dir)
 	}
-	return clitest.Run(t, s.URL, args...)
+	return clitest.RunUnattended(t, s.URL, args...)
 }
 
 func TestWithoutATerminalRisksNeedYes(t *testing.T) {
@@ -144,7 +144,7 @@ func TestErrorsOfFiltersAndSchemasQuoteNoValues(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		s := startUnattendedShop(t)
 		for _, filter := range []string{
-			"{'a':true}[data.email]", "timestamp(data.email)>timestamp(0)", "timestamp(0).getHours(data.email)>0",
+			"data[data.email]", "timestamp(data.email)>timestamp(0)", "timestamp(0).getHours(data.email)>0",
 			"'a'.matches(data.email+'(')",
 		} {
 			r := s.run(t, "webhooks update erp --filter "+filter).Want(t, 0, "filter fails on 1 of 1")

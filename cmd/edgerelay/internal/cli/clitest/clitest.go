@@ -34,13 +34,25 @@ func Main(m *testing.M) int {
 	return servertest.Main(m)
 }
 
-// Run runs a command against the node at the URL server. Its requests are checked against the API description.
+// Run runs a command against the node at the URL server, at a terminal where a person agrees to everything. Its
+// requests are checked against the API description.
 func Run(t testing.TB, server string, args ...string) Result {
+	t.Helper()
+	return run(t, server, agreeing{}, args)
+}
+
+// agreeing answers every question with yes.
+type agreeing struct{}
+
+func (agreeing) Read(p []byte) (int, error) { return copy(p, "y\n"), nil }
+
+// RunUnattended does the same as Run without a terminal.
+func RunUnattended(t testing.TB, server string, args ...string) Result {
 	t.Helper()
 	return run(t, server, nil, args)
 }
 
-// RunAnswering does the same as Run at a terminal, where a person types the answer to a question.
+// RunAnswering does the same as Run, but the person types another answer to the first question.
 func RunAnswering(t testing.TB, server, answer string, args ...string) Result {
 	t.Helper()
 	return run(t, server, strings.NewReader(answer), args)
