@@ -41,6 +41,8 @@ const (
 // functions. So they find it without a lookup, and a call allocates no memory.
 type invocation struct {
 	context.Context // Background, because a call never ends by itself
+	host            *Host
+	owner           string // see compiledModule
 	memory          *guestMemory
 	fuel            api.MutableGlobal
 	isScript        bool
@@ -49,6 +51,7 @@ type invocation struct {
 	request       request
 	usesAttemptAt bool
 	in            *relay.ChainInput // nil during the guest's initialization
+	run           *run
 	link          *relay.ResolvedPlugin
 	body          []byte
 	headers       *headers
@@ -110,6 +113,7 @@ func (c *invocation) begin(fuel int64, deadline time.Duration) {
 func (c *invocation) end(fuel int64) int64 {
 	c.flushLines()
 	c.in, c.link, c.body, c.headers = nil, nil, nil, nil
+	c.run = nil
 	return c.usedFuel(fuel)
 }
 

@@ -12,19 +12,21 @@ import (
 
 // run is a plugin chain in progress.
 type run struct {
-	host      *Host
-	in        *relay.ChainInput
-	out       *relay.ChainResult
-	headers   headers
-	body      []byte // input of the next plugin
-	hasOutput bool   // body is the output of a plugin, in out.Body; otherwise it is in.Body
-	more      bool   // another plugin follows the current one
-	spare     []byte // memory for the next plugin's output in canonical form
-	raw       []byte // memory for the output as the plugin wrote it
+	host       *Host
+	in         *relay.ChainInput
+	out        *relay.ChainResult
+	headers    headers
+	body       []byte                 // input of the next plugin
+	hasOutput  bool                   // body is the output of a plugin, in out.Body; otherwise it is in.Body
+	more       bool                   // another plugin follows the current one
+	earlier    []relay.ResolvedPlugin // the plugins before the current one
+	isDelivery bool                   // the result goes to a receiver or is stored, so random values must be secret
+	spare      []byte                 // memory for the next plugin's output in canonical form
+	raw        []byte                 // memory for the output as the plugin wrote it
 }
 
 // Run runs a plugin chain on the caller's goroutine and fills out. Apart from durations, the result depends only on the
-// chain and the input.
+// chain, the input and Options.Secret.
 //
 // The memory in out is reused, so a caller that passes the same out again causes no allocations. out holds no reference
 // to the host or to in. A version that was not prepared is prepared first.
@@ -32,19 +34,24 @@ type run struct {
 // Plugins can set any header that header_set allows, including Content-Type and User-Agent, which then replace the
 // gateway's.
 func (h *Host) Run(chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) {
-	_ = h.run(context.Background(), chain, in, out) // only the context can cause an error
+	_ = h.run(context.Background(), chain, in, out, true) // only the context can cause an error
 }
 
 // DryRun runs a chain outside of deliveries, in a turn of RunExclusive. If ctx ends, no further plugin starts, and out
 // is not valid. A plugin with version 0 is the inspected module with its SHA256, until UploadReport.Done is called.
+// Random values are not those of Run, so a preview doesn't reveal them.
 func (h *Host) DryRun(ctx context.Context, tenant uint32, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) error {
-	return h.RunExclusive(ctx, tenant, func() error { return h.run(ctx, chain, in, out) })
+	return h.RunExclusive(ctx, tenant, func() error { return h.run(ctx, chain, in, out, false) })
 }
 
-func (h *Host) run(ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult) (err error) {
+func (h *Host) run(
+	ctx context.Context, chain []relay.ResolvedPlugin, in *relay.ChainInput, out *relay.ChainResult, isDelivery bool,
+) (err error) {
 	r := h.runs.Get().(*run)
 	r.begin(h, in, out)
+	r.isDelivery = isDelivery
 	for i := range chain {
+		r.earlier = chain[:i]
 		r.more = i+1 < len(chain)
 		if err = ctx.Err(); err != nil || !r.link(&chain[i]) {
 			break
@@ -176,6 +183,7 @@ func nodeError(err error) *guestError {
 func (r *run) transform(in *instance, l *relay.ResolvedPlugin, step *relay.PluginStep) (f *guestError, usable bool) {
 	c := &in.call
 	c.in, c.link, c.body, c.headers, c.output = r.in, l, r.body, &r.headers, r.raw[:0]
+	c.run = r
 	c.maxOutput = r.host.maxOutputFor(len(r.in.Body))
 	fuel := r.host.fuelFor(len(r.in.Body))
 	wall := wallClockFor(fuel)

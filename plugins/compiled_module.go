@@ -19,6 +19,7 @@ import (
 type compiledModule struct {
 	host     *Host
 	hash     string // key in the cache, which holds the code until close
+	owner    string // see program; "" for an engine, which all tenants share
 	module   *wasm.Module
 	files    wazero.CompilationCache
 	runtime  wazero.Runtime
@@ -41,16 +42,16 @@ func (h *Host) build(ctx context.Context, p *program) (*compiledModule, error) {
 	if p.script != nil {
 		return h.buildScript(ctx, p)
 	}
-	return h.buildModule(ctx, p.module)
+	return h.buildModule(ctx, p.module, p.owner)
 }
 
 // buildModule loads a module's code from the cache, or compiles it first.
-func (h *Host) buildModule(ctx context.Context, module *wasm.Module) (*compiledModule, error) {
+func (h *Host) buildModule(ctx context.Context, module *wasm.Module, owner string) (*compiledModule, error) {
 	dir, size, err := h.compiled(ctx, module, false)
 	if err != nil {
 		return nil, err
 	}
-	return h.open(module, dir, size)
+	return h.open(module, owner, dir, size)
 }
 
 // compiled returns the cache directory and the size of a module's machine code, and compiles the module if necessary.
@@ -80,13 +81,14 @@ func (h *Host) compiled(ctx context.Context, module *wasm.Module, behind bool) (
 }
 
 // open loads a module from its directory in the cache. Closing the result releases the code there.
-func (h *Host) open(module *wasm.Module, dir string, size int64) (*compiledModule, error) {
+func (h *Host) open(module *wasm.Module, owner, dir string, size int64) (*compiledModule, error) {
 	copied := *module
 	copied.Code = nil
 	if machineCodeError() != nil {
 		size = interpretedTimes * int64(len(module.Code))
 	}
 	c := &compiledModule{host: h, hash: filepath.Base(dir), module: &copied, starting: new(sync.Mutex), size: runtimeSize + size + 2*int64(len(module.Code))}
+	c.owner = owner
 	if err := c.load(module.Code, dir); err != nil {
 		c.close()
 		return nil, err

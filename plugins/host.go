@@ -32,6 +32,9 @@ type Options struct {
 	NoDeliveries bool
 	// Module returns a replicated module by its SHA-256 in hex.
 	Module func(sha256 string) ([]byte, error)
+	// Secret returns the key from which the plugins' random values derive. All nodes need the same one. If it is nil,
+	// anyone can compute the values from the ids, which suits only tests.
+	Secret func() []byte
 	// MaxOutput limits a plugin's output in bytes. The default is 98,304. Large events get more: see budget.go.
 	MaxOutput int
 	// StrictNumbers rejects output with numbers that a float64 cannot represent exactly.

@@ -38,6 +38,8 @@ func (c *compiledModule) instantiate(patience time.Duration) (in *instance, err 
 	}
 	in = &instance{code: c}
 	in.call = invocation{Context: context.Background(), memory: memory, now: c.host.now, maxOutput: c.host.maxOutput}
+	in.call.host = c.host
+	in.call.owner = c.owner
 	in.call.aborted = &c.host.closed
 	in.call.begin(initBudgetFactor*c.host.limits.Fuel, c.host.now()+patience*initBudgetFactor*c.host.wallClock())
 	ctx := experimental.WithMemoryAllocator(&in.call, experimental.MemoryAllocatorFunc(func(uint64, uint64) experimental.LinearMemory { return memory }))

@@ -141,6 +141,7 @@ func (p *modulePool) load(ctx context.Context) (*compiledModule, error) {
 
 // build loads a program. The caller holds loading.
 func (p *modulePool) build(ctx context.Context, program *program) (*compiledModule, error) {
+	program.owner = fmt.Sprint(p.tenant, " ", p.sha)
 	c, err := p.host.build(ctx, program)
 	if err != nil {
 		return nil, err

@@ -1,29 +1,66 @@
 package plugins
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
+	"fmt"
 	"math/rand/v2"
 
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// random returns the same bytes for the same call, on every node and at any time. They come from ChaCha8 with a key
-// made of the event's and the webhook's ids.
+// random is the source of a call's random bytes. Its output reveals neither its seed nor its other output, so
+// Math.random can share it with crypto.getRandomValues. It is seeded at its first use, because most calls need none.
 type random struct {
 	source rand.ChaCha8
 	seeded bool
-	key    []byte
 }
 
-// fill fills a slice with random bytes. in is nil during the guest's initialization.
-func (r *random) fill(to []byte, in *relay.ChainInput) {
-	if !r.seeded {
-		r.key = append(r.key[:0], "edgerelay plugin random v1\n"...)
-		if in != nil {
-			r.key = append(append(append(r.key, in.EventID...), '\n'), in.WebhookID...)
-		}
-		r.source.Seed(sha256.Sum256(r.key))
-		r.seeded = true
+// fillRandom fills a slice with random bytes.
+func (c *invocation) fillRandom(to []byte) {
+	if !c.random.seeded {
+		c.random.source.Seed(c.randomSeed())
+		c.random.seeded = true
 	}
-	_, _ = r.source.Read(to)
+	_, _ = c.random.source.Read(to) // never fails
+}
+
+// publicSeed starts the seeds that have no secret. Test cases of users contain the values that follow from it.
+const publicSeed = "edgerelay plugin random v1\n"
+
+// randomSeed returns the same seed for the same call, on every node that has the same secret.
+func (c *invocation) randomSeed() [sha256.Size]byte {
+	if c.in == nil { // the guest's initialization
+		if c.host.options.Secret == nil {
+			return sha256.Sum256([]byte(publicSeed))
+		}
+		return c.host.secretSeed("init %s", c.owner)
+	}
+
+	if !c.run.isDelivery || c.host.options.Secret == nil {
+		return sha256.Sum256([]byte(publicSeed + c.in.EventID + "\n" + c.in.WebhookID))
+	}
+
+	// Each entry of a chain has its own values, so that one plugin's visible id is not another one's token.
+	plugin := c.link.Plugin
+	return c.host.secretSeed("call %d %q %q %q %d",
+		plugin.Store, c.in.WebhookID, c.in.EventID, plugin.Name, countUses(c.run.earlier, plugin.Name))
+}
+
+// secretSeed returns a seed for a purpose that nobody can compute without the secret.
+func (h *Host) secretSeed(purpose string, args ...any) [sha256.Size]byte {
+	mac := hmac.New(sha256.New, h.options.Secret())
+	fmt.Fprintf(mac, purpose, args...)
+	return [sha256.Size]byte(mac.Sum(nil))
+}
+
+// countUses returns how many entries of a chain name a plugin. Unlike a position, this number stays the same when other
+// plugins are added or removed between two attempts.
+func countUses(chain []relay.ResolvedPlugin, name string) (n int) {
+	for _, link := range chain {
+		if link.Plugin.Name == name {
+			n++
+		}
+	}
+	return n
 }

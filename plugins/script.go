@@ -19,6 +19,7 @@ import (
 type program struct {
 	module *wasm.Module
 	script []byte // nil if the module is not a script
+	owner  string // the tenant and the upload, from which the random values of the initialization derive
 }
 
 // program checks and rewrites an uploaded module.
@@ -26,7 +27,7 @@ func (h *Host) program(uploaded []byte) (*program, error) {
 	script, sum, ok := javascript.Unpack(uploaded)
 	if ok {
 		engine, err := h.rewrittenEngine(sum)
-		return &program{engine, script}, err
+		return &program{module: engine, script: script}, err
 	}
 	module, err := wasm.Rewrite(uploaded, h.wasmLimits(), allowed)
 	if err != nil {
@@ -103,7 +104,7 @@ func (e *engine) load(ctx context.Context, h *Host, module *wasm.Module) error {
 	if e.code != nil {
 		return nil
 	}
-	code, err := h.buildModule(ctx, module)
+	code, err := h.buildModule(ctx, module, "")
 	if err != nil {
 		return err
 	}
@@ -122,6 +123,7 @@ func (h *Host) evaluate(ctx context.Context, e *engine, p *program) (*compiledMo
 	}
 	defer in.close()
 
+	in.call.owner = p.owner
 	in.call.sources = javascript.ReadSources(p.script)
 	in.call.begin(initBudgetFactor*h.limits.Fuel, h.now()+initPatience*initBudgetFactor*h.wallClock())
 	if err := in.evaluate(p.script); err != nil {

@@ -121,7 +121,7 @@ func randomGet(c *invocation, stack []uint64) {
 	for to := c.memoryAt("random_get", stack[0], stack[1]); len(to) > 0; {
 		n := min(len(to), step)
 		c.charge(2 * n * bytesPerFuel)
-		c.random.fill(to[:n], c.in)
+		c.fillRandom(to[:n])
 		c.usesWebhook = true
 		to = to[n:]
 	}

@@ -228,6 +228,7 @@ func (n *Node) openPlugins(context.Context) (err error) {
 		Compile:       n.machine.Compiler,
 		NoDeliveries:  n.machine.EagerCompiler,
 		Module:        n.replicas.Metadata.ReadModule,
+		Secret:        n.keyring.PluginSecret,
 		MaxOutput:     c.MaxEventBytes,
 		StrictNumbers: c.StrictNumbers,
 		Logger:        n.log,

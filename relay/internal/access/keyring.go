@@ -94,6 +94,13 @@ func (k *Keyring) Keys() [][KeySize]byte {
 // CursorCodec returns a codec whose keys derive from these, so every node can read the cursors of all nodes.
 func (k *Keyring) CursorCodec() *CursorCodec { return &k.cursors }
 
+// PluginSecret returns the key from which the random values of plugins derive. It changes with the key that encrypts,
+// so that a rotation makes a leaked key worthless.
+func (k *Keyring) PluginSecret() []byte {
+	sum := sha256.Sum256(append([]byte("edgerelay plugins\x00"), k.current().secret[:]...))
+	return sum[:]
+}
+
 // Seal encrypts a value with a random nonce.
 func (k *Keyring) Seal(random io.Reader, plain, aad []byte) (relay.Sealed, error) {
 	key := k.current()
