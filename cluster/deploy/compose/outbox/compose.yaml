@@ -28,7 +28,7 @@ services:
     image: edgerelay
     command: [source, postgres]
     environment:
-      EDGERELAY_SOURCE_DSN: postgres://shop:example@database:5432/shop
+      EDGERELAY_SOURCE_DSN: postgres://shop:example@database:5432/shop?sslmode=disable
       EDGERELAY_SERVER: http://node:8080
       EDGERELAY_API_KEY: ${EDGERELAY_API_KEY:?set it to the content of admin.key} # in production, a key with the role send
     read_only: true

@@ -9,7 +9,7 @@ CREATE OR REPLACE FUNCTION publish_order() RETURNS trigger LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    hidden text[] := '{}'; -- columns that receivers must not see, such as '{card_token,notes}'
+    published text[] := '{id,status,total}'; -- the columns that receivers get
 
     -- PostgreSQL can store escapes in json that it can't read, such as \u0000. A slash masks them until the insert.
     new_row json := replace(replace(to_json(NEW)::text, E'\\/', E'\\//'), E'\\u', E'\\/u');
@@ -32,17 +32,17 @@ BEGIN
     IF old_row IS NOT NULL THEN
         SELECT json_object_agg(key, old_value) INTO previous
         FROM json_each(old_row) AS o (key, old_value) JOIN json_each(new_row) AS n (key, new_value) USING (key)
-        WHERE key <> ALL (hidden) AND old_value::text <> new_value::text;
+        WHERE key = ANY (published) AND old_value::text <> new_value::text;
         IF previous IS NULL THEN
             RETURN NULL;
         END IF;
 
         event_type := 'order.updated';
-        hidden := hidden || '{previous}'; -- a key must not occur twice
+        published := array_remove(published, 'previous'); -- a key must not occur twice
     END IF;
 
-    SELECT json_object_agg(key, value) INTO event_data FROM (
-        SELECT key, value FROM json_each(new_row) WHERE key <> ALL (hidden)
+    SELECT coalesce(json_object_agg(key, value), '{}') INTO event_data FROM (
+        SELECT key, value FROM json_each(new_row) WHERE key = ANY (published)
         UNION ALL SELECT 'previous', previous WHERE previous IS NOT NULL
     ) AS members;
 

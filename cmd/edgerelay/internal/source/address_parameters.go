@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"log/slog"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,9 +13,11 @@ import (
 
 // address has the parameters of a database's address by their meaning, whichever driver or framework wrote them.
 type address struct {
-	settings  map[string]string // those that the reader or its driver knows, by their usual names
-	tls       tlsMode           // the strictest that a parameter asks for
-	forServer []parameter       // the server takes them as its variables, or refuses them by name
+	settings map[string]string // those that the reader or its driver knows, by their usual names
+	tls      tlsMode           // the strictest that a parameter asks for
+	// choosesTLS is set if a parameter says whether the server is verified. If not, a remote one is.
+	choosesTLS bool
+	forServer  []parameter // the server takes them as its variables, or refuses them by name
 }
 
 // tlsMode is how well a connection is protected. Stricter modes are greater.
@@ -74,6 +77,17 @@ var tlsParameters = map[string]map[string]tlsMode{
 		"org.postgresql.ssl.libpqfactory":          tlsUnspecified,
 		"org.postgresql.ssl.defaultjavasslfactory": tlsVerifyFull,
 	},
+}
+
+// silentOnVerification has the TLS parameters that don't say whether the server is verified.
+var silentOnVerification = []parameter{
+	{"usessl", "true"}, {"requiressl", "true"}, {"requiressl", "false"}, {"ssldisabled", "false"},
+	{"sslfactory", "org.postgresql.ssl.libpqfactory"},
+}
+
+// isLocal reports whether a host is a socket or a loopback address, so that nobody else is on the way to it.
+func isLocal(host string) bool {
+	return strings.Contains(host, "/") || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 var booleanNames = map[string]string{
@@ -148,12 +162,16 @@ func newAddress(d *dialect, parts []parameter, known []string, log *slog.Logger)
 			a.settings[known[setting]] = p.value
 		case tlsParameters[name] != nil:
 			value := plainSpelling(p.value)
-			mode, ok := tlsParameters[name][cmp.Or(booleanNames[value], value)]
+			value = cmp.Or(booleanNames[value], value)
+			mode, ok := tlsParameters[name][value]
 			if !ok && value != "" {
 				return nil, badParameter(p.name, "has an unknown value. Replace it with sslmode=disable, prefer, "+
 					"require, verify-ca or verify-full")
 			}
 			a.tls = max(a.tls, mode)
+			if ok && !slices.Contains(silentOnVerification, parameter{name, value}) {
+				a.choosesTLS = true
+			}
 		case slices.Contains(needlessParameters, name):
 			ignored = append(ignored, p.name)
 		case notForServer.MatchString(p.name), driverOption.MatchString(p.name) && securityOption.MatchString(p.name):
@@ -174,7 +192,8 @@ func newAddress(d *dialect, parts []parameter, known []string, log *slog.Logger)
 	if ignored != nil {
 		log.Info("ignoring parameters of the address", "names", strings.Join(ignored, ","))
 	}
-	if a.tls == tlsRequire && a.settings["sslrootcert"] == "" { // some drivers verify with the same parameters
+	// Some drivers verify with the same parameters.
+	if a.choosesTLS && a.tls == tlsRequire && a.settings["sslrootcert"] == "" {
 		log.Info("without a CA, the address's TLS mode doesn't verify the server; sslmode=verify-full does")
 	}
 	return a, nil

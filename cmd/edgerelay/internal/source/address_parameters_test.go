@@ -61,36 +61,47 @@ func describeAddress(t *testing.T, d *dialect, text string) (string, error) {
 
 var addressExamples = map[*dialect][]struct{ address, want string }{
 	postgres: {
-		{`host = h user=u password='a \' b' dbname=d keepalives=1 gssencmode=prefer`, "u:a ' b@h:5432/d"},
+		{`host = h user=u password='a \' b' dbname=d keepalives=1 gssencmode=prefer`, "u:a ' b@h:5432/d verified"},
 		{"hostaddr=127.0.0.1,::1 port=1,2 user=u requiressl=1", "u:@127.0.0.1:1/ encrypted, u:@::1:2/ encrypted"},
-		{"postgresql://u:a@b+c@[::1]:1,h/d?load_balance_hosts=random", "u:a@b+c@::1:1/d, u:a@b+c@h:5432/d"},
+		{"postgresql://u:a@b+c@[::1]:1,h/d?load_balance_hosts=random", "u:a@b+c@::1:1/d, u:a@b+c@h:5432/d verified"},
 		{"postgresql://u@%2Frun%2Fpg/d?sslcrl=unused", "u:@/run/pg:5432/d plain"},
 		{"postgres://u@h/d?schema=A&connection_limit=5&sslaccept=strict", `u:@h:5432/d verified map[search_path:"A"]`},
 		{"postgres://u@h/d?sslaccept=accept_invalid_certs&work_mem=1MB", "u:@h:5432/d map[work_mem:1MB]"},
-		{"postgis://u@h/d?pool=5&encoding=unicode&variables[statement_timeout]=1", "u:@h:5432/d"},
-		{"postgresql+psycopg://u@/d?host=a:1&host=b:2", "u:@a:1/d, u:@b:2/d"},
+		{"postgis://u@h/d?pool=5&encoding=unicode&variables[statement_timeout]=1", "u:@h:5432/d verified"},
+		{"postgresql+psycopg://u@/d?host=a:1&host=b:2", "u:@a:1/d verified, u:@b:2/d verified"},
 		{"postgresql+asyncpg://u@h/d?ssl=require&options=-c+a=b", "u:@h:5432/d encrypted map[options:-c a=b]"},
-		{`"pdo-pgsql://u@h/d?serverVersion=16&charset=utf8"`, "u:@h:5432/d"},
-		{"pgsql:host=h;dbname=d;user=u;password=a b", "u:a b@h:5432/d"},
-		{"jdbc:postgresql://h/d?user=u@s&password=p&currentSchema=a,b", "u@s:p@h:5432/d map[search_path:a,b]"},
+		{`"pdo-pgsql://u@h/d?serverVersion=16&charset=utf8"`, "u:@h:5432/d verified"},
+		{"pgsql:host=h;dbname=d;user=u;password=a b", "u:a b@h:5432/d verified"},
+		{"jdbc:postgresql://h/d?user=u@s&password=p&currentSchema=a", "u@s:p@h:5432/d verified map[search_path:a]"},
 		{"postgres://u@h/d?sslmode=no-verify&ApplicationName=a", "u:@h:5432/d encrypted"},
 		{"postgres://u@h/d?sslmode=verify-full&ssl=true", "u:@h:5432/d verified"},
-		{"postgres://u@h/d?autosave=conservative&query_cache=false&ssl_renegotiation_limit=0", "u:@h:5432/d"},
+		{"postgres://u@h/d?autosave=conservative&query_cache=false&ssl_renegotiation_limit=0", "u:@h:5432/d verified"},
+		{"postgres://u@localhost,10.0.0.1/d", "u:@localhost:5432/d, u:@10.0.0.1:5432/d verified"},
+		{"host=localhost hostaddr=10.0.0.1 user=u", "u:@localhost:5432/ verified"},
+		{"postgres://u@h/d?sslmode=prefer", "u:@h:5432/d"},
+		{"postgres://u@h/d?sslmode=", "u:@h:5432/d verified"},
+		{"jdbc:postgresql://u@h/d?ssl=true", "u:@h:5432/d verified"},
+		{"postgres://u@h/d?ssl=true&sslfactory=org.postgresql.ssl.NonValidatingFactory", "u:@h:5432/d encrypted"},
 		{"postgres://u@h/d?ssl=false", "u:@h:5432/d plain"},
 	},
 	mysql: {
 		{"u:a?b/c@tcp(h)/d?parseTime=true&loc=Local&strict=true&tls=true", "u:a?b/c@h:3306/d verified"},
 		{"u@unix(/run/my.sock)/d?lc_messages=%27de_DE%27", "u:@/run/my.sock/d map[lc_messages:'de_DE']"},
 		{"mysql2://u@h/d?strict=true&timeout=5000&reconnect=true&ssl_mode=required", "u:@h:3306/d encrypted"},
-		{"mysql://u@h/d?unix_socket=&prefix=&debug=false&insecureAuth=true", "u:@h:3306/d"},
-		{"mysql+mysqlconnector://u@h/d?buffered=true&connection_timeout=5&client_flag=2", "u:@h:3306/d"},
+		{"mysql://u@h/d?unix_socket=&prefix=&debug=false&insecureAuth=true", "u:@h:3306/d verified"},
+		{"mysql+mysqlconnector://u@h/d?buffered=true&connection_timeout=5&client_flag=2", "u:@h:3306/d verified"},
 		{"trilogy://u@h/d?socket=/run/my.sock", "u:@/run/my.sock/d"},
 		{"mysql://u@h/d?sslaccept=strict&pool_timeout=2", "u:@h:3306/d verified"},
 		{`mysql://u@h/d?ssl={"rejectUnauthorized":true}`, "u:@h:3306/d verified"},
 		{"mysql+pymysql://u@h/d?charset=gbk&ssl_verify_cert=True&ssl_verify_identity=1", "u:@h:3306/d verified"},
-		{"mysql:host=h;port=1;dbname=d;charset=utf8mb4;user=u", "u:@h:1/d"},
-		{"jdbc:mysql:replication://a,b:2/d?user=u&password=p&serverTimezone=UTC", "u:p@a:3306/d, u:p@b:2/d"},
+		{"mysql:host=h;port=1;dbname=d;charset=utf8mb4;user=u", "u:@h:1/d verified"},
+		{"jdbc:mysql:replication://a,b:2/d?user=u&password=p&serverTimezone=UTC",
+			"u:p@a:3306/d verified, u:p@b:2/d verified"},
 		{"jdbc:mysql://h/d?useSSL=false&allowPublicKeyRetrieval=true", ":@h:3306/d plain"},
+		{"mysql://u@127.0.0.1,10.0.0.1/d", "u:@127.0.0.1:3306/d, u:@10.0.0.1:3306/d verified"},
+		{"mysql://u@h/d?ssl-mode=PREFERRED", "u:@h:3306/d"},
+		{"jdbc:mysql://u@h/d?useSSL=true", "u:@h:3306/d verified"},
+		{"jdbc:mysql://u@h/d?useSSL=true&verifyServerCertificate=false", "u:@h:3306/d encrypted"},
 		{"mysql://u@h/d?tls=preferred&sslMode=VERIFY_IDENTITY", "u:@h:3306/d verified"},
 	},
 }
@@ -101,6 +112,23 @@ func TestAddressesOfDriversAndFrameworks(t *testing.T) {
 			if got, err := describeAddress(t, d, e.address); got != e.want {
 				t.Errorf("%s is %q (%v), want %q", e.address, got, err, e.want)
 			}
+		}
+	}
+}
+
+func TestPostgresTakesItsTLSModeFromVariablesAndServices(t *testing.T) {
+	services := t.TempDir() + "/pg_service.conf"
+	if err := os.WriteFile(services, []byte("[silent]\nhost=h\n[plain]\nhost=h\nsslmode=disable\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PGSERVICEFILE", services)
+
+	for _, c := range []struct{ variable, address, want string }{
+		{"", "service=silent", "verified"}, {"", "service=plain", "plain"}, {"require", "host=h", "encrypted"},
+	} {
+		t.Setenv("PGSSLMODE", c.variable)
+		if got, err := describeAddress(t, postgres, c.address); !strings.HasSuffix(got, c.want) {
+			t.Errorf("%+v: %s, %v", c, got, err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -55,7 +56,7 @@ func parseKafkaAddress(text string, fromFlags *tls.Config) (a kafkaAddress, err 
 		return a, err
 	}
 
-	if scheme == "kafka+ssl" {
+	if scheme == "kafka+ssl" || exposesLogin(a.brokers, parameters) {
 		fromFlags = cmp.Or(fromFlags, &tls.Config{})
 	}
 	a.tls, err = parseKafkaTLS(parameters, fromFlags)
@@ -65,6 +66,19 @@ func parseKafkaAddress(text string, fromFlags *tls.Config) (a kafkaAddress, err 
 
 	a.sasl, err = parseLogin(rest[:max(at, 0)], parameters)
 	return a, err
+}
+
+// exposesLogin reports whether a password or a token would cross a network in the clear, although the address doesn't
+// ask for that.
+func exposesLogin(brokers []string, parameters url.Values) bool {
+	mechanism := strings.ToLower(parameters.Get("sasl"))
+	if parameters.Has("tls") || mechanism != "plain" && mechanism != "oauthbearer" {
+		return false
+	}
+	return slices.ContainsFunc(brokers, func(broker string) bool {
+		host, _, _ := net.SplitHostPort(broker)
+		return !isLocal(host)
+	})
 }
 
 func parseKafkaParameters(query string) (url.Values, error) {

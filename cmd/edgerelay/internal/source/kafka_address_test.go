@@ -15,6 +15,9 @@ import (
 func TestKafkaAddresses(t *testing.T) {
 	for text, want := range map[string]string{
 		"kafka+ssl://a:1,kafka+ssl://b:2":                 "[a:1 b:2] TLS",
+		"kafka://shop:pw@a:1?sasl=plain":                  "[a:1] TLS PLAIN",
+		"kafka://shop:pw@a:1?sasl=plain&tls=false":        "[a:1] PLAIN",
+		"kafka://shop:pw@localhost:1?sasl=plain":          "[localhost:1] PLAIN",
 		"kafka://broker":                                  "[broker:9092]",
 		"kafka://a:1, b_2.example:02/?tls=false":          "[a:1 b_2.example:2]",
 		"kafka://[::1]:9093,[::1]?tls=true":               "[[::1]:9093 [::1]:9092] TLS",

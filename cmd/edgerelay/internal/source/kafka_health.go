@@ -186,7 +186,8 @@ func (k *kafka) explain(err error) error {
 		return atStart("the broker expects TLS. Add tls=true to %s, or use another port", dsnVariable)
 	}
 	return fmt.Errorf("%s. Check that Kafka runs, that its advertised.listeners can be reached from here, and the hosts, "+
-		"ports and TLS settings in %s", text, dsnVariable)
+		"ports and TLS settings in %s. A login with plain or oauthbearer uses TLS unless you add tls=false",
+		text, dsnVariable)
 }
 
 func isAny(err error, targets ...error) bool {

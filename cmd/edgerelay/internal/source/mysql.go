@@ -44,6 +44,9 @@ var mysql = &dialect{
 		if e, ok := errors.AsType[*driver.MySQLError](err); ok {
 			return mysqlCauses[e.Number]
 		}
+		if errors.Is(err, driver.ErrNoTLS) {
+			return unverified
+		}
 		return unreachable
 	},
 }

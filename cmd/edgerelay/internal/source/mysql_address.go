@@ -37,11 +37,11 @@ func parseMySQL(dsn string, flags tlsFlags, log *slog.Logger) (configs []*driver
 		return nil, err
 	}
 
+	if a.settings["sslkey"] == "" {
+		a.useCertificateAsCA() // as Prisma does
+	}
 	common, err := mysqlDriverConfig(a)
 	if err != nil {
-		return nil, err
-	}
-	if err := secureMySQL(common, a, flags); err != nil {
 		return nil, err
 	}
 
@@ -55,6 +55,15 @@ func parseMySQL(dsn string, flags tlsFlags, log *slog.Logger) (configs []*driver
 		} else {
 			port := ports[min(i, len(ports)-1)]
 			config.Addr = net.JoinHostPort(cmp.Or(host, "127.0.0.1"), cmp.Or(port, "3306"))
+		}
+
+		ofHost := *a
+		isRemote := host != "" && !isLocal(host)
+		if isRemote && !a.choosesTLS && !config.AllowFallbackToPlaintext {
+			ofHost.tls = tlsVerifyFull
+		}
+		if err := secureMySQL(config, &ofHost, flags); err != nil {
+			return nil, err
 		}
 		configs = append(configs, config)
 	}
@@ -121,9 +130,6 @@ func mysqlDriverConfig(a *address) (*driver.Config, error) {
 
 // secureMySQL applies the TLS settings of an address. The files of the flags take precedence over its own.
 func secureMySQL(config *driver.Config, a *address, files tlsFlags) error {
-	if a.settings["sslkey"] == "" {
-		a.useCertificateAsCA() // as Prisma does
-	}
 	if a.tls != tlsDisable {
 		files.TLSCA = cmp.Or(files.TLSCA, a.settings["sslrootcert"])
 		files.TLSCert = cmp.Or(files.TLSCert, a.settings["sslcert"])

@@ -55,7 +55,7 @@ func TestE2E_Outbox(t *testing.T) {
 			tests["lastval stays undefined"] = testUndefinedLastval
 			tests["serializable writers don't conflict"] = testSerializableWriters
 			tests["any json is published unchanged"] = testAnyJSON
-			tests["hidden columns are not published"] = testHiddenColumns
+			tests["only named columns are published"] = testPublishedColumns
 			tests["renamed id fails no write"] = testRenamedID
 			tests["renamed schema fails no write"] = testRenamedSchema
 			tests["earlier function is replaced"] = testEarlierFunction

@@ -140,7 +140,7 @@ func testAnyJSON(s *shop) {
 	const stored = `{"nul":"a\u0000b","half":"\ud83d","huge":1e999999,"path":"\\u \\/u \/u \/\/"}`
 	const delivered = `{"nul":"a\u0000b","half":"\ud83d","huge":1e999999,"path":"\\u \\/u /u //"}`
 	s.exec("CREATE TABLE orders (id integer, account text, details json)")
-	s.createTriggers()
+	s.exec(servertest.Swap(s, s.fromTheManual("PostgreSQL"), "{id,status,total}", "{id,account,details}"))
 	s.start()
 
 	s.must(s.db.Exec("INSERT INTO orders VALUES (1, $1, $2)", `CORP\udo`, stored))
@@ -151,9 +151,9 @@ func testAnyJSON(s *shop) {
 	)
 }
 
-func testHiddenColumns(s *shop) {
+func testPublishedColumns(s *shop) {
 	s.exec("CREATE TABLE orders (id integer, status text, card_token text, previous text)")
-	s.exec(servertest.Swap(s, s.fromTheManual("PostgreSQL"), "'{}'", "'{card_token}'"))
+	s.exec(servertest.Swap(s, s.fromTheManual("PostgreSQL"), "{id,status,total}", "{id,status,previous}"))
 	s.start()
 
 	s.exec("INSERT INTO orders VALUES (1, 'new', 'first')")

@@ -53,6 +53,9 @@ var postgres = &dialect{
 
 func postgresCause(err error) cause {
 	e, ok := errors.AsType[*pgconn.PgError](err)
+	if err != nil && strings.Contains(err.Error(), "server refused TLS") { // pgx has no value for this error
+		return unverified
+	}
 	if !ok {
 		return unreachable
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"net"
 	"net/url"
 	"os"
@@ -67,12 +68,37 @@ func parsePostgres(dsn string, log *slog.Logger) ([]*pgx.ConnConfig, error) {
 	for i, host := range hosts {
 		settings["host"] = host.Host
 		settings["port"] = fmt.Sprint(host.Port)
-		configs[i], err = postgresHostConfig(settings, ips[i])
+
+		ofHost := maps.Clone(settings)
+		if !isLocal(cmp.Or(ips[i], host.Host)) && !choosesPostgresTLS(a, all) {
+			ofHost["sslmode"] = tlsVerifyFull.String()
+		}
+		configs[i], err = postgresHostConfig(ofHost, ips[i])
 		if err != nil {
 			return nil, err
 		}
 	}
 	return configs, nil
+}
+
+// choosesPostgresTLS reports whether an address, a variable or a service file says how a server is verified.
+func choosesPostgresTLS(a *address, parsed *pgx.ConnConfig) bool {
+	modeIsFromAddress := a.settings["sslmode"] != ""
+	switch {
+	case a.choosesTLS:
+		return true
+	case modeIsFromAddress:
+		return false
+	case os.Getenv("PGSSLMODE") != "":
+		return true
+	case a.settings["service"] == "" && os.Getenv("PGSERVICE") == "":
+		return false
+	}
+
+	// pgx doesn't tell whether the service has an sslmode. Its default, prefer, tries a host with and without TLS.
+	return !slices.ContainsFunc(parsed.Fallbacks, func(f *pgconn.FallbackConfig) bool {
+		return (f.TLSConfig == nil) != (parsed.TLSConfig == nil)
+	})
 }
 
 func splitPostgres(dsn string) (parts []parameter, ok bool) {
@@ -87,10 +113,10 @@ func splitPostgres(dsn string) (parts []parameter, ok bool) {
 	parts, ok = splitURL(match[1], url.PathUnescape)
 	for i, p := range parts {
 		switch {
-		case p == parameter{"ssl", "true"}: // as in libpq
-			parts[i].value = tlsRequire.String()
+		case p == parameter{"ssl", "true"}: // some drivers verify with it, and others don't
+			parts[i].name = "requiressl"
 		case p == parameter{"sslaccept", "accept_invalid_certs"}: // unlike with MySQL, Prisma leaves TLS to sslmode
-			parts[i].value = ""
+			parts[i] = parameter{"sslverify", "false"}
 		case p.name == "options" && strings.HasPrefix(p.value, "-c+"): // Python and Java write a space as +
 			parts[i].value = strings.ReplaceAll(p.value, "+", " ")
 		}

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ type cause int
 const (
 	otherRefusal cause = iota // the server answers with an error that has no cause of its own
 	unreachable
+	unverified // the server has no TLS, or its certificate is not trusted
 	readOnly
 	wrongAddress // the server refuses the user, the password, the database or a parameter
 	missingTable
@@ -42,6 +44,10 @@ func (d *dialect) explain(err error) error {
 		cause = readOnly
 	}
 
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		cause = unverified
+	}
+
 	// pgx has a line for each try to connect, such as with and without TLS.
 	if lines := strings.Split(err.Error(), "\n\t"); len(lines) > 1 {
 		err = errors.New(lines[0] + " " + strings.Join(slices.Compact(lines[1:]), "; "))
@@ -51,6 +57,11 @@ func (d *dialect) explain(err error) error {
 	switch cause {
 	case unreachable:
 		return fmt.Errorf("%w. Check that the database runs, and the host, port and TLS settings in %s",
+			err, dsnVariable)
+	case unverified:
+		return fmt.Errorf("%w. The reader verifies the database's certificate. In %s, name a private CA with "+
+			"sslrootcert=FILE. Use a host name that the certificate has, or add sslmode=verify-ca. If you trust the "+
+			"network, add sslmode=require to encrypt without verifying, or sslmode=disable for a server without TLS",
 			err, dsnVariable)
 	case readOnly:
 		return fmt.Errorf("%w. The address in %s must lead to the primary, not to a replica", err, dsnVariable)

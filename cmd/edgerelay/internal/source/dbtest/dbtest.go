@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -60,6 +61,25 @@ func start(t testing.TB, kind, systemDatabase string, p *process) *Server {
 	p.admin = Open(t, s.dsn(systemDatabase))
 	p.Start(t)
 	return s
+}
+
+// ServeTLS restarts the server with a certificate and its key, both in PEM.
+func (s *Server) ServeTLS(t testing.TB, certificate, key string) {
+	t.Helper()
+	certFile := s.write(t, "server.pem", certificate)
+	keyFile := s.write(t, "server.key", key)
+	testcheck.NoError(t, os.Chmod(keyFile, 0o600)) // PostgreSQL refuses a key that others can read
+	if os.Geteuid() == 0 {
+		testcheck.NoError(t, os.Chown(keyFile, nobody, nobody))
+	}
+
+	if s.Kind == "postgres" {
+		s.args = append(s.args, "--ssl=on", "--ssl-cert-file="+certFile, "--ssl-key-file="+keyFile)
+	} else {
+		s.args = append(s.args, "--ssl-cert="+certFile, "--ssl-key="+keyFile)
+	}
+	s.Kill()
+	s.Start(t)
 }
 
 func (s *Server) dsn(database string) string {
