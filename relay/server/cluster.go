@@ -25,7 +25,7 @@ import (
 // clusterFlags determine how a node connects to the others.
 type clusterFlags struct {
 	Join            []string           `placeholder:"HOST:PORT,…" help:"Addresses of the cluster's nodes. A DNS name stands for all its addresses. Omit it for a single node."`
-	BootstrapExpect int                `default:"3" help:"Number of nodes that form the initial cluster."`
+	BootstrapExpect int                `placeholder:"N" help:"Found a new cluster as soon as this many empty nodes have met. Default: when every node in --join has answered that it is empty, and there are at least 3."`
 	ClusterAddr     string             `placeholder:"HOST:PORT" help:"Address for traffic between nodes. Default: 127.0.0.1:7070, or port 7070 of all addresses if --join names other machines."`
 	AdvertiseAddr   string             `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this one. Default: --cluster-addr."`
 	Zone            string             `help:"Availability zone or rack of the node. Replicas are spread over zones."`
@@ -51,7 +51,7 @@ func (c *clusterFlags) mistakes() []flagMistake {
 		{c.ClusterAddr != "" && !hasPort(c.ClusterAddr), "--cluster-addr must be host:port, such as 10.0.0.1:7070"},
 		{c.AdvertiseAddr != "" && !hasPort(c.AdvertiseAddr), "--advertise-addr must be host:port, such as 10.0.0.1:7070"},
 		{slices.ContainsFunc(c.Join, func(peer string) bool { return !hasPort(peer) }), "--join must be host:port,… such as 10.0.0.1:7070,10.0.0.2:7070"},
-		{len(c.Join) > 0 && (c.BootstrapExpect < 2 || c.BootstrapExpect > 9), "--bootstrap-expect must be from 2 to 9"},
+		{len(c.Join) > 0 && (c.founders() < 2 || c.founders() > 9), "--bootstrap-expect must be from 2 to 9"},
 		{c.ReplaceDead != 0 && c.ReplaceDead < userinput.Duration(time.Minute), "--replace-dead-after must be 1m or more, or 0s for never"},
 		{c.CopyRate < 1e6 || c.CopyRate > 100e9, "--copy-rate must be from 1MB to 100GB (per second), such as 64MiB"},
 		{c.AdvertiseAddr == "" && everyAddress, "--cluster-addr " + c.ClusterAddr + " is not an address that other nodes can connect to: set --advertise-addr too"},
@@ -198,10 +198,11 @@ func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
 		Self:          self,
 		Authenticated: c.ClusterCA != "",
 		Token:         []byte(n.joinToken),
-		Expect:        c.BootstrapExpect,
-		Partitions:    c.BootstrapExpect, // each node leads one, so none has more work than another
+		Expect:        c.founders(),
+		Partitions:    c.founders(), // each node leads one, so none has more work than another
 		JoinOnly:      rejoins,
 		Resolve:       resolve,
+		Unanswered:    c.unanswered,
 		Save:          c.dir().SaveRecord,
 		Dir:           dir,
 		Secret:        c.dir().ReadLocalSecret,
@@ -229,19 +230,4 @@ func (n *Node) findCluster(ctx context.Context) (m clusterIdentity, err error) {
 	}
 	m.bootstrapper.SetRecord(m.record, access.JoinKeys(m.secrets))
 	return m, replica.EnterCluster(node, m.record)
-}
-
-// peers returns the addresses to which the hosts of --join resolve now.
-func (c *Config) peers(ctx context.Context) (addresses []string) {
-	for _, peer := range c.Join {
-		host, port, _ := net.SplitHostPort(peer) // checked
-		found, err := net.DefaultResolver.LookupHost(ctx, host)
-		if err != nil {
-			found = []string{host} // connecting to it reports the reason
-		}
-		for _, ip := range found {
-			addresses = append(addresses, net.JoinHostPort(ip, port))
-		}
-	}
-	return addresses
 }

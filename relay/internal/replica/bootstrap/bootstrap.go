@@ -68,7 +68,7 @@ func (r *Record) HasServer(server string) bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.RaftServerID == server })
 }
 
-// Options configure a Bootstrapper. All are required.
+// Options configure a Bootstrapper.
 type Options struct {
 	Node *cluster.Node
 	Self relay.Node
@@ -84,6 +84,9 @@ type Options struct {
 	Token []byte
 	// Resolve returns the addresses of the other nodes, possibly including this node's own.
 	Resolve func(ctx context.Context) []string
+	// Unanswered returns the addresses that must still answer before this node founds a cluster, given those that have.
+	// If it is nil, Expect empty nodes are enough.
+	Unanswered func(ctx context.Context, answered []string) []string
 	// Save writes the cluster record and the content of secret.key to disk and syncs them.
 	Save func(f *Record, secret []byte) error
 	// Dir is this node's data directory. Without TLS, joining nodes get its path: all nodes are on one machine,
@@ -102,6 +105,8 @@ type Bootstrapper struct {
 
 	// peerErrors is why other nodes could not be reached, by address. Only Bootstrap and then Rejoin use it.
 	peerErrors map[string]string
+	// awaited has the addresses and nodes that keep this node from founding a cluster. Only Bootstrap uses it.
+	awaited []string
 
 	token  atomic.Value // string: the join token, or ""
 	mu     sync.Mutex
@@ -233,7 +238,9 @@ func (b *Bootstrapper) handleHello(caller *hello) hello {
 func (b *Bootstrapper) Bootstrap(ctx context.Context) (*Record, error) {
 	tick := time.NewTicker(helloInterval)
 	defer tick.Stop()
-	logged, loggedAt := 0, time.Time{}
+
+	var logged string
+	var loggedAt time.Time
 	for {
 		f, secret, err := b.tryBootstrap(ctx)
 		if err != nil {
@@ -246,9 +253,10 @@ func (b *Bootstrapper) Bootstrap(ctx context.Context) (*Record, error) {
 			b.SetRecord(f, secret)
 			return f, nil
 		}
-		if n := len(b.ownHello().Seen); n != logged || time.Since(loggedAt) > logWaitingEvery {
-			logged, loggedAt = n, time.Now()
-			b.opt.Logger.Info("waiting for the other nodes", "seen", strings.Join(b.ownHello().Seen, ","), "expected", b.opt.Expect, cluster.PeerErrors(b.peerErrors))
+		if state := fmt.Sprint(b.ownHello().Seen, b.awaited); state != logged || time.Since(loggedAt) > logWaitingEvery {
+			logged = state
+			loggedAt = time.Now()
+			b.logWaiting()
 		}
 		select {
 		case <-tick.C:
@@ -258,12 +266,26 @@ func (b *Bootstrapper) Bootstrap(ctx context.Context) (*Record, error) {
 	}
 }
 
+// logWaiting says whom the node waits for, and what the operator can do.
+func (b *Bootstrapper) logWaiting() {
+	fields := []any{"seen", strings.Join(b.ownHello().Seen, ","), "expected", b.opt.Expect}
+	if len(b.awaited) > 0 {
+		fields = append(fields, "waiting_for", strings.Join(b.awaited, ","))
+	}
+	if !b.opt.JoinOnly {
+		fields = append(fields, "advice", "start all nodes with the same --join, which names them all. "+
+			"A node that doesn't answer may have the data of a cluster. To found a new cluster without it, "+
+			"set --bootstrap-expect on the others")
+	}
+	b.opt.Logger.Info("waiting for the other nodes", append(fields, cluster.PeerErrors(b.peerErrors))...)
+}
+
 // tryBootstrap contacts every peer once. It returns the cluster record if there is one: a peer's, or a new one if all
 // peers agree on the founders and this node's name sorts first among them. Otherwise it returns nil.
 func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error) {
 	own := b.ownHello()
 	seen := map[string]hello{own.Node.ID: own}
-	responses, taken := b.contactPeers(ctx, own)
+	responses, answered, taken := b.contactPeers(ctx, own)
 	if taken {
 		return nil, nil, fmt.Errorf("two nodes are called %s: start one on an empty data directory, with a --node-id of its own", own.Node.ID)
 	}
@@ -285,22 +307,18 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 			return b.join(ctx, address, &h)
 		default:
 			seen[h.Node.ID] = h
+			answered = append(answered, address)
 		}
 	}
 	if b.opt.JoinOnly {
 		return nil, nil, nil
 	}
-	all := slices.Sorted(maps.Keys(seen))
-	names := all[:min(len(all), b.opt.Expect)] // the other nodes join later
-	b.mu.Lock()
-	b.seen = names
-	b.mu.Unlock()
-	if len(names) < b.opt.Expect || names[0] != own.Node.ID {
+
+	names := b.chooseFounders(ctx, seen, answered)
+	if names == nil || names[0] != own.Node.ID {
 		return nil, nil, nil
 	}
-	if slices.ContainsFunc(all, func(name string) bool { return name != own.Node.ID && !slices.Equal(seen[name].Seen, names) }) {
-		return nil, nil, nil // some may be about to found another cluster
-	}
+
 	f := &Record{Format: 1, Partitions: b.opt.Partitions, At: time.Now().Unix()}
 	for _, name := range names {
 		f.Members = append(f.Members, seen[name].Member)
@@ -309,6 +327,37 @@ func (b *Bootstrapper) tryBootstrap(ctx context.Context) (*Record, []byte, error
 	rand.Read(secret) // never fails: see crypto/rand
 	f.Cluster = NewClusterID()
 	return f, secret, nil
+}
+
+// chooseFounders tells the other nodes which of the empty nodes would found a cluster. It returns their names once all
+// agree, and otherwise nil. answered has the addresses of the empty nodes.
+func (b *Bootstrapper) chooseFounders(ctx context.Context, empty map[string]hello, answered []string) []string {
+	b.awaited = nil
+	if b.opt.Unanswered != nil {
+		b.awaited = b.opt.Unanswered(ctx, answered)
+	}
+
+	all := slices.Sorted(maps.Keys(empty))
+	names := all[:min(len(all), b.opt.Expect)] // the other nodes join later
+	if len(b.awaited) > 0 {
+		names = []string{b.opt.Self.ID} // this also stops a node whose --join is shorter
+	}
+	b.mu.Lock()
+	b.seen = names
+	b.mu.Unlock()
+	if len(names) < b.opt.Expect {
+		return nil
+	}
+
+	for _, name := range all {
+		if name != b.opt.Self.ID && !slices.Equal(empty[name].Seen, names) {
+			b.awaited = append(b.awaited, name) // it waits too, or is about to found another cluster
+		}
+	}
+	if len(b.awaited) > 0 {
+		return nil
+	}
+	return names
 }
 
 // checkSingleCluster returns an error if the peers belong to different clusters, because it would be chance which one
@@ -348,8 +397,11 @@ func NewClusterID() string {
 	return hex.EncodeToString(id[:])
 }
 
-// contactPeers sends a hello to every address. taken reports whether another node has this one's name.
-func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (responses map[string]hello, taken bool) {
+// contactPeers sends a hello to every address. self has the addresses of this node. taken reports whether another node
+// has this one's name.
+func (b *Bootstrapper) contactPeers(
+	ctx context.Context, own hello,
+) (responses map[string]hello, self []string, taken bool) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	request, err := json.Marshal(own)
@@ -373,11 +425,13 @@ func (b *Bootstrapper) contactPeers(ctx context.Context, own hello) (responses m
 				responses[address] = *h
 			case errors.Is(err, cluster.ErrNameTaken):
 				taken = true
-			case !errors.Is(err, cluster.ErrDialedSelf):
+			case errors.Is(err, cluster.ErrDialedSelf), address == own.Node.Address:
+				self = append(self, address)
+			default:
 				b.peerErrors[address] = err.Error()
 			}
 		})
 	}
 	wg.Wait()
-	return responses, taken
+	return responses, self, taken
 }

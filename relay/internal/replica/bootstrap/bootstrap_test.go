@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -81,6 +82,52 @@ func TestNodesFoundOneCluster(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Three empty nodes run, and only the last one lists a fourth, which starts a minute later.
+func TestEmptyNodesWaitForEveryListedNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net := clustertest.NewNetwork(1)
+		var saved atomic.Int32
+		var wg sync.WaitGroup
+		start := func(name string, log slog.Handler, listed ...string) {
+			b := New(Options{
+				Node: openBootstrapNode(t, net, name), Self: relay.Node{ID: name, Address: name},
+				Expect: 3, Partitions: 3, Authenticated: true, Logger: slog.New(log),
+				Resolve: func(context.Context) []string { return listed },
+				Unanswered: func(_ context.Context, answered []string) []string {
+					return slices.DeleteFunc(slices.Clone(listed), func(a string) bool {
+						return slices.Contains(answered, a)
+					})
+				},
+				Save: func(*Record, []byte) error {
+					saved.Add(1)
+					return nil
+				},
+			})
+			wg.Go(func() {
+				if _, err := b.Bootstrap(t.Context()); err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+				b.ServeJoins(&fakeJoiner{})
+			})
+		}
+
+		var first, last bytes.Buffer
+		start("n1", slog.NewTextHandler(&first, nil), "n1", "n2", "n3")
+		start("n2", slog.DiscardHandler, "n1", "n2", "n3")
+		start("n3", slog.NewTextHandler(&last, nil), "n1", "n2", "n3", "n4")
+		time.Sleep(time.Minute)
+		if saved.Load() > 0 {
+			t.Error("a cluster was founded before n4 answered")
+		}
+
+		start("n4", slog.DiscardHandler, "n1", "n2", "n3", "n4")
+		wg.Wait()
+		if !strings.Contains(first.String(), "waiting_for=n3") || !strings.Contains(last.String(), "waiting_for=n4") {
+			t.Errorf("the logs don't say whom the nodes wait for:\n%s\n%s", &first, &last)
+		}
+	})
 }
 
 // fakeJoiner adds every node except one whose name is taken.
