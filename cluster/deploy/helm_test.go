@@ -176,6 +176,33 @@ func TestE2E_ChartKeepsReadersAndBackupsOffDuringARestore(t *testing.T) {
 	expectField(t, all, "CronJob", "$.spec.suspend", "true")
 }
 
+func TestE2E_ChartRestoresWithEitherKey(t *testing.T) {
+	for options, want := range map[string][2]string{
+		"restore.secret=mine":                         {"--secret-key=", `secretName: "mine"`},
+		"restore.secret=,restore.adminKeySecret=mine": {"--admin-key-file=", `secretName: "mine"`},
+		"restore.secret=,existingSecret=ours":         {"--admin-key-file=", `secretName: "ours"`},
+	} {
+		all := render(t, "--set="+restore+options)
+		if !strings.Contains(all, want[0]) || !strings.Contains(all, want[1]) {
+			t.Errorf("%s: the manifests lack one of %q", options, want)
+		}
+	}
+}
+
+func TestE2E_ChartFoundsAClusterOnlyWithAllPods(t *testing.T) {
+	three := render(t, "--set=replicas=3")
+	five := render(t, "--set=replicas=5")
+	if !strings.Contains(five, "bootstrap-expect: 5") {
+		t.Error("three of five pods can found a cluster")
+	}
+
+	_, checksum, _ := strings.Cut(three, "checksum/config: ")
+	checksum, _, _ = strings.Cut(checksum, "\n")
+	if !strings.Contains(five, "checksum/config: "+checksum+"\n") {
+		t.Error("adding nodes restarts the others")
+	}
+}
+
 func TestE2E_ChartNamesMistakesInValues(t *testing.T) {
 	for options, want := range map[string]string{
 		"config.retension=3d":                  "config.retension is not a setting",
@@ -185,7 +212,7 @@ func TestE2E_ChartNamesMistakesInValues(t *testing.T) {
 		"inboundService.enabled=true":          "inboundService needs config.inbound-url",
 		"replicas=1,certManager.issuer=ca":     "certManager needs 3 replicas",
 		restore + "replicas=3":                 "restore.file needs replicas=1",
-		restore + "restore.secret=":            "restore.secret must name",
+		restore + "restore.claim=":             "restore.claim must name",
 	} {
 		out, err := exec.Command("../../bin/helm", "template", "helm", "--set="+options).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {

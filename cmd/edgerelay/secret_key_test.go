@@ -54,7 +54,7 @@ func TestSecretKeyIsReplacedWithoutDowntime(t *testing.T) {
 	keyFile := func(node string) string { return filepath.Join(r.Dir, node, "secret.key") }
 	progress()
 	first := readText(t, keyFile("node-1"))
-	command(t, r.at(1).URL, "cluster", "rotate-secret-key").Want(t, 0, "encrypted with the new key", "Webhooks changed: 2", "copy secret.key")
+	command(t, r.at(1).URL, "cluster", "rotate-secret-key").Want(t, 0, "encrypted with the new key", "Webhooks changed: 2")
 	progress()
 	second := readText(t, keyFile("node-1"))
 	if len(second) != 64 || second[32:] != first {

@@ -40,5 +40,5 @@ func TestUpgrade_PreviousReleaseHandlesNewBackups(t *testing.T) {
 	upgrade(2)
 	servertest.Eventually(t, "the newest format", func() bool { return formatOf(t, r.at(0)) == datadir.Format })
 	runPrevious("cluster", "backup", "--out", file, "--server", r.at(0).URL)
-	command(t, r.at(0).URL, "cluster", "backup", "--verify", file).Want(t, 0)
+	command(t, r.at(0).URL, "cluster", "backup", "--verify", file, "--secret-key", key).Want(t, 0)
 }

@@ -30,10 +30,12 @@ type Header struct {
 	Time    int64   `json:"time"`    // unix seconds; the backup has everything that was acknowledged before
 	Version string  `json:"version"` // of the program that wrote the backup
 	Format  int     `json:"format"`  // of the data in the sections
-	KeyID   string  `json:"key_id"`  // id of the key that encrypts secrets; the key itself is not in the backup
+	KeyID   string  `json:"key_id"`  // id of the key that encrypts secrets
 	Groups  []Group `json:"groups"`  // in the order of the sections: the metadata group, then the partitions in order
 	// OtherKeyIDs are set if some secrets are encrypted with other keys, because a rotation was not complete.
 	OtherKeyIDs []string `json:"other_key_ids,omitempty"`
+	// SealedKey has these keys. It is nil if the backup was made without an admin key, or by a release before 0.7.0.
+	SealedKey *SealedKey `json:"sealed_key,omitempty"`
 	// KeysChecked means that the cluster had all these keys. Older releases also list keys that no node had.
 	KeysChecked bool       `json:"keys_checked,omitempty"`
 	Unreadable  Unreadable `json:"unreadable,omitzero"`

@@ -105,7 +105,8 @@ backup: {}
 restore:
   file: "" # such as edgerelay-20250116T030000Z-K7QD.backup
   claim: "" # PersistentVolumeClaim with that file
-  secret: "" # Secret with the secret.key from the time of the backup
+  adminKeySecret: "" # Secret with the admin.key that made the backup. Default: the Secret of this release
+  secret: "" # Secret with secret.key, instead. Backups of releases before 0.7.0 need it
 
 # Written as in a pod. Only for the nodes, because a rule that keeps them apart could leave no machine for backups.
 affinity: {}

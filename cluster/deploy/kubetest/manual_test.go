@@ -178,7 +178,7 @@ func TestKubernetes_ManualRestoresABackup(t *testing.T) {
 	c.follow("Install")
 	c.publish("backed-up")
 	c.run(c.manual("backups", "Kubernetes")[0], "kubectl wait job first-backup --for=condition=Complete --timeout=5m")
-	c.run("kubectl exec edgerelay-0 -- cat /data/secret.key > secret.key")
+	c.run(c.manual("backups", "Kubernetes")[1])
 	c.publish("too-late")
 
 	steps := c.manual("kubernetes", "Restore a backup")

@@ -23,11 +23,13 @@ func ReadSecretCopy(path string) (content []byte, ids []string, err error) {
 	return access.JoinKeys(keys), access.KeyIDs(keys), err
 }
 
+// KeyIDs returns the ids of the keys in the content of a secret.key.
+func KeyIDs(secret []byte) []string { return access.KeyIDs(access.SplitKeys(secret)) }
+
 // Restore creates the directory of a single node from a backup and the content of secret.key. Deliveries start at the
 // time deliver. If it is zero, they are paused.
 func (d Dir) Restore(nodeID string, from io.Reader, secret []byte, deliver time.Time) error {
-	keyIDs := access.KeyIDs(access.SplitKeys(secret))
-	return replica.Restore(d.options(nodeID), from, keyIDs, deliver, func(r *bootstrap.Record) error {
+	return replica.Restore(d.options(nodeID), from, KeyIDs(secret), deliver, func(r *bootstrap.Record) error {
 		return d.SaveRecord(r, secret)
 	})
 }
@@ -38,7 +40,7 @@ func (d Dir) FindUnreadable(nodeID string, secret []byte) (backup.Unreadable, er
 	if err != nil {
 		return backup.Unreadable{}, err
 	}
-	found, err := replica.FindUnreadable(node, access.KeyIDs(access.SplitKeys(secret)))
+	found, err := replica.FindUnreadable(node, KeyIDs(secret))
 	return found, errors.Join(err, node.Close())
 }
 

@@ -60,8 +60,12 @@ spec:
             - restore
             - {{ print "/backups/" (trimPrefix "/backups/" $restore.file) | quote }}
             - --data-dir={{ get (include "edgerelay.config" . | fromYaml) "data-dir" }}
-            - --secret-key=/etc/edgerelay/restore/secret.key
             - --node-id={{ $name }}-0
+            {{- if $restore.secret }}
+            - --secret-key=/etc/edgerelay/restore/secret.key
+            {{- else }}
+            - --admin-key-file=/etc/edgerelay/restore/admin.key
+            {{- end }}
           {{- include "edgerelay.container" . | nindent 10 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
@@ -192,7 +196,7 @@ spec:
             claimName: {{ required "restore.claim must name the claim with the backup" $restore.claim | quote }}
         - name: restore-key
           secret:
-            secretName: {{ required "restore.secret must name a Secret with secret.key" $restore.secret | quote }}
+            secretName: {{ coalesce $restore.secret $restore.adminKeySecret (include "edgerelay.secret" .) | quote }}
             defaultMode: 0440
         {{- end }}
         {{- with .Values.extraVolumes }}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
@@ -17,14 +16,15 @@ import (
 )
 
 type clusterBackupCmd struct {
-	Remote cli.Connection `embed:""`
-	Out    string         `placeholder:"FILE" xor:"target" help:"File or pipe to write, or - for standard output."`
-	Dir    string         `placeholder:"DIR" xor:"target" help:"Directory to write a new file to. Older backups in it are deleted: see --keep."`
-	Keep   *int           `placeholder:"N" help:"Number of backups to keep in --dir (7). Full backups and those without events are counted separately."`
-	Verify string         `placeholder:"FILE" xor:"target" help:"Only check this backup, or - for standard input. Needs no node. Exit code 1 unless it is complete and unchanged."`
+	Remote    cli.Connection `embed:""`
+	Out       string         `placeholder:"FILE" xor:"target" help:"File or pipe to write, or - for standard output."`
+	Dir       string         `placeholder:"DIR" xor:"target" help:"Directory to write a new file to. Older backups in it are deleted: see --keep."`
+	Keep      *int           `placeholder:"N" help:"Number of backups to keep in --dir (7). Full backups and those without events are counted separately."`
+	LeaveFree int            `placeholder:"PERCENT" help:"Fail instead of leaving less than this share of the disk of --dir free. Use 15 on a node's own disk."`
+	Verify    string         `placeholder:"FILE" xor:"target" help:"Only check this backup, or - for standard input. Needs no node. Exit code 1 unless it is intact, and the admin key or --secret-key restores it."`
 
 	NoEvents  bool   `help:"Leave out events and their deliveries. Such a backup is small enough to make every few minutes, and doesn't count as a full backup."`
-	SecretKey string `type:"existingfile" placeholder:"FILE" help:"With --verify: also check this copy of secret.key."`
+	SecretKey string `type:"existingfile" placeholder:"FILE" help:"With --verify: check this copy of secret.key instead of the admin key."`
 }
 
 // Validate checks the combination of flags.
@@ -38,6 +38,10 @@ func (c *clusterBackupCmd) Validate() error {
 		return errors.New("--no-events needs --out or --dir; --verify checks both kinds of backup without it")
 	case c.Keep != nil && c.Dir == "":
 		return errors.New("--keep needs --dir")
+	case c.LeaveFree != 0 && c.Dir == "":
+		return errors.New("--leave-free needs --dir")
+	case c.LeaveFree < 0 || c.LeaveFree > 100:
+		return errors.New("--leave-free must be from 0 to 100")
 	case c.Keep != nil && *c.Keep < 1:
 		return errors.New("--keep must be 1 or more")
 	}
@@ -162,6 +166,9 @@ func (c *clusterBackupCmd) download(
 	bar := cli.NewProgress(s.Err, 0)
 	err = to.store(ctx, func(w io.Writer) (err error) {
 		defer bar.End()
+		if c.LeaveFree > 0 {
+			w = reserveWriter{to: w, dir: c.Dir, percent: c.LeaveFree}
+		}
 		h, err = copyBackup(w, bar.TrackBytes(body))
 		return err
 	})
@@ -190,41 +197,34 @@ func (c *clusterBackupCmd) verify(s *cli.Session) error {
 	if err := checkFormat(inputName(c.Verify), h); err != nil {
 		return err
 	}
-	if err := c.verifyKeys(s.Err, h); err != nil {
-		return err
+	_, missing, err := restoreKeys{adminKey: c.Remote.APIKey, secretFile: c.SecretKey}.secretFor(h)
+	if err != nil {
+		return fmt.Errorf("%s is complete and unchanged, but %w", inputName(c.Verify), err)
 	}
 
-	fmt.Fprintln(s.Err, "the backup is complete and unchanged")
+	fmt.Fprintln(s.Err, "the backup is complete and unchanged, and this key restores it")
+	warnMissingKeys(s.Err, missing)
 	warnUnreadable(s.Err, h.Unreadable)
 	return printBackup(s.Out, s.JSON, c.Verify, h, bar.Done.Load())
 }
 
-// verifyKeys returns an error if a restore would refuse --secret-key, and warns of keys that may be missing.
-func (c *clusterBackupCmd) verifyKeys(warn io.Writer, h *backup.Header) error {
-	if c.SecretKey == "" {
-		if !h.KeysChecked {
-			fmt.Fprintln(warn, "warning: a backup of an older version may need keys that its cluster lacked; "+
-				"add --secret-key to check that your copy restores it. If no copy has a key, "+
-				"cluster restore --lost-secret-key gives up the secrets that need it")
-		}
-		return nil
-	}
-
-	_, missing, err := readSecretFor(h, c.SecretKey, nil)
-	warnMissingKeys(warn, missing)
-	return err
-}
-
 func printBackup(to io.Writer, asJSON bool, file string, h *backup.Header, size int64) error {
-	if asJSON {
-		return json.NewEncoder(to).Encode(struct {
-			*backup.Header
-			Bytes int64  `json:"bytes"`
-			File  string `json:"file"`
-		}{h, size, file})
+	if !asJSON {
+		_, err := fmt.Fprintf(to, "%s: %s, %s\n%s\n", file, cli.Size(int(size)), describe(h), restoreNeeds(h))
+		return err
 	}
-	_, err := fmt.Fprintf(to, "%s: %s, %s\nwebhook secrets are encrypted with secret.key (id %s), which is not in the backup: save that file of a node's data directory too, in a separate place\n", file, cli.Size(int(size)), describe(h), strings.Join(keyIDs(h), ", "))
-	return err
+
+	summary := struct {
+		backup.Header
+		SealedWith string `json:"sealed_with,omitempty"`
+		Bytes      int64  `json:"bytes"`
+		File       string `json:"file"`
+	}{Header: *h, Bytes: size, File: file}
+	if h.SealedKey != nil {
+		summary.SealedWith = h.SealedKey.With
+		summary.SealedKey = nil // a log must not offer it for guessing
+	}
+	return json.NewEncoder(to).Encode(summary)
 }
 
 func describe(h *backup.Header) string {

@@ -58,6 +58,8 @@ func prune(older []string, newest *backup.Header, keep int, log io.Writer) error
 			fmt.Fprintf(log, "warning: %s is not counted or deleted: it is another kind of backup\n", path)
 		case hasLostSecrets(h.Unreadable, newest.Unreadable):
 			fmt.Fprintf(log, "%s is not counted or deleted: it may have secrets that the new backup lacks\n", path)
+		case h.SealedKey != nil && newest.SealedKey == nil:
+			fmt.Fprintf(log, "%s is not counted or deleted: it has the secret key, which the new backup lacks\n", path)
 		case keep > 1:
 			keep--
 		default:

@@ -19,12 +19,14 @@ import (
 )
 
 type clusterRestoreCmd struct {
-	File      string `arg:"" type:"existingfile" help:"Backup to restore, or - for standard input."`
-	DataDir   string `required:"" placeholder:"DIR" help:"Data directory of the new node. It must be empty or not exist."`
-	SecretKey string `required:"" type:"existingfile" placeholder:"FILE" help:"secret.key of the cluster that was backed up."`
-	NodeID    string `default:"node-1" help:"Name of the new node."`
-	Deliver   bool   `help:"Start deliveries immediately. By default they are paused, because the old cluster may still deliver the same events."`
+	File    string `arg:"" type:"existingfile" help:"Backup to restore, or - for standard input."`
+	DataDir string `required:"" placeholder:"DIR" help:"Data directory of the new node. It must be empty or not exist."`
+	NodeID  string `default:"node-1" help:"Name of the new node."`
+	Deliver bool   `help:"Start deliveries immediately. By default they are paused, because the old cluster may still deliver the same events."`
 
+	AdminKey      string   `env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"Admin key that made the backup. Prefer the environment variable."`
+	AdminKeyFile  string   `type:"existingfile" placeholder:"FILE" help:"File with that key, instead of --admin-key."`
+	SecretKey     string   `type:"existingfile" placeholder:"FILE" help:"secret.key of the cluster that was backed up, instead of the admin key."`
 	LostSecretKey []string `placeholder:"ID" help:"Restore without this key. Deliveries that need it wait."`
 }
 
@@ -41,6 +43,15 @@ func (c *clusterRestoreCmd) Run(ctx context.Context, t *cli.Terminal) error {
 func (c *clusterRestoreCmd) restore(t *cli.Terminal) error {
 	if !relay.ValidNodeID(c.NodeID) {
 		return userinput.Mistake("--node-id must be 1 to 64 characters of A-Z a-z 0-9 . _ -")
+	}
+
+	keys := restoreKeys{adminKey: c.AdminKey, secretFile: c.SecretKey, lost: c.LostSecretKey}
+	if c.AdminKeyFile != "" {
+		text, err := userinput.ReadText(c.AdminKeyFile)
+		if err != nil {
+			return fmt.Errorf("read --admin-key-file: %w", err)
+		}
+		keys.adminKey = string(text)
 	}
 
 	name := inputName(c.File)
@@ -62,7 +73,7 @@ func (c *clusterRestoreCmd) restore(t *cli.Terminal) error {
 	if err := checkFormat(name, h); err != nil {
 		return err
 	}
-	secret, missing, err := readSecretFor(h, c.SecretKey, c.LostSecretKey)
+	secret, missing, err := keys.secretFor(h)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ type clusterRotateSecretCmd struct {
 
 // Help explains what to do after the rotation.
 func (clusterRotateSecretCmd) Help() string {
-	return `All nodes must be up. They keep working, and the secrets themselves stay the same. If the command is interrupted, run it again. Afterwards, copy secret.key from the data directory of a node again: backups need it.
+	return `All nodes must be up. They keep working, and the secrets themselves stay the same. If the command is interrupted, run it again.
 
 The nodes keep the old key to read what is still encrypted with it. The next rotation removes it, or this command with --finish.`
 }
@@ -29,10 +29,11 @@ func (c *clusterRotateSecretCmd) Run(ctx context.Context, s *cli.Session) error 
 	}
 	return s.Print(keys.Answer, func(w io.Writer) {
 		if c.Finish {
-			fmt.Fprintf(w, "the nodes have only the key %s now. Keep older copies of secret.key for as long as backups need them\n", cli.StripControl(keys.KeyID))
+			fmt.Fprintf(w, "the nodes have only the key %s now\n", cli.StripControl(keys.KeyID))
 			return
 		}
 		fmt.Fprintf(w, "secrets are encrypted with the new key %s. Webhooks changed: %d\n", cli.StripControl(keys.KeyID), keys.Webhooks)
-		fmt.Fprintf(w, "copy secret.key from the data directory of a node again: new backups need it. It also has the old key %s\n", cli.StripControl(strings.Join(keys.OldKeyIDs, ", ")))
+		fmt.Fprintf(w, "the nodes keep the old key %s until you run this command with --finish\n",
+			cli.StripControl(strings.Join(keys.OldKeyIDs, ", ")))
 	})
 }

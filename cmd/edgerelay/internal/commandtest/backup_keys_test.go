@@ -105,7 +105,7 @@ func TestUnreadableWebhookIsNamedAndBlocksNothing(t *testing.T) {
 			h.KeyID = lost[0]
 			h.OtherKeyIDs = nil
 		})
-		cluster("backup", "--verify", file).Want(t, 0, "add --secret-key", "--lost-secret-key")
+		cluster("backup", "--verify", file).Want(t, 1, "can't be restored without secret.key", "--secret-key")
 		cluster("backup", "--verify", file, "--secret-key", key).Want(t, 1, "--lost-secret-key "+lost[0])
 
 		changeHeader(t, file, func(h *backup.Header) { h.Format++ })

@@ -130,7 +130,7 @@ func TestBackupKindsAreKeptSeparately(t *testing.T) {
 		wantFiles(t, dir, full, misnamed, inProgress, small)
 
 		wantFiles(t, dir, keepOne(), misnamed, small)
-		backUp(t, n.URL, "--verify", small).Want(t, 0, "without events")
+		backUp(t, n.URL, "--verify", small, "--secret-key", n.Dir+"/secret.key").Want(t, 0, "without events")
 	})
 }
 
@@ -177,7 +177,7 @@ func TestBackupWithoutEventsReplacesOnlyItsOwnKind(t *testing.T) {
 
 		backUp(t, n.URL, "--out", file).Want(t, 0)
 		backUp(t, n.URL, "--no-events", "--out", file).Want(t, 1, "is a full backup")
-		backUp(t, n.URL, "--verify", file).Want(t, 0, "partitions as of")
+		backUp(t, n.URL, "--verify", file, "--secret-key", n.Dir+"/secret.key").Want(t, 0, "partitions as of")
 	})
 }
 

@@ -105,7 +105,8 @@ func TestBackupIsVerifiedWithoutANode(t *testing.T) {
 		n, dir := servertest.Start(t), t.TempDir()
 		good := backUp(t, n.URL, "--out=-").Out
 		n.Stop()
-		backUp(t, n.URL, "--verify", backupOfDay(t, dir, "19990101", ".backup", good)).Want(t, 0, "is complete")
+		old := backupOfDay(t, dir, "19990101", ".backup", good)
+		backUp(t, n.URL, "--verify", old, "--secret-key", n.Dir+"/secret.key").Want(t, 0, "is complete")
 		backUp(t, n.URL, "--verify", filepath.Join(dir, "missing")).Want(t, 1, "--verify")
 		clitest.RunWithInput(t, n.URL, good[:len(good)-1], "cluster", "backup", "--verify", "-").Want(t, 1, "cut off")
 	})

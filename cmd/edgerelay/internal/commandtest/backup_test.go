@@ -246,7 +246,7 @@ func TestBackup(t *testing.T) {
 		want := allResponses(t, s.Node(0), s.header)
 		dir := t.TempDir()
 		file := filepath.Join(dir, "shop.backup")
-		s.command(s.Node(1), "backup", "--out", file).Want(t, 0, "backing up the cluster to "+file+"\n", "partitions", "secret.key")
+		s.command(s.Node(1), "backup", "--out", file).Want(t, 0, "backing up the cluster to "+file+"\n", "partitions", "a restore needs the admin key")
 		if left, _ := filepath.Glob(file + ".*"); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
 		}

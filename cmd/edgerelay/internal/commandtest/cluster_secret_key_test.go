@@ -71,7 +71,7 @@ func TestOldSecretKeyIsRemoved(t *testing.T) {
 		dir := t.TempDir()
 		n := servertest.StartOnDisk(t, dir)
 		for range 2 {
-			clitest.Run(t, n.URL, "cluster", "rotate-secret-key").Want(t, 0, "It also has the old key")
+			clitest.Run(t, n.URL, "cluster", "rotate-secret-key").Want(t, 0, "the nodes keep the old key")
 		}
 		n.Stop()
 		n = servertest.StartOnDisk(t, dir)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
@@ -24,6 +25,16 @@ type Backups interface {
 	BackupWithoutEvents(ctx context.Context) (h *backup.Header, write func(io.Writer) error, err error)
 }
 
+// minAdminKey is the length of the shortest admin key. An open API accepts any text, such as a placeholder in a script,
+// and that must not be all that protects the secret key.
+const minAdminKey = 16
+
+var errNoAdminKey = &relay.Error{
+	Code: relay.CodeForbidden,
+	Message: "a backup is restored with the admin key that made it, and single sign-on gives you no key; " +
+		"run edgerelay cluster backup with an admin key",
+}
+
 // Backup streams a backup of the cluster. It takes over the connection, like a stream of events, because a backup has
 // no time limit.
 func (h Handler) Backup() error {
@@ -31,6 +42,11 @@ func (h Handler) Backup() error {
 	noEvents := p.Choice("no_events", "true", "false") == "true"
 	if p.Err != nil {
 		return p.Err
+	}
+
+	adminKey := h.Node.Keyring.SenderKey(h.Access(), h.Principal)
+	if adminKey == "" && h.Principal.Actor != access.ActorOpen {
+		return errNoAdminKey
 	}
 
 	header := &h.Response.Header
@@ -51,6 +67,10 @@ func (h Handler) Backup() error {
 	head, write, err := open(context.Background())
 	if err != nil {
 		return err
+	}
+
+	if len(adminKey) >= minAdminKey {
+		head.SealedKey = backup.SealKey(access.JoinKeys(h.Node.Keyring.Keys()), adminKey, h.Principal.Actor)
 	}
 
 	name := "edgerelay-" + time.Unix(head.Time, 0).UTC().Format("20060102T150405Z") + backup.Extension(noEvents)

@@ -16,7 +16,8 @@ paths:
       summary: Back up the cluster
       description: |
         Returns one file with all data of all stores: events, deliveries, failed deliveries, webhooks, keys, plugins and the audit log. It contains everything that was confirmed before the request, and ends with a checksum. `edgerelay cluster restore` creates a new cluster from it. Its content is compressed.
-        Secrets in the backup are encrypted with `secret.key` from a node's data directory, which the backup doesn't contain. Save that file as well, in a separate place. The cluster keeps working during a backup; each node makes one full backup and one without events at a time.
+        The backup contains `secret.key`, sealed with the admin key of this request, so a restore needs only that key. A person who uses single sign-on has no key, and gets 403. A node without keys seals it with any bearer token of 16 characters or more. Without one, a restore needs a copy of `secret.key`.
+        The cluster keeps working during a backup; each node makes one full backup and one without events at a time.
         Until the backup is complete, data that is erased in the meantime may still be on a disk: `DELETE /api/events/{id}/data` waits for the backup, or returns 503.
       parameters:
         - {name: no_events, in: query, description: "Leave out events, deliveries, failed deliveries and statistics. Such a backup is small enough to make every few minutes. Don't confirm it, because `last_backup_at` is about full backups.", schema: {type: boolean, default: false}, example: false}
@@ -81,7 +82,7 @@ paths:
       summary: Replace the key that encrypts secrets
       description: |
         Creates a new key on all nodes and encrypts the secrets and header values of all webhooks with it. The secrets themselves stay the same, and the cluster keeps working. Responds when everything is encrypted again. If the request is interrupted, repeat it.
-        The nodes keep the old key to decrypt sessions, cursors and responses to requests with an `Idempotency-Key`. The next rotation removes it, or this request with `finish`. Copy `secret.key` from a node's data directory again after each rotation: new backups need it.
+        The nodes keep the old key to decrypt sessions, cursors and responses to requests with an `Idempotency-Key`. The next rotation removes it, or this request with `finish`.
         Returns 409 if a node is down, if another rotation is running, or if the old key is still needed.
       requestBody:
         content: {application/json: {schema: {type: object, additionalProperties: false, properties: {finish: {type: boolean, default: false, description: "Only remove the old keys. This is possible a day after the rotation."}}}, example: {finish: false}}}

@@ -229,8 +229,7 @@ func (g *Guard) install(fetched keys, from string) error {
 	}
 
 	g.Logger.Warn("replaced secret.key, because it did not have the keys of the cluster",
-		"file", g.file.Path, "from", from, "previous_file", kept, "key", g.Keyring.ID(),
-		"advice", "copy secret.key again, because new backups may need a key that your copy lacks")
+		"file", g.file.Path, "from", from, "previous_file", kept, "key", g.Keyring.ID())
 	if err := g.Metadata.DecryptAgain(); err != nil {
 		g.fatal(err)
 		return err

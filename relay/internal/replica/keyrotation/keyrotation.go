@@ -109,7 +109,7 @@ func (r *Rotator) rotate(ctx context.Context) (webhooks int, err error) {
 	}
 	return webhooks, &relay.Error{
 		Code: relay.CodeConflict,
-		Message: fmt.Sprintf("the nodes use the new key %s, so copy secret.key again. But the rotation is incomplete, "+
+		Message: fmt.Sprintf("the nodes use the new key %s, but the rotation is incomplete, "+
 			"because some webhooks can't be decrypted (%d in all): %s; %s", r.Keyring.ID(), len(unreadable),
 			strings.Join(unreadable[:min(len(unreadable), maxLogged)], ", "), unreadableAdvice),
 	}
