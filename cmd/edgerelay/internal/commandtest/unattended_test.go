@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
@@ -28,6 +29,7 @@ func startUnattendedShop(t *testing.T) unattendedShop {
 		"picky.js":  "export default e => { if (e.id === 'real') throw new Error(e.data.email) }",
 		"broken.js": "export default e => { e.data.no.such = 1 }",
 
+		"refused.ndjson":          `{"event":"order.craeted","data":{"email":"` + shopperAddress + `"}}`,
 		"bare/webhooks.yaml":      "webhooks: [{name: erp, url: 'http://127.0.0.1:1/" + receiverToken + "', events: [order.*]}]",
 		"new/webhooks.yaml":       "webhooks: [{name: crm, url: 'http://127.0.0.1:1/', events: [order.*]}]",
 		"marked/plugins/shape.js": "export default e => { e.data.email += '!'; return e }",
@@ -111,6 +113,7 @@ func TestWithoutATerminalValuesNeedAFlag(t *testing.T) {
 			}
 		}
 
+		s.run(t, "publish --file DIR/refused.ndjson -o json").Want(t, 1, `"line":1`, `"text":"***"`)
 		s.run(t, "events get real").Want(t, 0, shopperAddress)
 		s.run(t, "webhooks get erp").Want(t, 0, receiverToken)
 	})
@@ -155,5 +158,18 @@ func TestErrorsOfFiltersAndSchemasQuoteNoValues(t *testing.T) {
 
 		s.run(t, `event-types put order.created --dry-run --schema {"properties":{"order_id":{"exclusiveMaximum":5}}}`).
 			Want(t, 0, "data.order_id must be less than 5\n")
+	})
+}
+
+func TestWithoutATerminalOnlyARealResendNeedsYes(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startUnattendedShop(t)
+		time.Sleep(time.Minute)
+		s.run(t, "webhooks create --name late --url http://127.0.0.1:1/ --events order.*").Want(t, 0)
+
+		const resend = "webhooks resend late --missing --since 1h"
+		s.run(t, resend+" --dry-run").Want(t, 0, "before the webhook was created")
+		s.run(t, resend+" -o json").Want(t, 1, "before the webhook was created", "add --yes")
+		s.run(t, resend+" --yes").Want(t, 0)
 	})
 }

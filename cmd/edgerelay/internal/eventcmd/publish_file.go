@@ -83,6 +83,19 @@ func (p *published) fail(line int, id string, e *client.Error, text string) {
 	p.Failures = append(p.Failures, failedLine{line, id, shape, text})
 }
 
+func (p *published) printJSON(s *cli.Session) error {
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+
+	raw := json.RawMessage(text)
+	if err := s.Hide(new(any), &raw, cli.Sensitive{Values: []string{"/failures/*/text"}}); err != nil {
+		return err
+	}
+	return s.PrintRaw(raw)
+}
+
 func (p *Publish) publishFile(ctx context.Context, s *cli.Session) error {
 	in, size, err := openInput(cmp.Or(p.File, "-"))
 	if err != nil {
@@ -115,7 +128,7 @@ func (p *Publish) publishFile(ctx context.Context, s *cli.Session) error {
 		if isSyntax {
 			sum.fail(syntax.Line, "", &client.Error{Code: "invalid", Message: syntax.Message}, "")
 		}
-		if err := json.NewEncoder(s.Out).Encode(sum); err != nil {
+		if err := sum.printJSON(s); err != nil {
 			return err
 		}
 	} else if sum.events() > 0 || err == nil {

@@ -98,6 +98,8 @@ func TestEventsAreListedByReference(t *testing.T) {
 }
 
 func TestErasureByReferenceIncludesOlderEventsOfOneTenant(t *testing.T) {
+	const shopper = "guest-4711" // an address would be found in all fields
+
 	servertest.Run(t, func(t *testing.T) {
 		n, mine, theirs := servertest.StartWithTenants(t)
 		for _, name := range []string{"older", "plain", "plain.deleted"} {
@@ -118,7 +120,7 @@ func TestErasureByReferenceIncludesOlderEventsOfOneTenant(t *testing.T) {
 			}
 		}
 		if left := n.Must(t, 200, "GET", "/api/events?text="+shopper, "", mine).IDs(t); len(left) != 2 {
-			t.Errorf("the address is still in %v", left)
+			t.Errorf("the value is still in %v", left)
 		}
 
 		admin := servertest.Key{Key: servertest.AdminKey}.Header()
