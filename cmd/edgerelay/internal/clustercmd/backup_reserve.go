@@ -3,8 +3,6 @@ package clustercmd
 import (
 	"fmt"
 	"io"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // reserveWriter writes to a file in dir while a share of the disk stays free. A node on the same disk would refuse
@@ -16,13 +14,13 @@ type reserveWriter struct {
 }
 
 func (w reserveWriter) Write(b []byte) (int, error) {
-	disk, err := vfs.Default.GetDiskUsage(w.dir)
+	free, total, err := diskSpace(w.dir)
 	if err != nil {
 		return 0, fmt.Errorf("--leave-free: %w", err)
 	}
 
-	reserve := disk.TotalBytes / 100 * uint64(w.percent)
-	if disk.AvailBytes < reserve+uint64(len(b)) {
+	reserve := total / 100 * uint64(w.percent)
+	if free < reserve+uint64(len(b)) {
 		return 0, fmt.Errorf("less than %d %% of the disk would stay free (--leave-free): move %s to another disk, "+
 			"or delete older backups and lower --keep", w.percent, w.dir)
 	}
