@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -34,6 +35,10 @@ type PluginLoader struct {
 	// may be deleted by the end of the log.
 	started    bool
 	prefetches map[pendingModule]chan struct{} // closed when loading has ended, successfully or not
+	// loading counts, for each version, the calls of startLoading that are not done with it.
+	loading map[metastate.PluginRef]int
+	// inboundLoaded is set once by CheckInbound.
+	inboundLoaded bool
 }
 
 // maxLoadWait is how long a metadata change waits for its plugins. Loading from the cache takes less. If a version has
@@ -41,7 +46,11 @@ type PluginLoader struct {
 const maxLoadWait = 250 * time.Millisecond
 
 func newPluginLoader(g *Group) *PluginLoader {
-	return &PluginLoader{group: g, prefetches: map[pendingModule]chan struct{}{}}
+	return &PluginLoader{
+		group:      g,
+		prefetches: map[pendingModule]chan struct{}{},
+		loading:    map[metastate.PluginRef]int{},
+	}
 }
 
 // PluginRef returns the reference of a plugin version.
@@ -82,13 +91,47 @@ func (l *PluginLoader) startLoading(versions []*relay.Plugin) (ready <-chan stru
 		close(done)
 		return done
 	}
+
+	for _, p := range versions {
+		l.loading[PluginRef(p)]++
+	}
 	l.running.Go(func() {
 		defer close(done)
 		for _, p := range versions {
 			l.load(p)
+			l.endLoading(PluginRef(p))
 		}
 	})
 	return done
+}
+
+func (l *PluginLoader) endLoading(ref metastate.PluginRef) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	l.loading[ref]--
+	if l.loading[ref] == 0 {
+		delete(l.loading, ref)
+	}
+}
+
+// CheckInbound returns an error while a node that has just started is loading the plugins of inbound endpoints. A load
+// that has failed counts as done. After the first success it always succeeds, because a later version is loaded by all
+// nodes at once, and a load balancer would have none left.
+func (l *PluginLoader) CheckInbound() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inboundLoaded {
+		return nil
+	}
+
+	for _, p := range l.group.inboundVersions() {
+		if l.loading[PluginRef(p)] > 0 {
+			return errors.New("this node is still compiling the plugins of inbound endpoints")
+		}
+	}
+	l.inboundLoaded = true
+	return nil
 }
 
 func (l *PluginLoader) release(p *relay.Plugin) {
@@ -112,11 +155,15 @@ func (l *PluginLoader) Start() {
 }
 
 // activeVersions returns the plugin versions in use. Those of inbound endpoints come first, because senders don't wait.
-func (g *Group) activeVersions() (versions []*relay.Plugin) {
+func (g *Group) activeVersions() []*relay.Plugin {
+	return append(g.inboundVersions(), g.opt.Registry.ActiveVersions()...)
+}
+
+func (g *Group) inboundVersions() (versions []*relay.Plugin) {
 	for _, e := range g.Inbound.All() {
 		versions = append(versions, g.versionsOfInbound(e.Inbound)...)
 	}
-	return append(versions, g.opt.Registry.ActiveVersions()...)
+	return versions
 }
 
 // stop waits for loads in progress. ctx must have ended.

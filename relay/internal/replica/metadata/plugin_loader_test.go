@@ -46,6 +46,46 @@ func TestPluginIsLoadedBeforeEventsUseIt(t *testing.T) {
 	})
 }
 
+func TestNodeIsReadyOnceItsInboundPluginsAreLoadedOrHaveFailed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		fs := vfs.NewMem()
+		s := replicatest.OpenService(t, fs)
+		for _, name := range []string{"bad", "good"} {
+			s.PushPlugin(t, name, replicatest.Module(name, 10))
+			in := &relay.Inbound{Store: 1, ID: name, Name: name, Provider: "custom"}
+			in.Plugin = &relay.InboundPlugin{Name: name}
+			if err := s.Service.Changes.PutInbound(t.Context(), in); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.PushPlugin(t, "outbound", replicatest.Module("outbound", 10))
+		s.SetChain(t, "1", "outbound")
+		s.Close(t)
+
+		q := &replicatest.Plugins{Blocked: make(chan struct{}), Bad: "bad@1"}
+		s = replicatest.OpenServiceWith(t, fs, func(_ *replica.Options, using *replica.Consumers) { using.Plugins = q })
+		defer s.Close(t)
+		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
+
+		for range 2 {
+			if s.Service.Cluster.FullyReplicated() == nil {
+				t.Error("the node is ready while an inbound plugin is loading")
+			}
+			q.Blocked <- struct{}{}
+			synctest.Wait()
+		}
+		if err := s.Service.Cluster.FullyReplicated(); err != nil {
+			t.Errorf("with only a webhook's plugin left: %v", err)
+		}
+
+		s.PushPlugin(t, "good", replicatest.Module("newer", 10))
+		if err := s.Service.Cluster.FullyReplicated(); err != nil {
+			t.Errorf("while a later version is loading: %v", err)
+		}
+	})
+}
+
 func TestNodeAcceptsEventsWhileTheirPluginLoads(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -132,6 +132,7 @@ func (s *Status) findCut(nodes []relay.NodeStatus, placed *relay.Placement) erro
 
 // FullyReplicated returns nil if this node is ready and another node may stop, because none of this node's replicas is
 // incomplete or behind. A node that is behind passes too if no other is ready, so that a load balancer has one left.
+// After a start, the plugins of inbound endpoints must be loaded too, because senders wait only a few seconds.
 func (s *Status) FullyReplicated() error {
 	if err := s.Ready(); err != nil {
 		return err
@@ -142,7 +143,7 @@ func (s *Status) FullyReplicated() error {
 		}
 		return fmt.Errorf("this node is still catching up with partition %d", behind[0])
 	}
-	return nil
+	return s.Metadata.Loader.CheckInbound()
 }
 
 // groupsBehind returns the groups in which this node can't stand in for another one. After the loss of a disk, the
