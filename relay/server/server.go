@@ -163,6 +163,7 @@ var ErrRemoved = reconcile.ErrNodeRemoved
 // requests in progress for at most --drain-timeout. Then it aborts them. A node that has failed stops at once.
 func (n *Node) Stop() error {
 	defer n.close()
+	n.api.AnnounceStop()
 	n.delayStop()
 	n.fail(context.Canceled)
 	switch cause := context.Cause(n.ctx); {

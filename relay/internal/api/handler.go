@@ -158,6 +158,10 @@ func (r *call) finish() {
 		r.resources.publishing.For(r.Request).Measure()
 	}
 
+	if r.stopping.Load() {
+		r.SetConnectionClose()
+	}
+
 	r.compress()
 	r.Response.SkipBody = r.IsHead()
 	r.log()

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"sync/atomic"
 
 	"github.com/valyala/fasthttp"
 
@@ -27,6 +28,9 @@ type Server struct {
 	resources   *resources
 	changeRates ratelimit.ByOwner // the changes of each customer
 	requests    share.Gate        // in progress, except publishes
+
+	stopping atomic.Bool  // see AnnounceStop
+	senders  atomic.Int64 // open connections that have had a verified request to an inbound endpoint
 }
 
 // New returns a Server.
@@ -81,8 +85,15 @@ func (s *Server) Serve(l net.Listener) error {
 	return s.http.Serve(&drainListener{Listener: l, maxConns: int64(min(s.opt.MaxConns, maxConns-1)), log: s.opt.Logger})
 }
 
+// AnnounceStop makes each further response close its connection, so that the client's next request opens a new one,
+// which a load balancer sends to another node.
+func (s *Server) AnnounceStop() { s.stopping.Store(true) }
+
 // Shutdown stops listening and waits for the requests in progress.
 func (s *Server) Shutdown(ctx context.Context) error {
+	s.AnnounceStop()
+	s.waitForSenders(ctx)
+
 	inbound := make(chan error)
 	go func() { inbound <- s.inbound.ShutdownWithContext(ctx) }()
 

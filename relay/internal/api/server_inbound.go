@@ -2,10 +2,13 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"net"
+	"time"
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/api/inbounds"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
@@ -43,8 +46,23 @@ func (s *Server) handleInbound(ctx *fasthttp.RequestCtx) {
 		r.route = &unverified
 		return
 	}
-	if conn, ok := ctx.Conn().(*drainConn); ok && conn.listener.room != nil {
-		conn.listener.room.Renew(&conn.seat)
+	if conn, ok := ctx.Conn().(*drainConn); ok {
+		conn.countAsSender(&s.senders)
+	}
+}
+
+// senderGrace is how long a stopping node waits for the next request on a sender's connection. If the node closed the
+// connection while a request is on its way, that request would be lost. This is unlikely once the connection has been
+// idle for so long.
+const senderGrace = 2 * time.Second
+
+// waitForSenders waits until responses have closed the connections of senders, or for senderGrace.
+func (s *Server) waitForSenders(ctx context.Context) {
+	const checkEvery = 20 * time.Millisecond
+
+	ctx, cancel := context.WithTimeout(ctx, senderGrace)
+	defer cancel()
+	for s.senders.Load() > 0 && sleep.For(ctx, checkEvery) {
 	}
 }
 

@@ -110,7 +110,8 @@ type drainConn struct {
 	drain    atomic.Bool
 	seat     web.Seat // in the listener's room
 	evicted  atomic.Bool
-	received bool // data has arrived; used by the reading goroutine only
+	senders  atomic.Pointer[atomic.Int64] // the count that includes this connection, or nil
+	received bool                         // data has arrived; used by the reading goroutine only
 }
 
 // Unwrap returns the connection itself, for web.RawConn.
@@ -129,6 +130,16 @@ func (c *drainConn) Read(p []byte) (int, error) {
 // DrainOnClose is for web.Drain.
 func (c *drainConn) DrainOnClose() { c.drain.Store(true) }
 
+// countAsSender adds a connection with a verified request to a count until it is closed, and renews its seat.
+func (c *drainConn) countAsSender(senders *atomic.Int64) {
+	if c.senders.Swap(senders) == nil {
+		senders.Add(1)
+	}
+	if room := c.listener.room; room != nil {
+		room.Renew(&c.seat)
+	}
+}
+
 // evict ends all waiting for the client. A request that has arrived still gets its response, because the server sets a
 // new deadline for that.
 func (c *drainConn) evict() {
@@ -142,6 +153,9 @@ func (c *drainConn) Close() error {
 	}
 	if !c.closed.Swap(true) {
 		c.listener.open.Add(-1)
+	}
+	if senders := c.senders.Swap(nil); senders != nil {
+		senders.Add(-1)
 	}
 	if room := c.listener.room; room != nil {
 		room.Leave(&c.seat)

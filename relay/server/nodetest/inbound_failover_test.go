@@ -1,6 +1,7 @@
 package nodetest_test
 
 import (
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -63,6 +65,42 @@ func TestInboundAcceptsEachEventOnceWhileLeadersAreKilled(t *testing.T) {
 			t.Errorf("%d events are stored, want %d", len(stored), events)
 		}
 		balancer.checkReceipts(t)
+	})
+}
+
+func TestStoppingNodeAnswersASendersNextRequestAndClosesItsConnection(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		for _, delay := range []string{"0s", "5s"} {
+			c := servertest.StartCluster(t, 3, "--shutdown-delay", delay)
+			node := c.Node(0)
+			shop := node.AddShop(t)
+
+			conn, err := servertest.Dial(t.Context(), "tcp", strings.TrimPrefix(node.URL, "http://"))
+			testcheck.NoError(t, err)
+			defer conn.Close()
+
+			send := func(id string) *http.Response {
+				headers := servertest.ShopifyHeaders(servertest.ShopSecret, "orders/create", id, "{}")
+				headers = append(headers, "Host: shop", "Content-Length: 2")
+				fmt.Fprintf(conn, "POST /in/%s HTTP/1.1\r\n%s\r\n\r\n{}", shop.ID, strings.Join(headers, "\r\n"))
+
+				response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+				testcheck.NoError(t, err)
+				response.Body.Close()
+				return response
+			}
+			if send("before").Close {
+				t.Error("a running node has closed the connection")
+			}
+
+			var stopping sync.WaitGroup
+			stopping.Go(node.Stop)
+			<-time.After(time.Second)
+			if response := send("during"); response.StatusCode != 200 || !response.Close {
+				t.Errorf("with a delay of %s: %s, closed: %v", delay, response.Status, response.Close)
+			}
+			stopping.Wait()
+		}
 	})
 }
 
