@@ -25,17 +25,13 @@ type Inbound struct {
 	OrderingKey string `json:"ordering_key,omitempty"`
 	EventTime   string `json:"event_time,omitempty" since:"11"` // gives Event.CreatedAt
 
-	// ProviderKeys gives events the provider's ordering keys if OrderingKey is not set. Endpoints from version 0.4.0
-	// lack it, because a key decides the partition, and so where a repeated request is recognized.
-	ProviderKeys bool `json:"provider_keys,omitempty" since:"10"`
-
-	// Rules06 gives the events of a purchase one ordering key, the events of shops the provider's time, and multipart
-	// forms their fields. See Compatibility.
-	Rules06 bool `json:"rules_06,omitempty" since:"11"`
+	// Nodes of version 0.6.0 build the current events only if these two are true. Later versions don't read them.
+	ProviderKeys bool `json:"provider_keys,omitempty" since:"10,gateway"`
+	Rules06      bool `json:"rules_06,omitempty" since:"11,gateway"`
 
 	Plugin *InboundPlugin `json:"plugin,omitempty" since:"10"`
 	// KeptKey encrypts the requests that the endpoint keeps, so that a rotation of secret.key need not rewrite them. It
-	// is set with the first OnErrorKeep, and stays.
+	// is set with the first plugin that keeps requests, or else with the first kept request, and stays.
 	KeptKey *Sealed `json:"kept_key,omitempty" since:"11"`
 
 	CreatedAt int64 `json:"created_at"` // unix seconds
@@ -46,7 +42,7 @@ type Inbound struct {
 type InboundPlugin struct {
 	Name   string  `json:"name"`             // "split": the newest version; "split@3": that one
 	Config *Sealed `json:"config,omitempty"` // a canonical JSON object; nil: none
-	// OnError is OnErrorKeep, or "" if a request on which the plugin fails is refused.
+	// OnError is OnErrorKeep or OnErrorRefuse. Older releases have stored "", which counts as OnErrorKeep.
 	OnError string `json:"on_error,omitempty" since:"11"`
 }
 
@@ -56,8 +52,10 @@ const (
 	OnErrorKeep   = "keep"
 )
 
-// KeepsRequests reports whether the endpoint keeps the requests on which its plugin fails.
-func (in *Inbound) KeepsRequests() bool { return in.Plugin != nil && in.Plugin.OnError == OnErrorKeep }
+// KeepsRequests reports whether the endpoint keeps the requests that are too large, or on which its plugin fails.
+func (in *Inbound) KeepsRequests() bool {
+	return in.Plugin == nil || in.Plugin.OnError != OnErrorRefuse
+}
 
 // HasOtherPlugin reports whether the endpoint has a plugin or a config that it didn't have in old, which may be nil.
 func (in *Inbound) HasOtherPlugin(old *Inbound) bool {
@@ -65,29 +63,6 @@ func (in *Inbound) HasOtherPlugin(old *Inbound) bool {
 		return in.Plugin != nil
 	}
 	return in.Plugin.Name != old.Plugin.Name || !reflect.DeepEqual(in.Plugin.Config, old.Plugin.Config)
-}
-
-// The older releases whose events an endpoint can go on making.
-const (
-	Compatible04 = "0.4"
-	Compatible05 = "0.5"
-)
-
-// Compatibility returns the release whose ordering keys, times and data the endpoint gives, or "" for the current one.
-func (in *Inbound) Compatibility() string {
-	switch {
-	case in.Rules06:
-		return ""
-	case in.ProviderKeys:
-		return Compatible05
-	}
-	return Compatible04
-}
-
-// SetCompatibility sets what Compatibility returns.
-func (in *Inbound) SetCompatibility(release string) {
-	in.Rules06 = release == ""
-	in.ProviderKeys = release != Compatible04
 }
 
 // InboundFailed is the type of the system event about a request that a plugin has not translated.

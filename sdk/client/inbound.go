@@ -23,10 +23,11 @@ type Inbound struct {
 	OrderingKey string     `json:"ordering_key"`
 	EventTime   string     `json:"event_time"`
 
-	Plugin *InboundPlugin `json:"plugin"`
-	// Compatibility is the older release whose ordering keys, times and multipart bodies the endpoint keeps, or "".
+	Plugin       *InboundPlugin `json:"plugin"`
+	KeptRequests int            `json:"kept_requests"` // see RetryInbound
+
+	// Deprecated: It is empty from version 0.7.0 on, in which all endpoints build the same events.
 	Compatibility string `json:"compatibility"`
-	KeptRequests  int    `json:"kept_requests"` // see RetryInbound
 
 	PreviousSecretExpiresAt time.Time       `json:"previous_secret_expires_at"` // zero: only one secret is valid
 	LastRequest             *InboundRequest `json:"last_request"`               // nil: none since the nodes started
@@ -65,6 +66,7 @@ type InboundFields struct {
 	// default, gives a warning. reject saves nothing, and the error has CodeTrialFailed.
 	OnFailedTrial string `json:"on_failed_trial,omitzero"`
 
+	// Deprecated: Nodes refuse a release here from version 0.7.0 on.
 	Compatibility *string `json:"compatibility,omitzero"`
 }
 

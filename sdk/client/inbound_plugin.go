@@ -12,7 +12,8 @@ import (
 type InboundPlugin struct {
 	Name   string          `json:"name"` // split: the newest version; split@3: version 3
 	Config json.RawMessage `json:"config,omitempty"`
-	// OnError is refuse, the default, or keep: a request on which the plugin fails gets 200 and waits for RetryInbound.
+	// OnError says what happens to a request on which the plugin fails. With keep, the default, it gets 200 and waits
+	// for RetryInbound. With refuse, it gets 503. In an update, "" keeps the stored value.
 	OnError string `json:"on_error,omitempty"`
 }
 

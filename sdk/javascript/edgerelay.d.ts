@@ -64,6 +64,11 @@ interface InboundRequest<Body = any> {
   query: Record<string, string>;
   /** Parsed JSON, the fields of a form, or other text as a string. Without a body, the fields of the query, or {}. */
   body: Body;
+  /**
+   * Set if text is not valid in the request's charset, and body is null then. It is {body_base64}, or the fields of a
+   * form, in which such a text is a file.
+   */
+  undecoded?: any;
 }
 
 /** An event of a request. A field that is left out has the value that it has without a plugin. */

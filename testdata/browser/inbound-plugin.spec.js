@@ -137,7 +137,7 @@ test('a script for requests is written, tried, attached and removed', async ({pa
     await expectUsable('inbound-with-plugin');
     await button('Erase …').click();
     await button('Erase request').click();
-    await expect(page.getByText('The plugin has failed on 1 request')).toBeVisible();
+    await expect(page.getByText('1 request could not become events')).toBeVisible();
 
     await page.getByLabel('Config').fill('{"topics": ["a"]}');
     await saveSettings(page);

@@ -166,7 +166,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The inbound endpoint {{ $labels.subject }} keeps {{ $labels.size }} or more requests on which its plugin failed"
+          summary: "The inbound endpoint {{ $labels.subject }} keeps {{ $labels.size }} or more requests that could not become events"
           description: "{{ $labels.remedy }}"
           link: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}{{ $labels.link }}'
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelayrequestskept'

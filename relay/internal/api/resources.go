@@ -70,7 +70,6 @@ func newNode(opt *Options) *web.Node {
 		Keyring:        opt.Keyring,
 		Partitions:     opt.Partitions,
 		Audit:          opt.Keys,
-		Features:       opt.Meta,
 		Refusals:       opt.Refusals,
 		Retention:      opt.Retention,
 		Now:            opt.Now,

@@ -56,10 +56,10 @@ func (j *Judge) keptConcerns(tenant uint32) (all []relay.Concern, _ error) {
 			ConcernKey: relay.ConcernKey{Tenant: e.Store, Kind: KindKept, Subject: e.Name},
 			Severity:   relay.SeverityProblem,
 			Count:      n,
-			Text:       "The inbound endpoint " + e.Name + " keeps " + requests + " on which its plugin has failed.",
-			Detail:     "They reach no webhook until they are retried.",
+			Text:       "The inbound endpoint " + e.Name + " keeps " + requests + " that could not become events.",
+			Detail:     "The plugin has failed, or an event is too large. They reach no webhook until they are retried.",
 			Link:       inboundPage + "/" + e.Name,
-			Remedy:     "Correct the plugin. Then retry the requests, for example on the endpoint's page.",
+			Remedy:     "Correct or attach a plugin. Then retry the requests, for example on the endpoint's page.",
 		})
 	}
 	return all, err

@@ -2,38 +2,31 @@ package content
 
 import (
 	"bytes"
-	"cmp"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/ianaindex"
-	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
 )
 
 const byteOrderMark = "\ufeff"
 
-// Text returns a body in UTF-8, and whether it is text. It removes byte order marks from both ends, because PHP prints
-// one for each file that has one.
+// Text returns a body in UTF-8, and whether it is text. Invalid bytes become U+FFFD. It removes byte order marks from
+// both ends, because PHP prints one for each file that has one.
 func Text(contentType string, body []byte) (text string, isText bool) {
-	c := chooseCharset(declaredCharset(contentType, body), body, true)
-	text = strings.Trim(string(c.decode(body)), byteOrderMark)
-
-	isUnclear := c.warning != "" || strings.ContainsRune(text, utf8.RuneError)
-	return text, !isUnclear || !strings.ContainsFunc(text, isControl)
+	decoded, valid := charsetOf(contentType, body).decode(body)
+	text = strings.Trim(strings.ToValidUTF8(string(decoded), "\ufffd"), byteOrderMark)
+	return text, valid || !strings.ContainsFunc(text, isControl)
 }
 
-// charset is the way in which some bytes are read.
+// charset is the encoding that a message names for some bytes. The zero value is UTF-8, which needs no name.
 type charset struct {
-	encoding encoding.Encoding // nil: they are valid UTF-8
-	isWide   bool              // UTF-16 or UTF-32, in which ASCII has other bytes
-	warning  string            // set if the charset is a guess
+	encoding  encoding.Encoding // nil: UTF-8
+	isUnknown bool              // the message names only charsets that no registry has
 }
 
 var (
@@ -42,177 +35,88 @@ var (
 	markupCharset = regexp.MustCompile(`(?i)<(?:\?xml|meta)[^<>]*(?:encoding|charset)\s*=\s*["']?([\w:.-]+)`)
 )
 
-// declaredCharset returns the name of the charset in a Content-Type or in the body's markup, or "".
-func declaredCharset(contentType string, body []byte) string {
-	var inHeader, inMarkup string
+// charsetOf returns the charset of a Content-Type, or else that of the body's declaration (RFC 7303, 3.2).
+func charsetOf(contentType string, body []byte) charset {
+	return firstCharset(charsetInHeader(contentType), charsetInMarkup(body))
+}
+
+// charsetInHeader returns the name in a Content-Type, or "".
+func charsetInHeader(contentType string) string {
 	if match := charsetParameter.FindStringSubmatch(contentType); match != nil {
-		inHeader = match[1]
+		return match[1]
 	}
+	return ""
+}
 
+// charsetInMarkup returns the name that XML or HTML declares, or "".
+func charsetInMarkup(body []byte) string {
 	const headBytes = 1024
-	if head := bytes.TrimSpace(body[:min(len(body), headBytes)]); bytes.HasPrefix(head, []byte("<")) {
-		if match := markupCharset.FindSubmatch(head); match != nil {
-			inMarkup = string(match[1])
+	head := bytes.TrimSpace(body[:min(len(body), headBytes)])
+	if !bytes.HasPrefix(head, []byte("<")) {
+		return ""
+	}
+
+	// A declaration that can be read as ASCII is not in UTF-16, although .NET often writes that.
+	match := markupCharset.FindSubmatch(head)
+	if match == nil || bytes.HasPrefix(bytes.ToLower(match[1]), []byte("utf-16")) {
+		return ""
+	}
+	return string(match[1])
+}
+
+// registeredNames replaces the names of Python and Java that no registry has.
+var registeredNames = strings.NewReplacer("cp932", "windows-31j", "cp949", "windows-949", "iso8859_", "iso-8859-")
+
+// firstCharset returns the charset of the first name that is known.
+func firstCharset(names ...string) (c charset) {
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+
+		name = registeredNames.Replace(strings.ToLower(name))
+		found, err := htmlindex.Get(name)
+		if err != nil {
+			found, _ = ianaindex.IANA.Encoding(name) // nil if it is unknown there too
+		}
+
+		switch found {
+		case nil, encoding.Replacement:
+			c.isUnknown = true
+		case unicode.UTF8:
+			return charset{}
+		default:
+			return charset{encoding: found}
 		}
 	}
-
-	if findEncoding(inHeader) == nil { // HTTP clients add UTF-8 to whatever they send
-		return cmp.Or(inMarkup, inHeader)
-	}
-	return inHeader
+	return c
 }
 
-// findEncoding returns nil for UTF-8, and for a name that it doesn't know.
-func findEncoding(name string) encoding.Encoding {
-	if name == "" {
-		return nil
+// decode returns b in UTF-8, and whether b is valid in the charset. A byte order mark overrides the charset.
+func (c charset) decode(b []byte) (text []byte, valid bool) {
+	if c.encoding == nil && utf8.Valid(b) {
+		return bytes.TrimPrefix(b, []byte(byteOrderMark)), true
 	}
 
-	found, err := htmlindex.Get(name)
-	if err != nil {
-		found, _ = ianaindex.IANA.Encoding(name)
+	var decoder transform.Transformer = transform.Nop
+	if c.encoding != nil {
+		decoder = c.encoding.NewDecoder()
 	}
-	if found == unicode.UTF8 || found == encoding.Replacement {
-		return nil
-	}
-	return found
+	text, _, err := transform.Bytes(unicode.BOMOverride(decoder), b)
+
+	// A decoder has no error for invalid bytes, but writes U+FFFD.
+	replacement := []byte("\ufffd")
+	return text, err == nil && utf8.Valid(text) && bytes.Count(text, replacement) <= bytes.Count(b, replacement)
 }
 
-// chooseCharset returns the declared charset, unless the bytes contradict it. With prefersUTF8, valid UTF-8 always
-// does.
-func chooseCharset(declared string, b []byte, prefersUTF8 bool) charset {
-	if wide := findWide(strings.ToLower(declared), b); wide != nil {
-		return charset{encoding: wide, isWide: true}
-	}
-	return chooseNarrowCharset(declared, b, prefersUTF8)
-}
-
-// chooseNarrowCharset is chooseCharset for bytes that are not UTF-16 or UTF-32.
-func chooseNarrowCharset(declared string, b []byte, prefersUTF8 bool) charset {
-	// .NET declares UTF-16 in XML that it then sends as UTF-8.
-	named := findEncoding(declared)
-	if isUTF16(named) || bytes.HasPrefix(b, []byte(byteOrderMark)) {
-		named = nil
-	}
-
-	switch isUTF8 := utf8.Valid(b); {
-	case named == japanese.ISO2022JP && isASCII(b): // it has only 7 bits
-		return charset{encoding: named}
-	case isUTF8 && (named == nil || prefersUTF8 || isMislabelled(named, b)):
-		return charset{}
-	case named != nil:
-		return charset{encoding: named}
-	}
-
-	// Two letters of windows-1252 can be valid UTF-8 by accident, so the majority decides.
-	if valid, invalid := countSequences(b); valid >= invalid {
-		return charset{
-			encoding: unicode.UTF8,
-			warning:  "the body is not valid UTF-8, so its invalid bytes were read as windows-1252",
-		}
-	}
-	return charset{
-		encoding: charmap.Windows1252,
-		warning:  "the body is not UTF-8 and names no other known charset, so it was read as windows-1252",
-	}
-}
-
-func isUTF16(e encoding.Encoding) bool {
-	if e == nil {
-		return false
-	}
-
-	name, _ := ianaindex.IANA.Name(e) // "" is not UTF-16
-	return strings.HasPrefix(name, "UTF-16")
-}
-
-func isASCII(b []byte) bool {
-	return !bytes.ContainsFunc(b, func(r rune) bool { return r >= utf8.RuneSelf })
-}
-
-// findWide returns UTF-16 or UTF-32 if the bytes are in one of them, or else nil.
-func findWide(declared string, b []byte) encoding.Encoding {
-	// Without a byte order mark, the zeros of the first ASCII character tell.
-	shape := make([]byte, 0, 4)
-	for _, c := range b[:min(len(b), 4)] {
-		if c != 0 && c < utf8.RuneSelf {
-			c = 'a'
-		}
-		shape = append(shape, c)
-	}
-	starts := func(prefix string) bool { return bytes.HasPrefix(shape, []byte(prefix)) }
-	isDeclared := isUTF16(findEncoding(declared)) && (bytes.IndexByte(b, 0) >= 0 || !utf8.Valid(b))
-
+// whyInvalid says why decode has failed. It continues a subject such as "the body", and quotes nothing of the message.
+func (c charset) whyInvalid() string {
 	switch {
-	case starts("\xff\xfe\x00\x00"), starts("a\x00\x00\x00"):
-		return utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
-	case starts("\x00\x00\xfe\xff"), starts("\x00\x00\x00a"):
-		return utf32.UTF32(utf32.BigEndian, utf32.UseBOM)
-	case starts("\xfe\xff"), starts("\x00a"), isDeclared && declared == "utf-16be":
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	case starts("\xff\xfe"), starts("a\x00"), isDeclared:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	case c.encoding != nil:
+		name, _ := ianaindex.MIME.Name(c.encoding) // all encodings of the two indexes have one
+		return "is not valid " + name + ", the charset that the request names"
+	case c.isUnknown:
+		return "is not valid UTF-8, and the request names a charset that is unknown"
 	}
-	return nil
-}
-
-// isMislabelled reports whether valid UTF-8 is meant as that, although it names another charset.
-func isMislabelled(named encoding.Encoding, b []byte) bool {
-	// Many HTTP clients declare Latin-1 by default. In other charsets, a short word can be valid UTF-8 by accident.
-	const noAccident = 4
-	isDefault := slices.Contains([]encoding.Encoding{charmap.Windows1252, charmap.ISO8859_15}, named)
-	valid, _ := countSequences(b)
-	return isDefault || valid >= noAccident ||
-		bytes.Contains(charset{encoding: named}.decode(b), []byte("\ufffd"))
-}
-
-// countSequences counts the valid UTF-8 characters outside ASCII, and the runs of invalid bytes.
-func countSequences(b []byte) (valid, invalid int) {
-	for inRun := false; len(b) > 0; {
-		r, size := utf8.DecodeRune(b)
-		isInvalid := r == utf8.RuneError && size == 1
-
-		switch {
-		case size > 1:
-			valid++
-		case isInvalid && !inRun:
-			invalid++
-		}
-		inRun = isInvalid
-		b = b[size:]
-	}
-	return valid, invalid
-}
-
-// decode returns valid UTF-8, which may be b itself.
-func (c charset) decode(b []byte) []byte {
-	switch c.encoding {
-	case nil:
-		return b
-	case charmap.Windows1252, unicode.UTF8:
-		return c.decodeWithoutLoss(b)
-	}
-
-	text, _ := c.encoding.NewDecoder().Bytes(b) // invalid bytes become U+FFFD
-	return text
-}
-
-// decodeWithoutLoss reads windows-1252, or UTF-8 with some bytes of it. As in browsers, the five bytes without a letter
-// stay. So a wrong guess can be undone.
-func (c charset) decodeWithoutLoss(b []byte) []byte {
-	text := make([]byte, 0, len(b)+len(b)/8)
-	for len(b) > 0 {
-		r, size := utf8.DecodeRune(b)
-		if size == 1 || c.encoding != unicode.UTF8 {
-			size = 1
-			r = charmap.Windows1252.DecodeByte(b[0])
-		}
-		if size == 1 && r == utf8.RuneError {
-			r = rune(b[0])
-		}
-
-		text = utf8.AppendRune(text, r)
-		b = b[size:]
-	}
-	return text
+	return "is not valid UTF-8, and the request names no other charset"
 }

@@ -20,13 +20,9 @@ type Content struct {
 	Wrapped  bool     // the body is a list, a text or another value, so it is the field body of Data
 	Broken   bool     // the body should have fields, but they can't be read
 	Warnings []string // they quote nothing of the body
-}
 
-// Reader turns bodies into data.
-type Reader struct {
-	// Legacy reads as version 0.5.0 did wherever receivers may rely on that: multipart stays as it is, and valid UTF-8
-	// is never another charset.
-	Legacy bool
+	// Undecoded says why Data has text as bytes in Base64, or is "". It quotes nothing of the body.
+	Undecoded string
 }
 
 const (
@@ -37,7 +33,7 @@ const (
 var usualTypes = []string{"application/json", "application/json; charset=utf-8"}
 
 // Read returns the content of any body. The result doesn't refer to body.
-func (r Reader) Read(contentType string, body []byte) *Content {
+func Read(contentType string, body []byte) *Content {
 	// Nearly every body is a JSON object in UTF-8, which needs only one pass.
 	if slices.Contains(usualTypes, contentType) && bytes.HasPrefix(body, []byte("{")) {
 		if data := canonicalOrNil(body); data != nil {
@@ -45,46 +41,59 @@ func (r Reader) Read(contentType string, body []byte) *Content {
 		}
 	}
 
-	mediaType := mediaTypeOf(contentType)
-	declared := declaredCharset(contentType, body)
-	set := chooseCharset(declared, body, r.Legacy)
-	text := set.decode(body)
-	trimmed := trim(text)
 	if len(trim(body)) == 0 {
 		return &Content{Data: []byte("{}")}
 	}
 
-	// JSON comes first, because curl and others label it as a form. Outside its strings, it has only ASCII.
-	mayBeJSON := set.encoding == nil || set.isWide || isASCII(body) || bytes.ContainsRune(trimmed, '"')
-	if c := readJSON(trimmed); c != nil && mayBeJSON {
-		return c.warn(set.warning)
-	}
-
-	switch labelledForm := strings.HasPrefix(mediaType, formType); {
-	case labelledForm && isForm(trimmed) && set.isWide:
-		return r.readForm(trimmed, "")
-	case labelledForm && isForm(trimmed):
-		return r.readForm(trim(body), declared)
-	case mediaType == multipartType && !r.Legacy:
+	mediaType := mediaTypeOf(contentType)
+	if mediaType == multipartType {
 		if c := readMultipart(contentType, body); c != nil {
 			return c
 		}
 	}
 
-	c := wrap(mediaType, body, text, set)
+	set := charsetOf(contentType, body)
+	text, valid := set.decode(body)
+	trimmed := trim(text)
+
+	// JSON comes before a form, because curl and others label it as one.
+	if valid {
+		if c := readJSON(trimmed); c != nil {
+			return c
+		}
+	}
+
+	// Only UTF-16 has zeros. It encodes the whole form, whose escapes are then in UTF-8.
+	switch isForm := strings.HasPrefix(mediaType, formType) && isForm(trimmed); {
+	case isForm && !hasZero(body):
+		return readForm(trim(body), charsetInHeader(contentType))
+	case isForm && valid && !hasZero(text):
+		return readForm(trimmed, "")
+	}
+
+	shouldHaveFields := mediaType == multipartType || isJSONType(mediaType) ||
+		!strings.Contains(mediaType, "json") && fieldsStart.Match(trimmed) // application/x-ndjson is meant to be text
+
+	var c *Content
 	switch {
-	case mediaType == multipartType && r.Legacy:
-		c.warn("the endpoint's compatibility leaves a multipart form without fields")
-	case mediaType == multipartType:
-		c.Broken = true
-		c.warn("the multipart form is incomplete, or a part has no name")
-	case isJSONType(mediaType):
-		c.Broken = true
-	case !strings.Contains(mediaType, "json"): // others, such as application/x-ndjson, are meant to be text
-		c.Broken = fieldsStart.Match(trimmed)
+	case !shouldHaveFields && !textType.MatchString(mediaType):
+		c = wrapBinary(body)
+	case !valid:
+		c = wrapUndecoded(body, "the body "+set.whyInvalid())
+	case hasZero(text):
+		c = wrapUndecoded(body, "the body has zero bytes, as UTF-16 without a byte order mark or charset has")
+	default:
+		c = wrapText(text)
+	}
+
+	c.Broken = shouldHaveFields
+	if mediaType == multipartType {
+		c.warn("the multipart form is incomplete")
 	}
 	return c
 }
+
+func hasZero(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
 
 // fieldsStart matches the start of JSON with objects, or of a form, whatever their label says.
 var fieldsStart = regexp.MustCompile(`^(\[\s*)?\{\s*"|^[\w%.\[\]-]+=[^\s&]*&[\w%.\[\]-]+=`)
@@ -96,25 +105,30 @@ func isJSONType(mediaType string) bool {
 func trim(text []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(text, []byte(byteOrderMark))) }
 
 func (c *Content) warn(warning string) *Content {
-	if warning != "" && !slices.Contains(c.Warnings, warning) {
-		c.Warnings = append(c.Warnings, warning)
-	}
+	c.Warnings = append(c.Warnings, warning)
 	return c
 }
 
-// wrap returns a body without fields. text is the body, decoded with set. In doubt, the data has the exact bytes.
-func wrap(mediaType string, body, text []byte, set charset) *Content {
-	isDecoded := set.encoding != nil && set.warning == "" && textType.MatchString(mediaType) && isClean(text)
-	if !isDecoded {
-		text = body
-	}
-
-	if !utf8.Valid(text) {
-		data := append(base64.StdEncoding.AppendEncode([]byte(`{"body_base64":"`), body), `"}`...)
-		return (&Content{Data: data}).warn("the body is not UTF-8 text, so the event has it in data.body_base64")
-	}
+func wrapText(text []byte) *Content {
 	data := append(canonical.AppendString([]byte(`{"body":`), string(text)), '}')
 	return (&Content{Data: data, Wrapped: true}).warn("the body is not JSON, so the event has it as text in data.body")
+}
+
+// wrapBinary returns a body whose media type is not one of text. It keeps the exact bytes.
+func wrapBinary(body []byte) *Content {
+	if utf8.Valid(body) {
+		return wrapText(body)
+	}
+	return (&Content{Data: inBase64(body)}).warn("the body is not text, so the event has it in data.body_base64")
+}
+
+// wrapUndecoded returns a body that should be text, but can't be decoded.
+func wrapUndecoded(body []byte, why string) *Content {
+	return (&Content{Data: inBase64(body), Undecoded: why}).warn(why + ", so the event has it in data.body_base64")
+}
+
+func inBase64(body []byte) []byte {
+	return append(base64.StdEncoding.AppendEncode([]byte(`{"body_base64":"`), body), `"}`...)
 }
 
 func mediaTypeOf(contentType string) string {
@@ -124,11 +138,6 @@ func mediaTypeOf(contentType string) string {
 
 // textType matches the media types of text, and a missing one.
 var textType = regexp.MustCompile(`^$|^text/|[/+]xml$|json$|^application/(csv|edi.*|x-www-form-urlencoded)$`)
-
-// isClean reports whether decoding has lost nothing, and has not made a text of binary data.
-func isClean(text []byte) bool {
-	return !bytes.ContainsFunc(text, func(r rune) bool { return r == utf8.RuneError || isControl(r) })
-}
 
 // readJSON returns nil if a text in UTF-8 is not JSON.
 func readJSON(text []byte) *Content {

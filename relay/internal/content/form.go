@@ -2,14 +2,7 @@ package content
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/base64"
-	"encoding/json"
-	"errors"
-	"io"
-	"mime"
-	"mime/multipart"
-	"regexp"
+	"net/url"
 	"strconv"
 	"strings"
 )
@@ -24,33 +17,30 @@ func isForm(text []byte) bool {
 }
 
 // readForm parses a form by the URL Standard. url.ParseQuery refuses a semicolon and a lone percent sign.
-func (r Reader) readForm(text []byte, declared string) *Content {
+func readForm(text []byte, inHeader string) *Content {
 	var fields []Field
 	for pair := range strings.SplitSeq(string(text), "&") {
 		if name, value, _ := strings.Cut(pair, "="); pair != "" {
 			fields = append(fields, Field{Unescape(name), Unescape(value)})
 		}
 	}
-	return r.ReadFields(fields, declared)
+	return ReadFields(fields, inHeader)
 }
 
-// ReadFields returns the content of a form. declared is the charset from outside the form, or "".
-func (r Reader) ReadFields(fields []Field, declared string) *Content {
-	// All fields decide together, because a single word can be valid UTF-8 by accident.
-	var all []byte
-	for _, f := range fields {
-		all = append(append(append(append(all, f.Name...), '='), f.Value...), '&')
-		if namesCharset(f.Name) && findEncoding(f.Value) != nil {
-			declared = f.Value
+// ReadFields returns the content of a form. inHeader is the charset of its Content-Type, or "".
+func ReadFields(fields []Field, inHeader string) *Content {
+	var inField string
+	for _, field := range fields {
+		if namesCharset(field.Name) {
+			inField = field.Value
 		}
 	}
-	set := chooseNarrowCharset(declared, all, r.Legacy)
 
-	values := formValues{}
-	for _, f := range fields {
-		values.add(string(set.decode([]byte(f.Name))), string(set.decode([]byte(f.Value))))
+	f := newForm(firstCharset(inHeader, inField))
+	for _, field := range fields {
+		f.addText(part{name: field.Name, body: []byte(field.Value)}, f.charset)
 	}
-	return values.content().warn(set.warning)
+	return f.content()
 }
 
 // namesCharset reports whether a field has the charset of its form, as browsers and PayPal send it.
@@ -77,15 +67,53 @@ func Unescape(text string) string {
 	return decoded.String()
 }
 
-// formValues has the texts and files of a form by name.
-type formValues map[string][]any
+// form collects the texts and files of a form.
+type form struct {
+	charset   charset // of the names
+	values    map[string][]any
+	undecoded string // see Content.Undecoded
+}
 
-func (f formValues) add(name string, value any) { f[name] = append(f[name], value) }
+// file is the value of a field that is not text.
+type file struct {
+	Filename    string `json:"filename"`
+	ContentType string `json:"content_type"`
+	Content     []byte `json:"content_base64"`
+}
+
+func newForm(c charset) *form { return &form{charset: c, values: map[string][]any{}} }
+
+// addText adds a field as text, or as a file if it is not valid in its charset.
+func (f *form) addText(p part, c charset) {
+	text, valid := c.decode(p.body)
+	if !valid {
+		f.undecoded = "a field " + c.whyInvalid()
+		f.addFile(p)
+		return
+	}
+	f.add(p.name, string(text))
+}
+
+func (f *form) addFile(p part) { f.add(p.name, file{f.decodeName(p.filename), p.contentType, p.body}) }
+
+func (f *form) add(name string, value any) {
+	name = f.decodeName(name)
+	f.values[name] = append(f.values[name], value)
+}
+
+// decodeName returns an invalid name with percent escapes, so that its bytes are not lost.
+func (f *form) decodeName(name string) string {
+	text, valid := f.charset.decode([]byte(name))
+	if !valid {
+		return url.PathEscape(name)
+	}
+	return string(text)
+}
 
 // content gives a repeated name a list. A form with only the field payload carries JSON, as in GitHub.
-func (f formValues) content() *Content {
+func (f *form) content() *Content {
 	fields := map[string]any{}
-	for name, values := range f {
+	for name, values := range f.values {
 		fields[name] = values
 		if len(values) == 1 {
 			fields[name] = values[0]
@@ -97,111 +125,10 @@ func (f formValues) content() *Content {
 			return c
 		}
 	}
-	return &Content{Data: Encode(fields)}
-}
 
-// part is a part of a multipart form.
-type part struct {
-	name, filename, contentType string
-	body                        []byte
-}
-
-// file is the value of a part that is not text.
-type file struct {
-	Filename    string `json:"filename"`
-	ContentType string `json:"content_type"`
-	Content     []byte `json:"content_base64"`
-}
-
-// readMultipart returns nil if the body is not a complete multipart form.
-func readMultipart(contentType string, body []byte) *Content {
-	parts, err := splitParts(contentType, body)
-	if err != nil {
-		return nil
+	c := &Content{Data: Encode(fields), Undecoded: f.undecoded}
+	if f.undecoded != "" {
+		c.warn(f.undecoded + ", so the event has it as a file")
 	}
-
-	formCharset := declaredCharset(contentType, nil)
-	var charsetByName map[string]string
-	for _, p := range parts {
-		switch {
-		case namesCharset(p.name) && findEncoding(string(p.body)) != nil:
-			formCharset = string(p.body)
-		case p.name == "charsets": // SendGrid's Inbound Parse
-			_ = json.Unmarshal(p.body, &charsetByName) // any other value names none
-		}
-	}
-	decodeName := func(name string) string {
-		return string(chooseNarrowCharset(formCharset, []byte(name), true).decode([]byte(name)))
-	}
-
-	values := formValues{}
-	warning := ""
-	for _, p := range parts {
-		declared := cmp.Or(declaredCharset(p.contentType, nil), charsetByName[p.name], formCharset)
-		set := chooseCharset(declared, p.body, false)
-
-		if p.filename == "" && (len(p.body) == 0 || textType.MatchString(mediaTypeOf(p.contentType))) {
-			if text := set.decode(p.body); set.encoding == nil || isClean(text) {
-				values.add(decodeName(p.name), string(text))
-				warning = cmp.Or(warning, set.warning)
-				continue
-			}
-		}
-		values.add(decodeName(p.name), file{decodeName(p.filename), p.contentType, p.body})
-	}
-	return values.content().warn(warning)
-}
-
-func splitParts(contentType string, body []byte) (parts []part, _ error) {
-	boundary := boundaryOf(contentType, body)
-	if !bytes.Contains(body, []byte("--"+boundary+"--")) { // the reader may take a body that was cut off for complete
-		return nil, errors.New("no end")
-	}
-
-	reader := multipart.NewReader(bytes.NewReader(body), boundary)
-	for {
-		next, err := reader.NextPart()
-		if err == io.EOF {
-			return parts, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-
-		var source io.Reader = next
-		if strings.EqualFold(next.Header.Get("Content-Transfer-Encoding"), "base64") {
-			source = base64.NewDecoder(base64.StdEncoding, next)
-		}
-		content, err := io.ReadAll(source)
-		if err != nil {
-			return nil, err
-		}
-
-		disposition := next.Header.Get("Content-Disposition")
-		_, names, err := mime.ParseMediaType(disposition)
-		if match := unquotedName.FindStringSubmatch(disposition); err != nil && match != nil {
-			names = map[string]string{"name": match[1]}
-		} else if err != nil {
-			return nil, err
-		}
-		parts = append(parts, part{names["name"], names["filename"], next.Header.Get("Content-Type"), content})
-	}
-}
-
-// Some senders don't quote a value with brackets, = or /, which mime.ParseMediaType refuses.
-var (
-	unquotedName      = regexp.MustCompile(`(?i); *name=([^";]+)`)
-	boundaryParameter = regexp.MustCompile(`(?i)boundary *= *"?([^";]+)`)
-)
-
-// boundaryOf prefers the body's first line, because people set a Content-Type without the boundary of their client.
-func boundaryOf(contentType string, body []byte) string {
-	line, _, _ := bytes.Cut(bytes.TrimSpace(body), []byte("\n"))
-	first := strings.TrimPrefix(string(bytes.TrimSpace(line)), "--")
-
-	match := boundaryParameter.FindStringSubmatch(contentType)
-	if match != nil && !bytes.Contains(body, []byte("--"+first+"--")) {
-		return strings.TrimSpace(match[1])
-	}
-	return first
+	return c
 }

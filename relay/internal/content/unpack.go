@@ -7,6 +7,8 @@ import (
 	"html"
 	"strings"
 
+	"golang.org/x/text/encoding/charmap"
+
 	"github.com/omnisales/edgerelay/relay/canonical"
 )
 
@@ -89,22 +91,15 @@ func (u *unpacker) unpackBody(body []byte, depth int) {
 
 // unpackPlain adds all likely readings of a body, because its headers are not stored.
 func (u *unpacker) unpackPlain(body []byte, depth int) {
-	text, _ := Text("", body)
-	u.add(text)
-	if unescaped := Unescape(strings.ReplaceAll(text, "+", "%2B")); unescaped != text {
-		u.add(string(chooseNarrowCharset("", []byte(unescaped), true).decode([]byte(unescaped))))
-	}
-	if strings.HasPrefix(strings.TrimSpace(text), "<") {
-		for piece := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '<' || r == '>' }) {
-			u.add(html.UnescapeString(piece))
-		}
+	texts := likelyTexts(body)
+	for _, text := range texts {
+		u.unpackText(text)
 	}
 
-	contentType := formType
-	if strings.HasPrefix(strings.TrimSpace(text), "--") {
-		contentType = multipartType
+	c := Read(formType, []byte(texts[0]))
+	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("--")) {
+		c = Read(multipartType, body)
 	}
-	c := Reader{}.Read(contentType, body)
 	if bytes.HasPrefix(c.Data, textBody) || bytes.HasPrefix(c.Data, []byte(`{"body_base64"`)) {
 		return
 	}
@@ -113,6 +108,34 @@ func (u *unpacker) unpackPlain(body []byte, depth int) {
 	if depth < maxUnpackDepth {
 		u.unpackStrings(c.Data, depth+1)
 	}
+}
+
+// unpackText adds a text, also without the escapes of forms and of markup.
+func (u *unpacker) unpackText(text string) {
+	u.add(text)
+	if unescaped := Unescape(strings.ReplaceAll(text, "+", "%2B")); unescaped != text {
+		for _, text := range likelyTexts([]byte(unescaped)) {
+			u.add(text)
+		}
+	}
+	if strings.HasPrefix(strings.TrimSpace(text), "<") {
+		for piece := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '<' || r == '>' }) {
+			u.add(html.UnescapeString(piece))
+		}
+	}
+}
+
+// likelyTexts returns at least one reading of some bytes. Unlike Read, it guesses, because an erasure must find a value
+// also in a body that could not be decoded.
+func likelyTexts(b []byte) []string {
+	text, valid := charsetOf("", b).decode(b)
+	if valid && !hasZero(text) {
+		return []string{string(text)}
+	}
+
+	// Without their zeros, the Latin letters of UTF-16 and UTF-32 are those of windows-1252.
+	latin, _ := charset{encoding: charmap.Windows1252}.decode(bytes.ReplaceAll(b, []byte{0}, nil))
+	return []string{string(latin), strings.ToValidUTF8(string(text), "")}
 }
 
 func (u *unpacker) add(text string) { u.list = canonical.AppendString(append(u.list, ','), text) }

@@ -20,7 +20,7 @@ const (
 	Duplicate      Result = "duplicate"
 	Ping           Result = "ping"
 	NoEvent        Result = "no_event" // as the plugin has decided
-	Kept           Result = "kept"     // because the plugin has failed
+	Kept           Result = "kept"     // because the plugin has failed, or an event is too large
 	NoSecret       Result = "no_secret"
 	NoSignature    Result = "no_signature"
 	WrongSignature Result = "wrong_signature"

@@ -8,17 +8,15 @@ import (
 
 // readContent reads the body, or the query if that takes its place.
 func (v *Verified) readContent() {
-	reader := content.Reader{Legacy: !v.endpoint.Rules06}
 	parameters := v.ownParameters()
 	hasBody := len(bytes.TrimSpace(v.Body)) > 0
 
-	// A signature doesn't cover the query. A plugin from version 0.5.0 may rely on a GET making no event.
-	mayBeData := v.endpoint.UsesToken() && (v.endpoint.Rules06 || v.endpoint.Plugin == nil)
+	mayBeData := v.endpoint.UsesToken() // a signature doesn't cover the query
 	isQuery := !hasBody && len(parameters) > 0 && mayBeData
 	if isQuery {
-		v.content = reader.ReadFields(parameters, "")
+		v.content = content.ReadFields(parameters, "")
 	} else {
-		v.content = reader.Read(string(v.Header.Peek("Content-Type")), v.Body)
+		v.content = content.Read(string(v.Header.Peek("Content-Type")), v.Body)
 	}
 
 	v.isEvent = v.Method == "POST" || v.Method == "PUT" || v.Method == "GET" && mayBeData && (isQuery || hasBody)

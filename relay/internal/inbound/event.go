@@ -16,11 +16,25 @@ import (
 	"github.com/omnisales/edgerelay/relay/filter"
 )
 
-// WarnOtherData is the warning about an event that was left out, although it is not a true repeat.
+// WarnOtherData is the warning about an event that was left out, because a stored one has its id and other data.
 var WarnOtherData = relay.Warning{
 	Code: relay.CodeIDConflict,
 	Message: "an event was left out, because a stored one has its id, although with other data; " +
 		"if it is not a repeat, choose ids that differ for each event",
+}
+
+// Separate gives another id to an event that has got WarnOtherData, and reports whether to store it again. An event_id
+// such as body.id may name an order, whose next update must not be lost. The id of a provider or a plugin marks a
+// repeat, because senders such as eBay count their attempts in the data.
+func (v *Verified) Separate(e *relay.Event) bool {
+	if !v.choseID || v.pluginChoseID {
+		return false
+	}
+
+	v.Warn("an event has the id of a stored one, but other data, so it became a new event; " +
+		"choose an event_id that differs for each event")
+	e.ID = "evt_" + digest(slices.Concat([]byte(e.ID+e.Type), e.Data))
+	return true
 }
 
 // Event translates the request. It returns nil for a ping. If the request has no id, the event has none either.
@@ -47,7 +61,7 @@ func (v *Verified) Event() *relay.Event {
 	v.choseID = chosenID != ""
 
 	key := v.selected("ordering_key", request)
-	if v.endpoint.OrderingKey == "" && v.endpoint.ProviderKeys {
+	if v.endpoint.OrderingKey == "" {
 		key = v.providerKey(topic, data)
 	}
 

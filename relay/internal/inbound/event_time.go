@@ -53,9 +53,6 @@ func (v *Verified) timeText(request *filter.Request) (string, error) {
 	if s := v.compiled.selectors["event_time"]; s != nil {
 		return s.TimeText(request)
 	}
-	if !v.endpoint.Rules06 {
-		return "", nil
-	}
 
 	for _, name := range v.endpoint.provider.timeHeaders {
 		if value := v.Header.Peek(name); len(value) > 0 {

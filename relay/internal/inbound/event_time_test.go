@@ -15,7 +15,7 @@ import (
 // sentAt is 2025-01-16T10:30:00Z.
 const sentAt = 1_737_023_400
 
-func TestShopsGiveTheirTimeOnlyToCurrentEndpoints(t *testing.T) {
+func TestShopsGiveTheirTime(t *testing.T) {
 	const otherTime = `{"updated_at":"2024-01-01T00:00:00Z"}`
 
 	for _, c := range []struct {
@@ -32,20 +32,15 @@ func TestShopsGiveTheirTimeOnlyToCurrentEndpoints(t *testing.T) {
 		{"stripe", "", `{"object":"v2.core.event","created":"2025-01-16T10:30:00.123Z"}`, sentAt},
 		{"github", "x-shopify-triggered-at", `{"created":1737023400}`, 0},
 	} {
-		for release, want := range map[string]int64{"": c.want, relay.Compatible05: 0, relay.Compatible04: 0} {
-			in := relay.Inbound{Provider: c.provider}
-			in.SetCompatibility(release)
-
-			e := eventOf(t, in, c.body, header{c.header: "2025-01-16T10:30:00.987654321Z"})
-			if e.CreatedAt != want {
-				t.Errorf("%+v with compatibility %q has the time %d, want %d", c, release, e.CreatedAt, want)
-			}
+		e := eventOf(t, relay.Inbound{Provider: c.provider}, c.body, header{c.header: "2025-01-16T10:30:00.987654321Z"})
+		if e.CreatedAt != c.want {
+			t.Errorf("%+v has the time %d", c, e.CreatedAt)
 		}
 	}
 }
 
 func TestExpressionReplacesTheShopsTimeAlsoIfItFails(t *testing.T) {
-	in := relay.Inbound{Provider: "stripe", Rules06: true, EventTime: "body.at"}
+	in := relay.Inbound{Provider: "stripe", EventTime: "body.at"}
 	for body, want := range map[string]int64{
 		`{"created":1600000000,"at":1737023400}`: sentAt,
 		`{"created":1600000000}`:                 0,

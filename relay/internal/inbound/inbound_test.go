@@ -149,7 +149,7 @@ func TestExpressionsDontSeeTheToken(t *testing.T) {
 var bodies = map[string]string{
 	"\ufeff { \"a\": \"\\u00e9\\/\" }\n":  `{"a":"é/"}`,
 	`{"a":1,"a":820982911946154508}`:      `{"a":820982911946154508}`,
-	"{\"a\":\"M\xfcller\"}":               `{"a":"Müller"}`,
+	"{\"a\":\"M\xfcller\"}":               `{"body_base64":"eyJhIjoiTfxsbGVyIn0="}`,
 	"":                                    `{}`,
 	`[1]`:                                 `{"body":[1]}`,
 	`1,"b":2`:                             `{"body":"1,\"b\":2"}`,
@@ -157,7 +157,7 @@ var bodies = map[string]string{
 	"\xff\x00":                            `{"body_base64":"/wA="}`,
 	"payload=%7B%22zen%22%3A%22a+b%22%7D": `{"zen":"a b"}`,
 	"id=7&tag=a&tag=b":                    `{"id":"7","tag":["a","b"]}`,
-	"name=M%FCller":                       `{"name":"Müller"}`,
+	"name=M%C3%BCller":                    `{"name":"Müller"}`,
 }
 
 func formHeader() header { return header{"content-type": "application/x-www-form-urlencoded"} }

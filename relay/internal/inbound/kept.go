@@ -23,12 +23,13 @@ import (
 
 // keptHead is what a kept request has beside its data. It is stored, so its fields must stay.
 type keptHead struct {
-	Method  string            `json:"method"`
-	Headers map[string]string `json:"headers"`
-	Query   string            `json:"query"`
-	Wrapped bool              `json:"wrapped"`
-	Broken  bool              `json:"broken"`
-	Topic   string            `json:"topic"`
+	Method    string            `json:"method"`
+	Headers   map[string]string `json:"headers"`
+	Query     string            `json:"query"`
+	Wrapped   bool              `json:"wrapped"`
+	Broken    bool              `json:"broken"`
+	Topic     string            `json:"topic"`
+	Undecoded string            `json:"undecoded,omitempty"`
 
 	// The event without a plugin.
 	ID          string `json:"id"`
@@ -51,15 +52,19 @@ func keptKeyAAD(in *relay.Inbound) []byte {
 	return access.FieldAAD(in.Store, in.ID, relay.FieldSigningKey)
 }
 
-// EnsureKeptKey gives an endpoint a KeptKey if it needs one. It drops a key that can't be decrypted any more.
+// EnsureKeptKey gives an endpoint a KeptKey if its plugin keeps requests. It drops a key that can't be decrypted.
 func EnsureKeptKey(in *relay.Inbound, keyring *access.Keyring, random io.Reader) error {
 	if in.KeptKey != nil && !keyring.Has(in.KeptKey.KeyID) {
 		in.KeptKey = nil
 	}
-	if in.KeptKey != nil || !in.KeepsRequests() {
+	if in.KeptKey != nil || in.Plugin == nil || !in.KeepsRequests() {
 		return nil
 	}
+	return AddKeptKey(in, keyring, random)
+}
 
+// AddKeptKey gives an endpoint a new KeptKey.
+func AddKeptKey(in *relay.Inbound, keyring *access.Keyring, random io.Reader) error {
 	key := make([]byte, access.KeySize)
 	if _, err := io.ReadFull(random, key); err != nil {
 		return err
@@ -68,6 +73,9 @@ func EnsureKeptKey(in *relay.Inbound, keyring *access.Keyring, random io.Reader)
 	in.KeptKey = &sealed
 	return err
 }
+
+// HasKeptKey reports whether the endpoint has a KeptKey that can be decrypted.
+func (e *Endpoint) HasKeptKey() bool { return e.keptKeyring() != nil }
 
 // keptKeyring returns a keyring with only the endpoint's KeptKey, or nil.
 func (e *Endpoint) keptKeyring() *access.Keyring {
@@ -132,6 +140,7 @@ func (c *Call) keptHead() keptHead {
 		Wrapped:     c.content.Wrapped,
 		Broken:      c.content.Broken,
 		Topic:       c.topic,
+		Undecoded:   c.content.Undecoded,
 		ID:          c.Usual.ID,
 		ChoseID:     c.choseID,
 		Type:        c.Usual.Type,
@@ -180,6 +189,7 @@ func (e *Endpoint) OpenKept(sealed []byte) *Call {
 		return nil
 	}
 
+	body := &content.Content{Data: data, Wrapped: head.Wrapped, Broken: head.Broken, Undecoded: head.Undecoded}
 	return &Call{
 		Verified: &Verified{
 			Request:  &Request{Method: head.Method, Header: keptHeaders(head.Headers), Query: []byte(head.Query)},
@@ -187,7 +197,7 @@ func (e *Endpoint) OpenKept(sealed []byte) *Call {
 			compiled: compiled,
 			secret:   compiled.secret.text,
 			topic:    head.Topic,
-			content:  &content.Content{Data: data, Wrapped: head.Wrapped, Broken: head.Broken},
+			content:  body,
 			choseID:  head.ChoseID,
 		},
 		Usual: &relay.Event{

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
 
@@ -15,8 +14,6 @@ import (
 type keyTable struct {
 	// fields is read by fieldsOfTopic. The first of a topic's fields that the data has is the object's id.
 	fields map[string][]string
-	// since06 has the entries of fields that differ for endpoints with relay.Inbound.Rules06.
-	since06 map[string][]string
 	// shopHeader is set if the provider counts ids from 1. The key then also has the shop and the kind of object.
 	shopHeader string
 }
@@ -32,16 +29,13 @@ var shopifyKeys = keyTable{
 		"orders":              {"id", "order_id", "admin_graphql_api_id"}, // id is at the start of a long text
 		"orders.edited":       {"order_edit.order_id"},
 		"product_listings":    {"product_listing.product_id"},
+		"returns":             {"id", "admin_graphql_api_id"}, // some of its topics name no order
 		"":                    {"order_id", "id", "admin_graphql_api_id", "customer_id", "customerId"},
-	},
-	since06: map[string][]string{
-		"returns": {"id", "admin_graphql_api_id"}, // some of its topics name no order, and would overtake the others
 	},
 }
 
 var wooCommerceKeys = keyTable{
-	fields:     map[string][]string{"": {"id"}},
-	since06:    map[string][]string{"action": {"arg"}},
+	fields:     map[string][]string{"action": {"arg"}, "": {"id"}},
 	shopHeader: "X-WC-Webhook-Source",
 }
 
@@ -56,8 +50,7 @@ var wooCommerceActions = map[string]*regexp.Regexp{
 // A checkout, its charge, refunds and disputes have the key of their payment. Invoices have that of their subscription,
 // because they get a payment only later.
 var stripeKeys = keyTable{
-	fields: map[string][]string{"": {"data.object.id", "related_object.id"}},
-	since06: map[string][]string{
+	fields: map[string][]string{
 		"checkout": inStripeObject("subscription", "payment_intent", "id"),
 		"invoice":  inStripeObject("subscription", "parent.subscription_details.subscription", "id"),
 		"":         append(inStripeObject("payment_intent", "charge", "id"), "related_object.id"),
@@ -71,47 +64,25 @@ var gitHubKeys = keyTable{fields: map[string][]string{
 
 // GivesOrderingKeys reports whether the endpoint's events can have ordering keys.
 func (e *Endpoint) GivesOrderingKeys() bool {
-	return e.OrderingKey != "" || e.Plugin != nil || e.ProviderKeys && e.provider.keys.fields != nil
+	return e.OrderingKey != "" || e.Plugin != nil || e.provider.keys.fields != nil
 }
 
-// WhyUnordered returns a message if a webhook with latest_only gets events from an endpoint without ordering keys, or
-// an ordered one gets events with keys that divide a purchase. Otherwise it returns "". s may be nil.
+// WhyUnordered returns a message if a webhook with latest_only gets events from an endpoint without ordering keys.
+// Otherwise it returns "". s may be nil.
 func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
-	if s == nil || !w.Ordered || w.Customer != "" { // inbound events belong to no customer
+	// Webhooks are ordered by default, and may not need it. Inbound events belong to no customer.
+	if s == nil || !w.Ordered || w.LatestOnly == nil || w.Customer != "" {
 		return ""
 	}
 
 	for _, e := range s.Of(w.Store) {
 		covers := func(pattern string) bool { return pattern == "*" || strings.HasPrefix(pattern, e.Name+".") }
-		hasOlderKeys := !e.Rules06 && e.OrderingKey == ""
-		affected := e.Name + "." + e.provider.dividedTopic
-		coversAffected := func(pattern string) bool {
-			return strings.HasPrefix(pattern, affected) || catalogue.PatternMatches(pattern, affected+"a")
-		}
-
-		switch {
-		case !slices.ContainsFunc(w.Events, covers):
-		case !e.GivesOrderingKeys() && w.LatestOnly == nil: // webhooks are ordered by default, and may not need it
-		case !e.GivesOrderingKeys():
+		if slices.ContainsFunc(w.Events, covers) && !e.GivesOrderingKeys() {
 			return "the events of the inbound endpoint " + e.Name + " have no ordering key, so they arrive in any " +
 				"order; set the endpoint's ordering_key, for example to body.id"
-		case hasOlderKeys && e.provider.dividedTopic != "" && slices.ContainsFunc(w.Events, coversAffected):
-			return "the inbound endpoint " + e.Name + " has the ordering keys of version " + e.Compatibility() +
-				", with which " + affected + "* can overtake the other events of a purchase; remove the endpoint's " +
-				"compatibility to get the current keys"
-		case hasOlderKeys && e.combinesLocations(w.LatestOnly):
-			return "the inbound endpoint " + e.Name + " has the ordering keys of version " + e.Compatibility() +
-				", with which latest_only replaces the stock of one location by that of another; remove the " +
-				"endpoint's compatibility to get the current keys"
 		}
 	}
 	return ""
-}
-
-// combinesLocations reports whether a setting, which may be nil, lists the endpoint's stock levels of Shopify.
-func (e *Endpoint) combinesLocations(latest *relay.LatestOnly) bool {
-	isStock := func(pattern string) bool { return catalogue.PatternMatches(pattern, e.Name+".inventory_levels.update") }
-	return latest != nil && e.Provider == "shopify" && slices.ContainsFunc(latest.Events, isStock)
 }
 
 // providerKey returns the ordering key of an event with the provider's topic, or "" if it has none.
@@ -119,16 +90,11 @@ func (v *Verified) providerKey(topic string, data []byte) string {
 	table := v.endpoint.provider.keys
 	topic = strings.ReplaceAll(topic, "/", ".")
 
-	fields := fieldsOfTopic(table.fields, topic)
-	if newer := fieldsOfTopic(table.since06, topic); newer != nil && v.endpoint.Rules06 {
-		fields = newer
-	}
-
-	id := reference.Preferred(fields, data)
+	id := reference.Preferred(fieldsOfTopic(table.fields, topic), data)
 	if bytes.HasPrefix(id, []byte("gid://shopify/")) { // other topics have only the number at its end
 		id = id[bytes.LastIndexByte(id, '/')+1:]
 	}
-	if id != nil && v.endpoint.Rules06 && strings.HasPrefix(topic, "inventory_levels.") {
+	if id != nil && strings.HasPrefix(topic, "inventory_levels.") {
 		// Each location has a stock of its own, which that of another must not replace: see relay.LatestOnly.
 		return string(id) + "/" + string(reference.Preferred([]string{"location_id"}, data))
 	}
@@ -138,7 +104,7 @@ func (v *Verified) providerKey(topic string, data []byte) string {
 
 	_, shop, _ := strings.Cut(string(v.Header.Peek(table.shopHeader)), "://") // it ends with a slash
 	kind, _, _ := strings.Cut(topic, ".")
-	if kind == "action" && v.endpoint.Rules06 {
+	if kind == "action" {
 		kind = kindOfAction(topic)
 	}
 	if kind == "" {

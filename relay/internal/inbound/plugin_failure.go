@@ -52,6 +52,8 @@ func failureOf(out *relay.ChainResult) *PluginError {
 func (c *Call) explain(e *PluginError) *PluginError {
 	cause := ""
 	switch {
+	case c.content.Undecoded != "":
+		cause = "; " + c.content.Undecoded + ", so the plugin got undecoded in place of body"
 	case bytes.HasPrefix(c.Usual.Data, []byte(`{"body_base64":`)):
 		cause = "; the body is not text, so the plugin got it in body_base64"
 	case c.content.Wrapped && c.Usual.Data[len(`{"body":`)] == '"':

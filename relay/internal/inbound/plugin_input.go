@@ -56,8 +56,14 @@ func (c *Call) AppendInput(b []byte) []byte {
 	b = canonical.AppendString(append(b, `{"method":`...), c.Method)
 	b = c.headers().appendJSON(append(b, `,"headers":`...), hidden)
 	b = c.query().appendJSON(append(b, `,"query":`...), hidden)
-	b = append(append(b, `,"body":`...), hidden.maskJSON(body)...)
-	return append(b, '}')
+	b = append(b, `,"body":`...)
+
+	// A plugin that finds none of its fields might drop the request, or pass on what it was to remove. With null, it
+	// fails, unless it is written for such a body.
+	if c.content.Undecoded != "" {
+		b = append(b, `null,"undecoded":`...)
+	}
+	return append(append(b, hidden.maskJSON(body)...), '}')
 }
 
 // headers leaves out all credentials. A browser that opens the URL may send the cookie of the admin UI.

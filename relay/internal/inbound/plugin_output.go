@@ -113,6 +113,11 @@ func (c *Call) readOutcome(p *relay.Plugin, out *relay.ChainResult) (*Outcome, e
 
 // leftOutOf returns the body as the plugin has left it, unless that may still have what the plugin was to remove.
 func (c *Call) leftOutOf(p *relay.Plugin, result object) leftOut {
+	if c.content.Undecoded != "" {
+		const why = "has returned no data for an event"
+		return leftOut{err: &PluginError{Summary: why, Detail: why}}
+	}
+
 	data := c.Usual.Data
 	switch isScript := p.Engine != ""; {
 	case result.get("method") != nil:
@@ -122,7 +127,7 @@ func (c *Call) leftOutOf(p *relay.Plugin, result object) leftOut {
 	}
 
 	// Deleting a field of a text has no effect.
-	if c.content.Broken && c.endpoint.Rules06 && bytes.Equal(data, c.compiled.hidden.maskJSON(c.Usual.Data)) {
+	if c.content.Broken && bytes.Equal(data, c.compiled.hidden.maskJSON(c.Usual.Data)) {
 		const why = "has left a body without fields unchanged; to store such a body, return it as an event's data"
 		return leftOut{err: &PluginError{Summary: why, Detail: why}}
 	}
@@ -213,7 +218,7 @@ func (c *Call) readEvent(given object, index int, usual leftOut) (*relay.Event, 
 	}
 	if texts["id"] != "" {
 		e.ID = c.eventID(texts["topic"], texts["id"])
-		c.choseID = true
+		c.pluginChoseID = true
 	}
 
 	// If null counted as left out, a plugin that means "no data" would pass on all of it.

@@ -16,7 +16,7 @@ var (
 	eventFields    = []string{"topic", "id", "ordering_key", "data"}
 	responseFields = []string{"status", "content_type", "headers", "body"}
 	// A script that returns nothing has the request as its output.
-	requestFields = []string{"events", "response", "method", "headers", "query", "body"}
+	requestFields = []string{"events", "response", "method", "headers", "query", "body", "undecoded"}
 )
 
 // object has the members of an object in a plugin's result.

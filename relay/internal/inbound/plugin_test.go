@@ -75,7 +75,7 @@ func TestWhatAPluginLeavesOutIsAsWithoutIt(t *testing.T) {
 		{"POST", `{"method":"POST","headers":{},"query":{},"body":{"a":1}}`, `accepted shop.sent "" {"a":1}`},
 		{"POST", `{"events":[]}`, "no_event"},
 		{"POST", `{"response":{"status":403}}`, "rejected"},
-		{"GET", `{}`, "ping"},
+		{"HEAD", `{}`, "ping"},
 		{"GET", `{"response":{"content_type":"text/xml","body":"<?xml version=\"1.0\"?><Response/>"}}`, "no_event"},
 		{"GET", `{"events":[{"data":{}}]}`, `accepted shop.sent "" {}`},
 		{"DELETE", `{}`, "wrong_method"},

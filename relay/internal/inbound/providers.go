@@ -30,7 +30,7 @@ type provider struct {
 	topicFields, idFields []string
 	actionHeader          string // has the second part of the topic
 
-	// With relay.Inbound.Rules06, the first of these headers and fields of the body that is set has the event's time.
+	// The first of these headers and fields of the body that is set has the event's time.
 	timeHeaders, timeFields []string
 
 	// An id is unique only together with the values of scopeHeaders.
@@ -38,8 +38,6 @@ type provider struct {
 	withoutIDs   bool // it is usual that a request has no id
 
 	keys keyTable
-	// dividedTopic starts the topics that lack the key of their purchase without relay.Inbound.Rules06.
-	dividedTopic string
 	// topicHeader has the topic, for the requests of a trial. With slashes, they stand between its words.
 	topicHeader string
 	slashes     bool
@@ -91,7 +89,6 @@ var providers = map[string]*provider{
 		scopeHeaders: []string{"X-WC-Webhook-Source"},
 		withoutIDs:   true, // all requests of one second share X-WC-Webhook-Delivery-ID, and may have equal data too
 		keys:         wooCommerceKeys,
-		dividedTopic: "action.",
 		topicHeader:  "x-wc-webhook-topic",
 		unsignedPing: wooCommercePing,
 		maxWait:      20 * time.Second,
@@ -101,17 +98,16 @@ var providers = map[string]*provider{
 		timeFields: []string{"date_modified_gmt"},
 	},
 	"stripe": {
-		signatures:   []relay.Signature{{Preset: "stripe"}},
-		secretHint:   "the signing secret of this destination in Stripe, which starts with whsec_",
-		topicFields:  []string{"type"},
-		idFields:     []string{"id"},
-		timeFields:   []string{"created"},
-		pingTopic:    "v2.core.event_destination.ping",
-		maxWait:      8 * time.Second,
-		repeats:      true,
-		references:   stripeReferences,
-		keys:         stripeKeys,
-		dividedTopic: "charge.",
+		signatures:  []relay.Signature{{Preset: "stripe"}},
+		secretHint:  "the signing secret of this destination in Stripe, which starts with whsec_",
+		topicFields: []string{"type"},
+		idFields:    []string{"id"},
+		timeFields:  []string{"created"},
+		pingTopic:   "v2.core.event_destination.ping",
+		maxWait:     8 * time.Second,
+		repeats:     true,
+		references:  stripeReferences,
+		keys:        stripeKeys,
 	},
 	"github": {
 		signatures:   []relay.Signature{{Preset: "github"}},

@@ -42,10 +42,11 @@ type Verified struct {
 	content         *content.Content
 	isEvent         bool  // the method and the content are those of an event
 	lacksQuery      bool  // the data leaves out parameters of the query
-	choseID         bool  // an expression or the plugin has chosen an id, and not the provider
+	choseID         bool  // the expression event_id has chosen the id
 	timeErr         error // why the event lacks the request's time
 
-	hasLeftOut bool
+	pluginChoseID bool
+	hasLeftOut    bool
 }
 
 // Ping returns the answer to a ping that needs no signature, or nil for other requests.
@@ -174,11 +175,11 @@ func (v *Verified) Revoked(current *Endpoint) bool {
 	return c == nil || !bytes.Equal(v.secret, c.secret.text) && !bytes.Equal(v.secret, c.previous.text)
 }
 
-// NoteOtherData notes that an event has a known id with other data, and reports whether that may be a loss. Stripe and
-// others change a counter in the body of a repeat, but their ids are right. One that the user has chosen may be wrong.
+// NoteOtherData notes that an event was left out with WarnOtherData. It reports whether that may be a loss, because the
+// plugin has chosen the id.
 func (v *Verified) NoteOtherData() bool {
-	v.hasLeftOut = v.choseID
-	return v.choseID
+	v.hasLeftOut = v.pluginChoseID
+	return v.pluginChoseID
 }
 
 // HasLeftOut reports whether NoteOtherData has found a possible loss.

@@ -101,7 +101,7 @@ func TestInboundRefusalsDontWaitForTheBody(t *testing.T) {
 				t.Errorf("%.70q: %d after %s", rest, got, time.Since(began))
 			}
 		}
-		shop.sendOrder(t, 413, 2000)
+		shop.sendOrder(t, 413, 100_000)
 	})
 }
 

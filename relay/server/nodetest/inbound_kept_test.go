@@ -24,7 +24,7 @@ func addKeepingShop(t *testing.T, node servertest.API) servertest.Inbound {
 	t.Helper()
 	pushWayIn(t, node, `export default ({body}) => { throw Error(body.email) }`)
 	shop := node.AddShop(t)
-	node.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in","on_error":"keep"}}`)
+	node.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in"}}`)
 	return shop
 }
 
@@ -198,7 +198,7 @@ func TestKeptRequestOfADeletedTenantExpires(t *testing.T) {
 
 		var shop servertest.Inbound
 		n.Must(t, 201, "POST", "/api/inbound"+in, `{"name":"shop","provider":"shopify","secret":"`+servertest.ShopSecret+
-			`","plugin":{"name":"p","on_error":"keep"}}`).Into(t, &shop)
+			`","plugin":{"name":"p"}}`).Into(t, &shop)
 		sendUntilAccepted(t, n.API, shop, 4711)
 		n.Must(t, 200, "DELETE", "/api/tenants/tea", "")
 

@@ -3,6 +3,7 @@
 export default async ({ method, query, body }, { config: { name, secret, url } }) => {
   const events = body.apiKey ? [] : [{ topic: body.data?.event, id: body.source?.eventId, data: body }];
   if (method !== 'GET' && method !== 'HEAD') return { events };
+  if (url.includes(secret)) throw new Error("the manifest's secret must differ from the endpoint's");
   const utf8 = text => new TextEncoder().encode(text);
   const key = await crypto.subtle.importKey('raw', utf8(secret), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
   const sign = async text => new Uint8Array(await crypto.subtle.sign('HMAC', key, utf8(text))).toHex();

@@ -83,7 +83,9 @@ func TestKeptRequestIsRetriedAfterThePluginIsCorrected(t *testing.T) {
 		clitest.Run(t, n.URL, "plugins", "push", broken).Want(t, 0)
 
 		run(t, n, "update shop --plugin broken --strict").Want(t, 1, "TypeError", "Nothing was saved")
-		run(t, n, "update shop --plugin broken").Want(t, 0, "TypeError", "--on-error keep")
+		run(t, n, "update shop --plugin broken").Want(t, 0, "TypeError")
+		run(t, n, "update shop --on-error refuse").Want(t, 0, "refuse")
+		sendOrder(t, n, "right", 503)
 		run(t, n, "update shop --on-error keep").Want(t, 0, "keep")
 		sendOrder(t, n, "right", 200)
 

@@ -152,12 +152,8 @@ func printEndpoint(w io.Writer, in *client.Inbound) {
 		pairs = append(pairs, "on error", cmp.Or(in.Plugin.OnError, relay.OnErrorRefuse))
 	}
 	if in.KeptRequests > 0 {
-		pairs = append(pairs, "kept requests", fmt.Sprintf("%d; after correcting the plugin: edgerelay inbound retry %s",
-			in.KeptRequests, in.Name))
-	}
-	if in.Compatibility != "" {
-		pairs = append(pairs, "compatibility", in.Compatibility+"; for one ordering key per purchase, the shop's "+
-			"times, and multipart forms as fields: edgerelay inbound update "+in.Name+" --clear compatibility")
+		remedy := "after correcting or attaching a plugin: edgerelay inbound retry " + in.Name
+		pairs = append(pairs, "kept requests", fmt.Sprintf("%d; %s", in.KeptRequests, remedy))
 	}
 	if r := in.LastRequest; r != nil {
 		pairs = append(pairs, "last request", cli.LocalTime(r.At)+", "+inWords(r.Result))

@@ -51,12 +51,12 @@ type Service struct {
 	Bodies        web.WaitingRoom
 	DryRuns       dryrun.PluginHost
 
-	loading singleflight.Group // of plugin versions that requests wait for
+	loading   singleflight.Group // of plugin versions that requests wait for
+	addingKey singleflight.Group // by endpoint id
 }
 
 // Writer changes inbound endpoints and adds their event types. metadata.Changes implements it.
 type Writer interface {
-	web.Features
 	PutInbound(ctx context.Context, in *relay.Inbound) error
 	DeleteInbound(ctx context.Context, in *relay.Inbound) error
 	PutEventType(ctx context.Context, t *relay.EventType) error

@@ -82,11 +82,12 @@ func newInput(r *web.Request, old *relay.Inbound) *input {
 	if old == nil {
 		random := web.RandomBytes(r.Random(), 16)
 		old = &relay.Inbound{Store: r.Tenant, ID: idPrefix + hex.EncodeToString(random), CreatedAt: now}
-		old.SetCompatibility(r.Node.Features.InboundCompatibility())
 	}
 
 	in := &input{Inbound: *old, node: r.Node}
 	in.UpdatedAt = now
+	in.ProviderKeys = true
+	in.Rules06 = true
 	return in
 }
 
@@ -114,7 +115,10 @@ func (in *input) read(key string, raw []byte) error {
 	case "plugin":
 		return in.readPlugin(raw)
 	case "compatibility":
-		return in.readCompatibility(raw)
+		if string(raw) == "null" {
+			return nil
+		}
+		return relay.Invalid(key, "was removed in version 0.7.0, and all endpoints build the same events; leave it out")
 	case "on_failed_trial":
 		return in.readOnFailedTrial(raw, key)
 	case "event", "type":
@@ -127,24 +131,9 @@ func (in *input) read(key string, raw []byte) error {
 	}
 
 	others := []string{
-		"name", "provider", "secret", fieldExpiry, "signature", "token_header", "plugin", "compatibility",
-		"on_failed_trial",
+		"name", "provider", "secret", fieldExpiry, "signature", "token_header", "plugin", "on_failed_trial",
 	}
 	return decode.UnknownField(key, append(others, slices.Sorted(maps.Keys(expressions))...)...)
-}
-
-func (in *input) readCompatibility(raw []byte) error {
-	var release string
-	err := decode.OptionalString(raw, "compatibility", &release, 20)
-	if err != nil || !slices.Contains([]string{"", relay.Compatible04, relay.Compatible05}, release) {
-		return relay.Invalid("compatibility", `must be the text "0.4" or "0.5", or null for the current behavior`)
-	}
-	if release == "" && !in.Rules06 && in.node.Features.InboundCompatibility() != "" {
-		return relay.Invalid("compatibility", "can't be removed until all nodes run version 0.6.0; finish the upgrade first")
-	}
-
-	in.SetCompatibility(release)
-	return nil
 }
 
 func (in *input) readSecret(raw []byte) error {

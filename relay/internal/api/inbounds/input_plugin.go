@@ -2,6 +2,7 @@ package inbounds
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -46,16 +47,18 @@ func (in *input) readPlugin(raw []byte) error {
 			"; if the plugin needs it, send the config together with the name")
 	}
 
-	if given.OnError == "" && in.KeepsRequests() {
-		in.warn("plugin_on_error_removed", fieldOnError, "this change removes on_error, so a request on which the plugin "+
-			"fails is refused again; to keep such requests, send on_error together with the name")
-	}
-
-	in.Plugin = &relay.InboundPlugin{Name: given.Name, Config: config}
-	if given.OnError == relay.OnErrorKeep {
-		in.Plugin.OnError = given.OnError
-	}
+	// A new version of a plugin must not start to store requests that the user has chosen to refuse.
+	onError := cmp.Or(given.OnError, onErrorOf(in.Plugin))
+	in.Plugin = &relay.InboundPlugin{Name: given.Name, Config: config, OnError: onError}
 	return nil
+}
+
+// onErrorOf returns the on_error of a plugin, or the default if p is nil.
+func onErrorOf(p *relay.InboundPlugin) string {
+	if p == nil {
+		return relay.OnErrorKeep
+	}
+	return cmp.Or(p.OnError, relay.OnErrorKeep)
 }
 
 func decodePlugin(raw []byte) (p PluginJSON, err error) {
@@ -81,7 +84,8 @@ func decodePlugin(raw []byte) (p PluginJSON, err error) {
 func readOnError(raw []byte, to *string) error {
 	err := decode.OptionalString(raw, fieldOnError, to, 100)
 	if err != nil || !slices.Contains([]string{"", relay.OnErrorRefuse, relay.OnErrorKeep}, *to) {
-		return relay.Invalid(fieldOnError, "must be refuse, which answers 503, or keep, which stores the request for a retry")
+		return relay.Invalid(fieldOnError,
+			"must be keep, which stores the request for a retry, or refuse, which answers 503")
 	}
 	return nil
 }

@@ -18,45 +18,43 @@ import (
 
 // SettingsJSON has the fields of an endpoint that users set. The API never returns the secret, only the mask.
 type SettingsJSON struct {
-	Name          string                  `json:"name"`
-	Provider      string                  `json:"provider"`
-	Secret        *string                 `json:"secret"`
-	Signature     *webhooks.SignatureJSON `json:"signature"`
-	TokenHeader   *string                 `json:"token_header"`
-	Topic         *string                 `json:"topic"`
-	EventID       *string                 `json:"event_id"`
-	OrderingKey   *string                 `json:"ordering_key"`
-	EventTime     *string                 `json:"event_time"`
-	Plugin        *PluginJSON             `json:"plugin"`
-	Compatibility *string                 `json:"compatibility"`
+	Name        string                  `json:"name"`
+	Provider    string                  `json:"provider"`
+	Secret      *string                 `json:"secret"`
+	Signature   *webhooks.SignatureJSON `json:"signature"`
+	TokenHeader *string                 `json:"token_header"`
+	Topic       *string                 `json:"topic"`
+	EventID     *string                 `json:"event_id"`
+	OrderingKey *string                 `json:"ordering_key"`
+	EventTime   *string                 `json:"event_time"`
+	Plugin      *PluginJSON             `json:"plugin"`
 }
 
 // PluginJSON is the JSON of an endpoint's plugin.
 type PluginJSON struct {
 	Name    string          `json:"name"`
 	Config  json.RawMessage `json:"config"`
-	OnError string          `json:"on_error,omitempty"` // a node of version 0.5.0 refuses the field
+	OnError string          `json:"on_error"`
 }
 
 // NewSettingsJSON returns the settings of an endpoint. The config of its plugin is masked.
 func NewSettingsJSON(in *relay.Inbound) SettingsJSON {
 	s := SettingsJSON{
-		Name:          in.Name,
-		Provider:      in.Provider,
-		Signature:     webhooks.NewSignatureJSON(in.Signature),
-		TokenHeader:   web.OrNull(in.TokenHeader),
-		Topic:         web.OrNull(in.Topic),
-		EventID:       web.OrNull(in.EventID),
-		OrderingKey:   web.OrNull(in.OrderingKey),
-		EventTime:     web.OrNull(in.EventTime),
-		Compatibility: web.OrNull(in.Compatibility()),
+		Name:        in.Name,
+		Provider:    in.Provider,
+		Signature:   webhooks.NewSignatureJSON(in.Signature),
+		TokenHeader: web.OrNull(in.TokenHeader),
+		Topic:       web.OrNull(in.Topic),
+		EventID:     web.OrNull(in.EventID),
+		OrderingKey: web.OrNull(in.OrderingKey),
+		EventTime:   web.OrNull(in.EventTime),
 	}
 	if in.HasSecret() {
 		s.Secret = new(secrets.Mask)
 	}
 
 	if in.Plugin != nil {
-		s.Plugin = &PluginJSON{Name: in.Plugin.Name, OnError: in.Plugin.OnError}
+		s.Plugin = &PluginJSON{Name: in.Plugin.Name, OnError: onErrorOf(in.Plugin)}
 		if in.Plugin.Config != nil {
 			s.Plugin.Config = secrets.MaskedConfig
 		}

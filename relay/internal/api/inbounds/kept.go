@@ -1,7 +1,9 @@
 package inbounds
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 
@@ -13,18 +15,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// keep stores a request that the plugin has not translated and answers it, if the endpoint keeps such requests. It
-// reports whether it has done so.
+// keep stores a request that can't become events and answers it, if the endpoint keeps such requests. It reports
+// whether it has done so. ref names the plugin, and is "" without one.
 func (r *received) keep(call *inbound.Call, ref, reason string) bool {
 	if !r.endpoint.KeepsRequests() || !call.IsEvent {
 		return false
 	}
 
-	added := 0
-	e, sealed, err := call.Keep(r.endpoint, ref, reason, r.Node.Random)
-	if err == nil {
-		added, err = r.store(call.Verified, []*relay.Event{e}, sealed)
-	}
+	r.addUsualType(call) // so that an erasure knows the references of the request
+	e, added, err := r.storeRequest(call, ref, reason)
 	if err != nil {
 		call.Warn("the request could not be kept: " + err.Error())
 		return false
@@ -41,6 +40,58 @@ func (r *received) keep(call *inbound.Call, ref, reason string) bool {
 	r.record.EventID = e.ID
 	r.Respond(200, []byte(`{"success":true,"data":{"kept":true}}`))
 	return true
+}
+
+// storeRequest stores a request with the system event about it, and returns how many events were new.
+func (r *received) storeRequest(call *inbound.Call, ref, reason string) (_ *relay.Event, added int, _ error) {
+	endpoint, err := r.endpointWithKeptKey()
+	if err != nil {
+		return nil, 0, err
+	}
+	e, sealed, err := call.Keep(endpoint, ref, reason, r.Node.Random)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	added, err = r.store(call.Verified, []*relay.Event{e}, sealed)
+	return e, added, err
+}
+
+// endpointWithKeptKey returns a version of the endpoint that can encrypt requests. An endpoint without a plugin, or of
+// an older release, gets its key here.
+func (r *received) endpointWithKeptKey() (*inbound.Endpoint, error) {
+	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+		_, err, _ := r.addingKey.Do(r.endpoint.ID, func() (any, error) { return nil, r.addKeptKey(r.endpoint.ID) })
+
+		// After an error, another node may have added the key.
+		if e := r.Endpoints.ByID(r.endpoint.ID); e != nil && e.HasKeptKey() {
+			return e, nil
+		}
+		if errors.Is(err, errKeepsNoMore) || !r.waitToRetry(pause) {
+			return nil, cmp.Or(err, errKeepsNoMore)
+		}
+	}
+}
+
+var errKeepsNoMore = errors.New("the endpoint was changed or deleted meanwhile")
+
+func (h Handler) addKeptKey(id string) error {
+	e := h.Endpoints.ByID(id)
+	switch {
+	case e == nil, !e.KeepsRequests():
+		return errKeepsNoMore
+	case e.HasKeptKey():
+		return nil
+	}
+
+	in := *e.Inbound
+	if err := inbound.AddKeptKey(&in, h.Node.Keyring, h.Node.Random); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), e.MaxWait())
+	defer cancel()
+	return h.Meta.PutInbound(ctx, &in)
 }
 
 // countKept returns the numbers of kept requests by endpoint id. Partitions that don't answer are left out.

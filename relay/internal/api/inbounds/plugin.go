@@ -38,11 +38,9 @@ var errNotTranslated = relay.TryAgain(30, "the plugin of the inbound endpoint co
 func (r *received) answerWithPlugin(call *inbound.Call) *inbound.Refusal {
 	outcome, ref, err := r.translate(call)
 
-	// With its type, trials include a topic even if the plugin drops or renames it, and an erasure knows the references
-	// of a kept request.
-	needsType := err != nil || r.endpoint.Sample(call.Usual.Type) != nil
-	if _, known := r.Node.Types.Find(call.Usual.Store, call.Usual.Type); call.IsEvent && needsType && !known {
-		r.checkType(call.Verified, new(*call.Usual), time.Now().Add(typeWait))
+	// With its type, trials include a topic even if the plugin drops or renames it.
+	if err != nil || r.endpoint.Sample(call.Usual.Type) != nil {
+		r.addUsualType(call)
 	}
 
 	switch {
@@ -52,7 +50,14 @@ func (r *received) answerWithPlugin(call *inbound.Call) *inbound.Refusal {
 	case r.hasTooLarge(outcome):
 		return r.answerTooLarge(call, ref, outcome.Events)
 	}
-	return r.answerOutcome(call.Verified, outcome)
+	return r.answerOutcome(call, outcome)
+}
+
+// addUsualType adds the type that the request's event has without a plugin, if it is new.
+func (r *received) addUsualType(call *inbound.Call) {
+	if _, known := r.Node.Types.Find(call.Usual.Store, call.Usual.Type); call.IsEvent && !known {
+		r.checkType(call.Verified, new(*call.Usual), time.Now().Add(typeWait))
+	}
 }
 
 // translate runs the endpoint's plugin, and also returns the name of its version.
@@ -75,7 +80,7 @@ func (r *received) answerTooLarge(call *inbound.Call, ref string, events []*rela
 	}
 
 	others := slices.DeleteFunc(events, r.isTooLarge)
-	if len(others) > 0 && !r.publish(call.Verified, others) {
+	if len(others) > 0 && !r.publish(call, others) {
 		return nil
 	}
 

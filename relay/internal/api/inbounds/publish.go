@@ -2,10 +2,11 @@ package inbounds
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
@@ -23,8 +24,15 @@ const (
 )
 
 // publish stores the events of a request, and responds. It reports whether all are stored.
-func (r *received) publish(v *inbound.Verified, events []*relay.Event) bool {
-	added, err := r.storeEvents(v, events)
+func (r *received) publish(call *inbound.Call, events []*relay.Event) bool {
+	added, err := r.storeEvents(call.Verified, events)
+	if errors.Is(err, errNewPlugin) { // the request starts again, because its sender may not repeat it
+		if refusal := r.answerCall(call); refusal != nil {
+			r.refuse(refusal)
+		}
+		return false
+	}
+
 	r.record.Event = events[0].Type
 	if err != nil {
 		r.failToStore(err)
@@ -83,6 +91,10 @@ func (r *received) store(v *inbound.Verified, events []*relay.Event, kept []byte
 			if result.Err == nil || result.Err.Code == relay.CodeOutcomeUnknown {
 				events[i].ID = result.ID
 			}
+			if slices.Contains(result.Warnings, inbound.WarnOtherData) && v.Separate(events[i]) {
+				left = append(left, events[i])
+				continue
+			}
 			for _, w := range result.Warnings {
 				v.Warn(w.Message)
 				if w == inbound.WarnOtherData && v.NoteOtherData() && !r.isRetry {
@@ -98,10 +110,10 @@ func (r *received) store(v *inbound.Verified, events []*relay.Event, kept []byte
 			}
 		}
 
-		if failure == nil {
+		if len(left) == 0 {
 			return added, nil
 		}
-		if !isTemporary(failure) || !r.waitToRetry(pause) {
+		if failure != nil && (!isTemporary(failure) || !r.waitToRetry(pause)) {
 			return added, failure
 		}
 		if kept == nil && r.hasNewPlugin() {
@@ -133,7 +145,8 @@ func (r *received) waitToRetry(pause time.Duration) bool {
 		return false
 	}
 
-	return sleep.For(r.RequestCtx, pause) // the context ends when the node stops
+	time.Sleep(pause) // also while the node stops, which waits for this request
+	return true
 }
 
 func isTemporary(e *relay.Error) bool {

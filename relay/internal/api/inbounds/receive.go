@@ -180,6 +180,11 @@ func (r *received) answer(request *inbound.Request) *inbound.Refusal {
 	request.Body = nil
 	r.RequestCtx.Request.ReleaseBody(unsignedBody)
 
+	return r.answerCall(call)
+}
+
+// answerCall responds to a parsed request with the endpoint's current plugin, or returns its refusal.
+func (r *received) answerCall(call *inbound.Call) *inbound.Refusal {
 	if call.IsEvent {
 		if err := r.useCurrentEndpoint(); err != nil {
 			r.record.Event = call.Usual.Type
@@ -190,7 +195,17 @@ func (r *received) answer(request *inbound.Request) *inbound.Refusal {
 	if r.endpoint.Plugin != nil {
 		return r.answerWithPlugin(call)
 	}
-	return r.answerOutcome(verified, call.WithoutPlugin())
+
+	outcome := call.WithoutPlugin()
+	if !r.hasTooLarge(outcome) {
+		return r.answerOutcome(call, outcome)
+	}
+
+	refusal := r.tooLarge()
+	if r.keep(call, "", refusal.Message+"; attach a plugin that splits or shortens it, and retry") {
+		return nil
+	}
+	return refusal
 }
 
 // useCurrentEndpoint waits until the node has all changes of the endpoint. A node that was cut off may not know a new
@@ -230,10 +245,8 @@ func (r *received) wrongMethod() *inbound.Refusal {
 }
 
 // answerOutcome stores the events of a request and responds, or returns its refusal.
-func (r *received) answerOutcome(v *inbound.Verified, o *inbound.Outcome) *inbound.Refusal {
+func (r *received) answerOutcome(call *inbound.Call, o *inbound.Outcome) *inbound.Refusal {
 	switch {
-	case r.hasTooLarge(o):
-		return r.tooLarge() // before it waits for anything
 	case o.Result == inbound.WrongMethod:
 		return r.wrongMethod()
 	case o.Result == inbound.Ping:
@@ -242,7 +255,7 @@ func (r *received) answerOutcome(v *inbound.Verified, o *inbound.Outcome) *inbou
 		r.record.Result = o.Result
 		r.answerCounts(0, 0)
 	default:
-		if stored := r.publish(v, o.Events); !stored {
+		if stored := r.publish(call, o.Events); !stored {
 			return nil
 		}
 	}

@@ -57,9 +57,19 @@ func requestDuringOutage(t *testing.T) *received {
 	node := &outage{catchUp: func() { endpoints.Put(&in) }}
 	service := &Service{Options: Options{Endpoints: endpoints}, Lease: node, Intake: node}
 	request := &web.Request{RequestCtx: &fasthttp.RequestCtx{}, Began: time.Now()}
+	request.Node = &web.Node{Keyring: keyring, Random: rand.Reader}
 	request.Init2(nil, nil, false)
 	e := endpoints.ByID(in.ID)
 	return &received{Handler: Handler{request, service}, endpoint: e, deadline: request.Began.Add(e.MaxWait())}
+}
+
+func verify(t *testing.T, r *received) *inbound.Verified {
+	request := &inbound.Request{Method: "POST", Header: r.Header(), Token: []byte("token")}
+	v, refusal := r.endpoint.Verify(request, r.Began)
+	if refusal != nil {
+		t.Fatal(refusal)
+	}
+	return v
 }
 
 func TestRequestWaitsForTheLeaseAndGetsTheNewPlugin(t *testing.T) {
@@ -79,12 +89,44 @@ func TestRequestIsRefusedIfTheLeaseReturnsTooLate(t *testing.T) {
 
 func TestWaitingEventIsNotStoredWithoutTheNewPlugin(t *testing.T) {
 	r := requestDuringOutage(t)
-	v, refusal := r.endpoint.Verify(&inbound.Request{Method: "POST", Header: r.Header(), Token: []byte("token")}, r.Began)
-	if refusal != nil {
-		t.Fatal(refusal)
-	}
+	v := verify(t, r)
 
 	if added, err := r.store(v, []*relay.Event{v.Event()}, nil); !errors.Is(err, errNewPlugin) {
 		t.Errorf("%d events are stored, error %v", added, err)
+	}
+}
+
+// busyWriter stores an endpoint at the second try.
+type busyWriter struct {
+	Writer
+	endpoints *inbound.Endpoints
+	tries     int
+}
+
+func (w *busyWriter) PutInbound(_ context.Context, in *relay.Inbound) error {
+	w.tries++
+	if w.tries == 1 {
+		return errOutdated
+	}
+	w.endpoints.Put(in)
+	return nil
+}
+
+func TestEndpointOfAnOlderReleaseGetsAKeyForItsFirstKeptRequest(t *testing.T) {
+	r := requestDuringOutage(t) // its plugin has no on_error, and it has no key
+	writer := &busyWriter{endpoints: r.Endpoints}
+	r.Meta = writer
+	if err := r.useCurrentEndpoint(); err != nil {
+		t.Fatal(err)
+	}
+	v := verify(t, r)
+
+	for range 2 {
+		if !r.keep(v.NewCall(), "mask@1", "failed") {
+			t.Errorf("the request was not kept: %v", v.Warnings)
+		}
+	}
+	if writer.tries != 2 {
+		t.Errorf("the endpoint was written %d times", writer.tries)
 	}
 }

@@ -215,8 +215,8 @@ func (r *received) storeKept(call *inbound.Call) (added int, failure string, err
 }
 
 var errRetryWithoutPlugin = relay.Conflict(
-	"the endpoint has no plugin, so a retry would store the data that the plugin was to remove; attach one, " +
-		"even if it changes nothing")
+	"the endpoint has no plugin, but a kept request is too large, or has data that a plugin was to remove; " +
+		"attach one, even if it changes nothing")
 
 // asUnfinished replaces the advice of an error that is meant for publishers.
 func asUnfinished(err error) error {

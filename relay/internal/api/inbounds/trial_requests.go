@@ -111,8 +111,7 @@ func bodyOf(data []byte) []byte {
 
 // recentEvents returns the newest events of each type from the partitions that answer. Each type's newest comes first.
 func (t *trial) recentEvents(ctx context.Context, types []string) (recent []*relay.Event) {
-	knowsQuery := t.Node.Features.InboundCompatibility() == "" // older nodes don't
-	if len(types) == 0 || !knowsQuery {
+	if len(types) == 0 {
 		return nil
 	}
 

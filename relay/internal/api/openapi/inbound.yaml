@@ -158,10 +158,9 @@ components:
         token_header: &token_header {type: [string, 'null'], maxLength: 100, description: "With `custom`: the header that has the token. By default it is in `Authorization`, or in the parameter `token`."}
         topic: &topic {type: [string, 'null'], description: "A CEL expression with `headers` and `body` for the part of the event type after the name. By default it is the provider's topic."}
         event_id: &event_id {type: [string, 'null'], description: "A CEL expression for the id by which a repeated request of the same topic is recognized. By default it is the provider's id."}
-        ordering_key: &ordering_key {type: [string, 'null'], description: "A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`."}
-        event_time: &event_time {type: [string, 'null'], description: "A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over five minutes ahead."}
+        ordering_key: &ordering_key {type: [string, 'null'], description: "A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for Shopify, WooCommerce, Stripe and GitHub."}
+        event_time: &event_time {type: [string, 'null'], description: "A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over five minutes ahead."}
         plugin: &plugin {anyOf: [{$ref: '#/components/schemas/InboundPlugin'}, {type: 'null'}], description: "Turns each verified request into events and a response."}
-        compatibility: &compatibility {enum: ['0.4', '0.5', null], description: "The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and null removes it. A configuration that leaves it out doesn't change it."}
         on_failed_trial: {enum: [save, reject, null], description: "A new plugin or config is tried on each topic that the endpoint has received. If it fails on a request that the endpoint accepts now, `save`, the default, gives a warning. `reject` saves nothing, and the response is 409 with the code `trial_failed`."}
         kept_requests: {description: Ignored.}
         id: {description: Ignored.}
@@ -184,7 +183,6 @@ components:
         ordering_key: *ordering_key
         event_time: *event_time
         plugin: *plugin
-        compatibility: *compatibility
     InboundPlugin:
       type: object
       required: [name]
@@ -192,7 +190,7 @@ components:
       properties:
         name: {type: string, description: "`split` for the newest version, `split@3` for version 3.", examples: [split]}
         config: {type: [object, 'null'], description: 'At most 16 KiB, stored encrypted. Keys that can only read get `{"***": "***"}`. Sending that keeps the stored config.'}
-        on_error: {enum: [refuse, keep, null], description: "What happens to a request on which the plugin fails. `refuse`, the default, answers 503 and stores nothing. `keep` answers 200, and stores the request encrypted until it is retried or erased."}
+        on_error: {enum: [refuse, keep, null], description: "What happens to a request on which the plugin fails. `keep`, the default, answers 200, and stores the request encrypted until it is retried or erased. `refuse` answers 503 and stores nothing, for data that must reach no disk. An update that leaves it out keeps the stored value."}
     InboundRetry:
       type: object
       required: [retried, events, failed, waiting, failures, next_cursor]
@@ -209,7 +207,7 @@ components:
         next_cursor: {type: [string, 'null'], description: Null if every request has had its turn.}
     Inbound:
       type: object
-      required: [id, url, name, provider, secret, signature, token_header, topic, event_id, ordering_key, event_time, plugin, compatibility, previous_secret_expires_at, last_request, kept_requests, created_at, updated_at]
+      required: [id, url, name, provider, secret, signature, token_header, topic, event_id, ordering_key, event_time, plugin, previous_secret_expires_at, last_request, kept_requests, created_at, updated_at]
       additionalProperties: false
       properties:
         id: {type: string, examples: [in_5c0f6a1d9e2b47c8a3f1d07b6e94c215]}
@@ -224,7 +222,6 @@ components:
         ordering_key: *ordering_key
         event_time: *event_time
         plugin: *plugin
-        compatibility: *compatibility
         previous_secret_expires_at: {type: [string, 'null'], format: date-time, description: Null if only one secret is valid.}
         last_request: {anyOf: [{$ref: '#/components/schemas/InboundRequest'}, {type: 'null'}], description: Null if no node has had a request since it started.}
         kept_requests: {type: integer, description: How many requests wait for a retry.}

@@ -47,7 +47,7 @@ func (p *planner) planInbound(ctx context.Context, raw []byte) error {
 
 // planEndpoint adds the step for an inbound endpoint, if it needs one. stored is nil for a new endpoint.
 func (p *planner) planEndpoint(item planItem, stored *relay.Inbound) error {
-	body, err := endpointBody(item, stored)
+	body, err := endpointBody(item)
 	if err != nil {
 		return err
 	}
@@ -85,8 +85,8 @@ func (p *planner) planEndpoint(item planItem, stored *relay.Inbound) error {
 }
 
 // endpointBody returns the body that creates or updates an endpoint. It clears the settings that the item leaves out,
-// except the secret and the compatibility, which a file from an older release doesn't name. stored may be nil.
-func endpointBody(item planItem, stored *relay.Inbound) (map[string]json.RawMessage, error) {
+// except the secret.
+func endpointBody(item planItem) (map[string]json.RawMessage, error) {
 	const expiry = "previous_secret_expires_at"
 	if item.members[expiry] != nil {
 		return nil, relay.Invalid(expiry, "is not part of a configuration; set it with PUT /api/inbound/{name}")
@@ -94,11 +94,6 @@ func endpointBody(item planItem, stored *relay.Inbound) (map[string]json.RawMess
 
 	body := audit.EncodedFields(inbounds.SettingsJSON{})
 	delete(body, "secret")
-	delete(body, "compatibility")
-	if stored == nil || stored.EventTime == "" {
-		delete(body, "event_time") // a node of version 0.5.0 refuses the field
-	}
-
 	for key, raw := range item.members {
 		body[key] = raw
 	}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 
@@ -13,7 +14,7 @@ import (
 const inboundConfig = "plugin.config"
 
 // usePlannedVersion gives an endpoint's plugin the number that its file has in this cluster. It returns the plugin's
-// JSON with that number.
+// JSON with that number, and with the default of on_error, whose stored value would stay otherwise.
 func (p *planner) usePlannedVersion(in *relay.Inbound, given json.RawMessage) (_ json.RawMessage, err error) {
 	var plugin inbounds.PluginJSON
 	if err := json.Unmarshal(given, &plugin); err != nil {
@@ -25,7 +26,10 @@ func (p *planner) usePlannedVersion(in *relay.Inbound, given json.RawMessage) (_
 		return nil, err
 	}
 
+	plugin.OnError = cmp.Or(plugin.OnError, relay.OnErrorKeep)
+
 	in.Plugin = new(*in.Plugin)
+	in.Plugin.OnError = plugin.OnError
 	in.Plugin.Name = plugin.Name
 	return json.Marshal(plugin)
 }

@@ -73,6 +73,10 @@ func writeRecord(t *testing.T, charset, name, address string) [][2]string {
 	xml := `<?xml version="1.0" encoding="` + charset + `"?><r><name>` + html.EscapeString(name) + "</name><email>" +
 		address + "</email></r>"
 
+	if strings.HasPrefix(charset, "utf-16") { // XML in UTF-16 must start with a byte order mark
+		xml = "\ufeff" + xml
+	}
+
 	return [][2]string{
 		{"application/json; charset=" + charset, encode(`{"name":` + string(quoted) + `,"email":"` + address + `"}`)},
 		{"application/x-www-form-urlencoded; charset=" + charset, form},
@@ -86,8 +90,7 @@ func TestInboundRecordArrivesWholeAndIsErasedInEveryFormatAndCharset(t *testing.
 		n := servertest.Start(t)
 		pushScript(t, n, "broken", `export default () => { throw 1 }`)
 		current := addSender(t, n, "current", "")
-		older := addSender(t, n, "older", `,"compatibility":"0.5"`)
-		keeping := addSender(t, n, "keeping", `,"plugin":{"name":"broken","on_error":"keep"}`)
+		keeping := addSender(t, n, "keeping", `,"plugin":{"name":"broken"}`)
 		bystander := current.Send(t, 200, `{"email":"ann@example.org"}`).ID
 
 		random := rand.New(rand.NewPCG(1, 5))
@@ -102,13 +105,22 @@ func TestInboundRecordArrivesWholeAndIsErasedInEveryFormatAndCharset(t *testing.
 			for _, request := range writeRecord(t, alphabet[0], name, "ann@example.com") {
 				send := func(to servertest.Inbound) string { return to.Send(t, 200, request[1], "Content-Type: "+request[0]).ID }
 				id := send(current)
-				stored = append(stored, id, send(older))
+				stored = append(stored, id)
 				send(keeping)
 
 				data := dataOf(t, n, id)
 				if xml, _ := data["body"].(string); data["name"] != name && !strings.Contains(xml, ">"+html.EscapeString(name)+"<") {
 					t.Errorf("%q as %s in %s: %v", name, request[0], alphabet[0], data)
 				}
+			}
+		}
+
+		// These are not valid in UTF-8, and stay bytes.
+		for _, charset := range []string{"windows-1252", "utf-16le"} {
+			for _, request := range writeRecord(t, charset, "Jörg", "ann@example.com")[:2] {
+				mediaType, _, _ := strings.Cut(request[0], ";")
+				stored = append(stored, current.Send(t, 200, request[1], "Content-Type: "+mediaType).ID)
+				keeping.Send(t, 200, request[1], "Content-Type: "+mediaType)
 			}
 		}
 
@@ -138,7 +150,7 @@ func TestInboundQueryIsStoredOrShownAsLeftOut(t *testing.T) {
 
 		for _, request := range [][3]string{
 			{"GET", "", ""}, {"HEAD", "&to=head", ""},
-			{"GET", "&to=J%F6rg&to=b", ""}, {"POST", "&to=post", ""}, {"POST", "&to=beside", `{"a":1}`},
+			{"GET", "&to=J%C3%B6rg&to=b", ""}, {"POST", "&to=post", ""}, {"POST", "&to=beside", `{"a":1}`},
 		} {
 			if response, body := n.Fetch(t, request[0], path+request[1], request[2]); response.StatusCode != 200 {
 				t.Errorf("%q: %s", request, body)
@@ -172,56 +184,76 @@ func TestInboundDeflatedFormHasReferencesWithBrackets(t *testing.T) {
 	})
 }
 
-func TestInboundKnownIDWithOtherDataNeedsAttentionIfTheUserChoseIt(t *testing.T) {
+func TestInboundKnownIDWithOtherDataIsANewEventIfAnExpressionChoseIt(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		refused := func() string { return n.Must(t, 200, "GET", "/api/refused-events", "").Raw }
-
 		shop := n.AddShop(t)
 		sendToShop(t, shop, "orders/create", "1", `{"id":7,"try":1}`)
 		sendToShop(t, shop, "orders/create", "1", `{"id":7,"try":1}`)
 		wantParts(t, fmt.Sprint(shopRequests(t, n)), "!left out")
 		sendToShop(t, shop, "orders/create", "1", `{"id":7,"try":2}`)
 		wantParts(t, fmt.Sprint(shopRequests(t, n)), "left out")
-		wantParts(t, refused(), "!id_conflict")
 
-		alerts := addSender(t, n, "alerts", `,"event_id":"body.id"`)
-		alerts.Send(t, 200, `{"id":7,"day":1}`)
-		alerts.Send(t, 200, `{"id":7,"day":2}`)
-		wantParts(t, refused(), "id_conflict")
+		orders := addSender(t, n, "orders", `,"event_id":"body.id"`)
+		first := orders.Send(t, 200, `{"id":7,"day":1}`)
+		second := orders.Send(t, 200, `{"id":7,"day":2}`)
+		if second.Duplicate || dataOf(t, n, second.ID)["day"] != 2.0 {
+			t.Errorf("the second update is %+v", second)
+		}
+		wantParts(t, n.Must(t, 200, "GET", "/api/inbound/orders/requests", "").Raw, "choose an event_id")
+
+		// A repeat doesn't bring erased data back.
+		for day, receipt := range []servertest.Receipt{first, second} {
+			n.Must(t, 200, "DELETE", "/api/events/"+receipt.ID+"/data", "")
+			if repeat := orders.Send(t, 200, fmt.Sprintf(`{"id":7,"day":%d}`, day+1)); !repeat.Duplicate {
+				t.Errorf("the repeat of %+v is %+v", receipt, repeat)
+			}
+		}
+		wantParts(t, n.Must(t, 200, "GET", "/api/refused-events", "").Raw, "!id_conflict")
+
+		pushScript(t, n, "ids", `export default ({body}) => ({events: [{id: body.id}]})`)
+		alerts := addSender(t, n, "alerts", `,"plugin":{"name":"ids"}`)
+		alerts.Send(t, 200, `{"id":7,"attempt":1}`)
+		alerts.Send(t, 200, `{"id":7,"attempt":2}`)
+		wantParts(t, n.Must(t, 200, "GET", "/api/refused-events", "").Raw, "id_conflict")
 		wantParts(t, n.Must(t, 200, "GET", "/api/attention", "").Raw, "/webhooks/inbound/alerts")
 	})
 }
 
-func TestInboundKeepsItsCompatibilityUntilItIsRemoved(t *testing.T) {
+func TestFileWithCompatibilityIsRefusedWithItsRemedy(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		n.AddInbound(t, `{"name":"pay","provider":"stripe","secret":"s","compatibility":"0.5"}`)
-		ordered := `{"name":"erp","url":"https://erp.example/","events":["pay.*"],"ordered":true}`
-		wantParts(t, n.Must(t, 201, "POST", "/api/webhooks", ordered).Raw, "ordering keys of version 0.5")
-
-		plan := n.Must(t, 200, "POST", "/api/plan", `{"inbound":[{"name":"pay","provider":"stripe","topic":"body.type"}]}`)
-		wantParts(t, plan.Raw, `"action":"update"`, "!compatibility")
-
-		n.Must(t, 400, "PATCH", "/api/inbound/pay", `{"compatibility":"0.3"}`)
-		wantParts(t, n.Must(t, 200, "PATCH", "/api/inbound/pay", `{"compatibility":null}`).Raw, `"compatibility":null`)
-		wantParts(t, n.Must(t, 200, "GET", "/api/webhooks", "").Raw, "!ordering keys")
+		const file = `{"inbound":[{"name":"pay","provider":"stripe","secret":"s","compatibility":"0.5"}]}`
+		wantParts(t, n.Must(t, 400, "POST", "/api/plan", file).Raw, "compatibility", "was removed", "leave it out")
 	})
 }
 
-func TestLatestStockOfAnOlderShopifyEndpointGetsAWarning(t *testing.T) {
+func TestUndecodedTextNeverPassesAPluginUnread(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		n.AddInbound(t, `{"name":"shop","provider":"shopify","secret":"s","compatibility":"0.5"}`)
-		const webhook = `{"name":"Stock","url":"http://127.0.0.1:1","events":["shop.*"],"ordered":true}`
-		created := n.Must(t, 201, "POST", "/api/webhooks", webhook)
-		wantParts(t, created.Raw, "!ordering keys of version")
+		pushScript(t, n, "way-in", `export default () => {}`)
+		shop := addSender(t, n, "shop", `,"plugin":{"name":"way-in"}`)
+		shop.Send(t, 200, "{\"name\":\"J\xf6rg\",\"phone\":\"1\"}", "Content-Type: application/json")
+		shop.Send(t, 200, "name=J%F6rg&phone=1", "Content-Type: application/x-www-form-urlencoded")
+		wantParts(t, fmt.Sprint(shopRequests(t, n)), "the body is not valid UTF-8", "a field is not valid UTF-8")
 
-		path := fmt.Sprint("/api/webhooks/", created.Object(t)["id"])
-		const latest = `{"latest_only":{"events":["shop.inventory_levels.update"]}}`
-		wantParts(t, n.Must(t, 200, "PATCH", path, latest).Raw, `"warnings"`, "the stock of one location")
+		for _, script := range []string{
+			`({body}) => { delete body.phone; body.seen = true }`,
+			`({body}) => { delete body?.phone }`,
+			`({body}) => ({events: [{data: body}]})`,
+			`({body}) => ({events: [{data: {name: body.name}}]})`,
+			`({body}) => ({events: body.phone ? [{}] : []})`,
+		} {
+			pushScript(t, n, "way-in", "export default "+script)
+			wantParts(t, retryShop(t, n), `"retried":0`, `"failed":2`, "not valid UTF-8")
+		}
 
-		n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"compatibility":null}`)
-		wantParts(t, n.Must(t, 200, "GET", path, "").Raw, "!the stock of one location")
+		pushScript(t, n, "way-in", `export default ({body, undecoded}) => {
+			const text = atob(undecoded?.body_base64 ?? '')
+			const {name} = body ?? (text ? JSON.parse(text) : {name: atob(undecoded.name.content_base64)})
+			return {events: [{data: {name}}]}
+		}`)
+		wantParts(t, retryShop(t, n), `"retried":2,"events":2`)
+		wantParts(t, n.Must(t, 200, "GET", "/api/events?event=shop.*", "").Raw, `{"name":"Jörg"}`, "!phone", "!base64")
 	})
 }

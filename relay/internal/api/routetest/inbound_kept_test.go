@@ -20,8 +20,14 @@ func addKeepingShop(t *testing.T, n *servertest.Node, source string) servertest.
 	t.Helper()
 	pushScript(t, n, "way-in", source)
 	shop := n.AddShop(t)
-	n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in","on_error":"keep"}}`)
+	n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in"}}`)
 	return shop
+}
+
+// refuseFailures makes the endpoint shop answer 503 if its plugin way-in fails.
+func refuseFailures(t *testing.T, n *servertest.Node) {
+	t.Helper()
+	n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in","on_error":"refuse"}}`)
 }
 
 func wantKept(t *testing.T, n *servertest.Node, count int) {
@@ -118,7 +124,7 @@ func TestKeptRequestIsErasedByTheReferencesOfItsItems(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		pushScript(t, n, "way-in", `export default () => { throw 1 }`)
-		shop := addSender(t, n, "shop", `,"plugin":{"name":"way-in","on_error":"keep"}`)
+		shop := addSender(t, n, "shop", `,"plugin":{"name":"way-in"}`)
 		n.Must(t, 200, "PUT", "/api/event-types/shop.item", `{"references":["customer_id"]}`)
 		shop.Send(t, 200, `[{"customer_id":6},{"customer_id":7}]`)
 		shop.Send(t, 200, `[{"customer_id":8,"total":7}]`)
@@ -140,10 +146,42 @@ func TestRetryDropsNoRequestUnseen(t *testing.T) {
 			body.id === 1 ? {response: {status: 400}} : {events: [{id: 'same', ordering_key: 'k'}]}`)
 		wantParts(t, retryShop(t, n), `"retried":1,"events":1,"failed":2`, "has rejected", "other data")
 
-		wantParts(t, n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in"}}`).Raw, "removes on_error")
 		n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":null}`)
 		wantParts(t, n.Must(t, 409, "POST", "/api/inbound/shop/retry", "").Raw, "has no plugin")
 		wantKept(t, n, 2)
+	})
+}
+
+func TestRefusingStaysInAnUpdateButNotInAFileWithoutIt(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		shop := addKeepingShop(t, n, needsPhone)
+		refuseFailures(t, n)
+
+		n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in@1"}}`)
+		shop.Send(t, 503, shopOrder, signedOrder(servertest.ShopSecret, "1")...)
+		wantKept(t, n, 0)
+
+		const file = `{"inbound":[{"name":"shop","provider":"shopify","plugin":{"name":"way-in@1"}}]}`
+		wantParts(t, n.Must(t, 200, "POST", "/api/plan", file).Raw, `"action":"update"`, `"on_error":"keep"`)
+	})
+}
+
+func TestOversizedEventIsKeptUntilAPluginShortensIt(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		shop := n.AddShop(t)
+		for _, id := range []string{"7", "8"} {
+			sendToShop(t, shop, "orders/create", id, `{"id":`+id+`,"note":"`+strings.Repeat("long ", 300_000)+`"}`)
+		}
+		wantParts(t, fmt.Sprint(shopRequests(t, n)), "kept", "too large", "attach a plugin")
+
+		n.Must(t, 200, "POST", "/api/events/erase", `{"ref":"8"}`)
+		wantKept(t, n, 1)
+
+		pushScript(t, n, "way-in", `export default ({body}) => { delete body.note }`)
+		n.Must(t, 200, "PATCH", "/api/inbound/shop", `{"plugin":{"name":"way-in"}}`)
+		wantParts(t, retryShop(t, n), `"retried":1,"events":1,"failed":0`)
 	})
 }
 
@@ -178,11 +216,12 @@ func TestSlipOfAScriptNeverStoresTheOriginalBody(t *testing.T) {
 		}`)
 
 		for _, id := range []string{"uncalled", "empty", "extra", "answer"} {
-			shop.Send(t, 503, shopOrder, signedOrder(servertest.ShopSecret, id)...)
+			shop.Send(t, 200, shopOrder, signedOrder(servertest.ShopSecret, id)...)
 		}
 		broken := strings.TrimSuffix(shopOrder, "}") + ",}"
-		shop.Send(t, 503, broken, servertest.ShopifyHeaders(servertest.ShopSecret, "orders/create", "1", broken)...)
+		shop.Send(t, 200, broken, servertest.ShopifyHeaders(servertest.ShopSecret, "orders/create", "1", broken)...)
 
+		wantKept(t, n, 5)
 		wantParts(t, fmt.Sprint(shopRequests(t, n)[0]), "the body is not a JSON object")
 		wantParts(t, n.Must(t, 200, "GET", "/api/events", "").Raw, "!ada@")
 	})

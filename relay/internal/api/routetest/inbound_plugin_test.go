@@ -92,7 +92,7 @@ func TestInboundPluginRunsOnlyForVerifiedRequests(t *testing.T) {
 	})
 }
 
-func TestInboundPluginThatFailsLeavesATraceWithoutTheBody(t *testing.T) {
+func TestInboundPluginThatRefusesLeavesATraceWithoutTheBody(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--plugin-fuel", "100000000")
 		shop := addShopWithScript(t, n, `export default ({headers, body}) => {
@@ -102,6 +102,7 @@ func TestInboundPluginThatFailsLeavesATraceWithoutTheBody(t *testing.T) {
 			while (headers['x-shopify-webhook-id'] === 'loops');
 			delete body.email
 		}`)
+		refuseFailures(t, n)
 		rc := receiveShopEvents(t, n)
 		alerts := servertest.Receive(t, servertest.OK)
 		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"a","url":"`+alerts.URL+`","events":["delivery.needs_attention"]}`)
@@ -249,10 +250,11 @@ func TestInboundPluginMayReturnMoreThanABatch(t *testing.T) {
 	})
 }
 
-func TestInboundListLosesOnlyItsOversizedItem(t *testing.T) {
+func TestRefusedInboundListLosesOnlyItsOversizedItem(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--max-event-bytes", "65536")
 		shop := addShopWithScript(t, n, splitScript)
+		refuseFailures(t, n)
 		list := `[{"n":1},{"text":"` + strings.Repeat("x", 65500) + `"},{"n":2}]` // too large only with its envelope
 		headers := servertest.ShopifyHeaders(servertest.ShopSecret, "item", "1", list)
 

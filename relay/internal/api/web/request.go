@@ -35,7 +35,6 @@ type Node struct {
 	Keyring    *access.Keyring
 	Partitions query.Cluster
 	Audit      AuditRecorder
-	Features   Features
 	Refusals   *share.Refusals      // nil: they are not reported
 	Retention  func() time.Duration // may change at any time
 	Now        func() time.Time
@@ -43,11 +42,6 @@ type Node struct {
 	PublicURL  string // address under which people reach the node; "": unknown
 	// TrustedProxies has the networks whose X-Forwarded-For header counts.
 	TrustedProxies []netip.Prefix
-}
-
-// Features says what all nodes of the cluster support. metadata.Changes implements it.
-type Features interface {
-	InboundCompatibility() string
 }
 
 // AuditRecorder writes to the audit log. metadata.Changes implements it.

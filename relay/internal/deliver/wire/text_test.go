@@ -71,12 +71,12 @@ func TestTextReadsBodiesHoweverTheyAreEncoded(t *testing.T) {
 
 		{"", "\ufeff\ufeff" + text, text},
 		{"", "\xff\xfeK\x00\xf6\x00l\x00n\x00", text},
-		{"", "\x00K\x00\xf6\x00l\x00n", text},
+		{"Content-Type: text/plain; charset=utf-16be", "\x00K\x00\xf6\x00l\x00n", text},
 		{`Content-Type: text/plain; charset="ISO-8859-1"`, "K\xf6ln", text},
-		{"Content-Type: text/plain; charset=ISO-8859-1", text, text},
+		{"Content-Type: text/plain; charset=ISO-8859-1", "\ufeff" + text, text},
 		{"Content-Type: text/plain;charset=Shift_JIS", "\x90\xac\x8c\xf7", "成功"},
 		{"", "<?xml encoding='windows-1251'?>\xc4\xe0", "<?xml encoding='windows-1251'?>Да"},
-		{"", "K\xf6ln", "Köln"},
+		{"", "K\xf6ln", "K\ufffdln"},
 
 		{"", compressed("gzip", longest+"x"), ErrTextTooLong.Error()},
 		{"Content-Encoding: gzip", zipped[:len(zipped)-3], errCompressed.Error()},

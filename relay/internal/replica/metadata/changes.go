@@ -103,17 +103,6 @@ func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
 // AllowsManyReferences reports whether a type may have more than reference.FormerMaxFields references.
 func (c *Changes) AllowsManyReferences() bool { return c.group.FormatActive(state.Format10) }
 
-// InboundCompatibility returns the relay.Inbound.Compatibility of a new endpoint: the newest that all nodes know.
-func (c *Changes) InboundCompatibility() string {
-	switch {
-	case c.group.FormatActive(state.Format11):
-		return ""
-	case c.group.FormatActive(state.Format10):
-		return relay.Compatible05
-	}
-	return relay.Compatible04
-}
-
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {
 	_, err := c.group.Propose(ctx, &metastate.DeleteEventType{

@@ -9,11 +9,11 @@ import {parseConfig} from '../trial/json-text.js';
 
 /** @typedef {{name: string, config: object | null, on_error?: string} | null} Plugin */
 
-/** pluginValues returns the values of PluginFields. A first plugin keeps requests. @param {Plugin} plugin */
+/** pluginValues returns the values of PluginFields. @param {Plugin} plugin */
 export const pluginValues = plugin => ({
   plugin: plugin?.name ?? '',
   config: plugin?.config ? indented(plugin.config) : '',
-  on_error: plugin ? (plugin.on_error ?? 'refuse') : 'keep',
+  on_error: plugin?.on_error ?? 'keep',
 });
 
 /** @type {(values: {plugin: string, config: string, on_error?: string}) => Plugin} */
@@ -27,7 +27,7 @@ const onErrors = [
 
 const onErrorHints = {
   keep: 'The sender gets 200. The whole request is stored encrypted, and reaches no webhook until you retry it.',
-  refuse: 'Nothing is stored. The request is lost unless its sender repeats it.',
+  refuse: 'Only for data that must reach no disk, even encrypted. The request is lost unless its sender repeats it.',
 };
 
 /** @param {{value: string, onChange: (value: string) => void, error?: string}} props */

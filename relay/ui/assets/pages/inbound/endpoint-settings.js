@@ -28,7 +28,6 @@ const formOf = endpoint => ({
   signature: JSON.stringify(endpoint.signature || sampleSignature, null, 2),
   token_header: endpoint.token_header ?? '',
   ...Object.fromEntries(expressions.map(name => [name, endpoint[name] ?? ''])),
-  compatibility: endpoint.compatibility ?? '',
   ...pluginValues(endpoint.plugin),
 });
 
@@ -50,7 +49,6 @@ const parseForm = values => ({
   token_header: methodOf(values) === 'token' ? orNull(values.token_header) : null,
   ...Object.fromEntries(expressions.map(name => [name, orNull(values[name])])),
   plugin: parsePlugin(values),
-  compatibility: orNull(values.compatibility),
 });
 
 function changesOf(initial, values) {
@@ -79,21 +77,6 @@ function Verification({form}) {
   </div></>`;
 }
 
-function Compatibility({form}) {
-  const older = form.initial.compatibility;
-  const options = [
-    [older, 'As in version ' + older],
-    ['', 'Current'],
-  ];
-
-  return html`<${Field} label="Default keys and forms" error=${form.errorOf('compatibility')}
-      hint=${html`The current ones give a purchase one ordering key, events the shop’s time, and a multipart
-        form its fields.
-        ${' '}<a href=${basePath + '/docs/inbound#older-endpoints'}>What changes</a>`}>
-    <${Select} value=${form.values.compatibility} options=${options}
-      onChange=${compatibility => form.change({compatibility})}/></>`;
-}
-
 const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="stack">
   <p class="soft">Optional CEL expressions, which can read the request’s <code>headers</code> and <code>body</code>.
     ${' '}<a href=${basePath + '/docs/inbound#the-event'}>How inbound endpoints work</a></p>
@@ -101,12 +84,12 @@ const Expressions = ({form}) => html`<${Panel} title="Expressions"><div class="s
     <${TextField} form=${form} name="topic" label="Topic" placeholder="The provider’s topic"
       hint="The event type after the endpoint’s name. For example: headers['x-topic']"/>
     <${TextField} form=${form} name="event_id" label="Event ID" placeholder="The provider’s ID"
-      hint="A second request with the same topic and ID is a duplicate. For example: body.event_id"/>
+      hint="A request with the same topic, ID and data is a duplicate. For example: body.event_id"/>
     <${TextField} form=${form} name="ordering_key" label="Ordering key" placeholder="The provider’s key, if any"
       hint="Ordered webhooks get the events of a key in the order of arrival. For example: body.id"/>
     <${TextField} form=${form} name="event_time" label="Event time" placeholder="The shop’s time, if any"
       hint="The event’s created_at. Without a zone, it counts as UTC. For example: body.updated_at"/>
-  </div>${form.initial.compatibility && html`<${Compatibility} form=${form}/>`}</div></>`;
+  </div></div></>`;
 
 // PluginTest tries the plugin and config in the form, also before they are saved.
 const PluginTest = ({endpoint, values}) => html`<div class="two panes">

@@ -1,4 +1,4 @@
-// The requests that an inbound endpoint keeps because its plugin has failed, and their retry.
+// The requests that an inbound endpoint keeps because they could not become events, and their retry.
 import {html, useState, apiRequest, hasRole, plural, eventAddress, Link, Text} from '../../kit.js';
 import {Panel, Modal, ActionButton} from '../../components/parts.js';
 
@@ -56,8 +56,8 @@ export function KeptRequests({endpoint, onChange}) {
     }
   };
   const offer = () => html`<div class="note bad row spread">
-    <span>The plugin has failed on <b>${plural(kept, 'request')}</b>. Kept requests reach no webhook until you
-      correct the plugin and retry them.</span>
+    <span><b>${plural(kept, 'request')}</b> could not become events. Kept requests reach no webhook until you
+      correct or attach a plugin, and retry them.</span>
     ${hasRole('manage') && html`<${ActionButton} class="main" action=${retry}>Retry kept requests</>`}</div>`;
 
   return html`<${Panel} title="Kept requests"><div class="stack">
