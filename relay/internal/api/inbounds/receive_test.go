@@ -122,8 +122,8 @@ func TestEndpointOfAnOlderReleaseGetsAKeyForItsFirstKeptRequest(t *testing.T) {
 	v := verify(t, r)
 
 	for range 2 {
-		if !r.keep(v.NewCall(), "mask@1", "failed") {
-			t.Errorf("the request was not kept: %v", v.Warnings)
+		if _, _, err := r.storeRequest(v.NewCall(), "mask@1", "failed"); err != nil {
+			t.Error(err)
 		}
 	}
 	if writer.tries != 2 {
