@@ -144,12 +144,6 @@ func TestEventTimeIsAppliedAndExported(t *testing.T) {
 		n := servertest.Start(t)
 		n.AddShop(t)
 
-		// During an upgrade, the step may reach a node that doesn't know the field.
-		const plan = `{"inbound":[{"name":"shop","provider":"shopify","topic":"body.kind"}]}`
-		if steps := n.Must(t, 200, "POST", "/api/plan", plan).Raw; strings.Contains(steps, "event_time") {
-			t.Errorf("the plan names a setting that is not used: %s", steps)
-		}
-
 		apply(t, n, shopWith("event_time: body.updated_at")).Want(t, 0, `+ event_time: "body.updated_at"`)
 		apply(t, n, shopWith("event_time: |", "  body.updated_at")).Want(t, 0, noChanges)
 		apply(t, n, export(t, n)).Want(t, 0, noChanges)

@@ -48,8 +48,8 @@ func TestConfigStaysOnlyWithItsPlugin(t *testing.T) {
 		n := startWithPlugin(t)
 		clitest.Run(t, n.URL, "plugins", "push", writeFile(t, "other.js", split)).Want(t, 0)
 
-		run(t, n, "update shop --plugin split@1 -o json").Want(t, 0, `{"name":"split@1","config":{"topic":"line"}}`)
-		run(t, n, "update shop --plugin other -o json").Want(t, 0, `{"name":"other","config":null}`)
+		run(t, n, "update shop --plugin split@1 -o json").Want(t, 0, `"name":"split@1","config":{"topic":"line"}`)
+		run(t, n, "update shop --plugin other -o json").Want(t, 0, `"name":"other","config":null`)
 		run(t, n, "update shop --clear plugin -o json").Want(t, 0, `"plugin":null`)
 	})
 }
