@@ -54,7 +54,7 @@ var wrappers = map[string][]string{
 	},
 	"github.com/rabbitmq":           {internal + "deliver/broker/rabbitmq"},
 	"go.yaml.in/yaml":               {servecmd, program + "/internal/applycmd", program + "/internal/yamlfile", api + "/openapi"},
-	"github.com/prometheus":         {api, api + "/probes", server, program + "/internal/source"},
+	"github.com/prometheus":         {api, api + "/probes", api + "/localproxy", server, program + "/internal/source"},
 	"github.com/jackc/pgx":          {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/go-sql-driver":      {program + "/internal/source", program + "/internal/source/dbtest"},
 	"github.com/tetratelabs/wazero": {"plugins"},

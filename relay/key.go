@@ -34,12 +34,10 @@ type Role string
 
 // An admin key may do everything, for every tenant. A monitor key may read the metrics and the state of the cluster, and
 // nothing else. The other roles belong to one tenant: manage may do everything there, send may only publish events,
-// publish may also read event types and any event by its id, read may see everything except secrets, support may also
-// replay and resend.
+// read may see everything except secrets, support may also replay and resend.
 const (
 	RoleAdmin   Role = "admin"
 	RoleManage  Role = "manage"
-	RolePublish Role = "publish"
 	RoleSend    Role = "send"
 	RoleSupport Role = "support"
 	RoleRead    Role = "read"
@@ -49,7 +47,15 @@ const (
 )
 
 // Roles lists the roles that a key can be created with.
-var Roles = []Role{RoleAdmin, RoleManage, RoleSupport, RolePublish, RoleSend, RoleRead, RoleMonitor}
+var Roles = []Role{RoleAdmin, RoleManage, RoleSupport, RoleSend, RoleRead, RoleMonitor}
+
+// RoleNamed returns the role of a name in a request or a stored key. publish is another name of send.
+func RoleNamed(name string) Role {
+	if name == "publish" {
+		return RoleSend
+	}
+	return Role(name)
+}
 
 // ValidRole reports whether r is a role.
 func ValidRole(r Role) bool { return slices.Contains(Roles, r) }
@@ -57,8 +63,7 @@ func ValidRole(r Role) bool { return slices.Contains(Roles, r) }
 // OfCluster reports whether keys with this role belong to the cluster instead of a tenant.
 func (r Role) OfCluster() bool { return r == RoleAdmin || r == RoleMonitor }
 
-// Allows reports whether a key with this role may do what requires the role need. If need is "", any role but monitor,
-// send and customer will do.
+// Allows reports whether a key with this role may do what requires the role need.
 func (r Role) Allows(need Role) bool {
 	switch r {
 	case RoleAdmin:
@@ -66,15 +71,11 @@ func (r Role) Allows(need Role) bool {
 	case RoleManage:
 		return need != RoleAdmin && need != RoleMonitor
 	case RoleSupport:
-		return need == "" || need == RoleRead || need == RoleSupport
-	case RolePublish:
-		return need == "" || need == RoleSend || need == RolePublish
-	case RoleMonitor, RoleSend:
-		return need == r
+		return need == RoleRead || need == RoleSupport
 	case RoleCustomer:
 		return false
 	}
-	return need == "" || need == r
+	return need == r
 }
 
 // Key is an API key. Only the hash of the key itself is stored.

@@ -69,20 +69,20 @@ func SplitRef(ref string) (name string, version int, ok bool) {
 	return name, version, ValidPluginName(name)
 }
 
-// Chain is a webhook's plugin chain. It applies to events from its Revision up to that of the webhook's next chain.
+// Chain is a webhook's plugin chain. It applies from its Revision up to that of the webhook's next chain.
 type Chain struct {
 	Webhook  uint32       `json:"webhook"`
 	Revision uint32       `json:"revision"`
-	At       int64        `json:"at"` // unix ms; events accepted earlier don't use it
+	At       int64        `json:"at"` // unix ms
 	Plugins  []ChainEntry `json:"plugins,omitempty"`
 	// Truncated is true if earlier chains were deleted because no event uses them. Looking up a deleted chain is an
 	// error. It doesn't mean that the webhook had no plugins.
 	Truncated bool `json:"floor,omitempty"`
 }
 
-// RevisionAsAccepted is a flag in the revision of a replay. The replay uses the chain of its event, even if that is
-// older than Webhook.MinRevision. The other bits have the revision at which the replay was requested, so a higher
-// MinRevision still applies. The flag is used only for webhooks with a MinRevision, because older nodes don't know it.
+// RevisionAsAccepted is a flag in the revision of a replay. The replay uses the chain that the webhook had when the
+// event was accepted. The other bits have the revision at which the replay was requested, so a later change of the
+// plugins still applies.
 const RevisionAsAccepted uint32 = 1 << 31
 
 // Quarantine pauses a webhook's deliveries because a plugin version crashed repeatedly. It ends when the chain no longer

@@ -43,6 +43,11 @@ type Webhook struct {
 	Paused bool `json:"paused,omitempty"`
 	// LoginByCustomer is set if the webhook's customer is known to have entered all credentials for the receiver.
 	LoginByCustomer bool `json:"login_by_customer,omitempty" since:"10,gateway"`
+	// AddressByTenant is set if the tenant is known to have entered the URL and the token URL of a customer's webhook.
+	AddressByTenant bool `json:"address_by_tenant,omitempty" since:"12,gateway"`
+	// Local is set if the webhook delivered to the node's own machine when the first API key was created. It may go on
+	// doing so until it gets another host.
+	Local bool `json:"local,omitempty" since:"12"`
 	// OffByTenant and PausedByTenant are set if the webhook's customer may not switch it on, or resume it.
 	OffByTenant    bool `json:"off_by_tenant,omitempty" since:"9,gateway"`
 	PausedByTenant bool `json:"paused_by_tenant,omitempty" since:"9,gateway"`
@@ -94,12 +99,19 @@ type Webhook struct {
 	// Plugins is the current chain, and Revision the revision at which it last changed.
 	Plugins     []ChainEntry `json:"plugins,omitempty"`
 	Quarantined []Quarantine `json:"quarantined,omitempty"`
-	// MinRevision replaces the older revisions of deliveries that were waiting when it was set. 0: it was never set.
+	// MinRevision is only in the rows that 0.6.0 or older has written. It has used up a revision.
 	MinRevision uint32 `json:"min_revision,omitempty" since:"9"`
 
 	CreatedAt int64 `json:"created_at"` // unix seconds
 	UpdatedAt int64 `json:"updated_at"`
+
+	// HasCustomerRules is set in a copy whose Plugins and Filter include the tenant's rules for customers.
+	HasCustomerRules bool `json:"-" since:"-"`
 }
+
+// CustomerRulesID is the ID of the row that has the plugins and the filter for all webhooks of a tenant's customers.
+// That row is a Webhook without a URL, so that its configs are encrypted and its chains are kept like any others.
+const CustomerRulesID = "customers"
 
 // The values of Webhook.SignatureHeaders.
 const (

@@ -106,11 +106,19 @@ data-dir: /var/lib/edgerelay
 
 ### Reaching receivers
 
-# Reject webhook URLs that do not start with https://.
+# Reject new unencrypted URLs also if their address is private.
 #require-https: false
 
-# Private networks that webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default.
+# Accept new http://, kafka:// and amqp:// URLs with public addresses. Their events and credentials cross the internet
+# as plain text.
+#allow-unencrypted: false
+
+# Private networks that the tenants' webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by
+# default.
 #allow-destinations:
+
+# Private networks that customers may enter as the address of their webhooks.
+#allow-customer-destinations:
 
 # DNS servers for the hosts of webhooks. Default: the system's.
 #dns-server:
@@ -186,8 +194,9 @@ data-dir: /var/lib/edgerelay
 # Addresses of the cluster's nodes. A DNS name stands for all its addresses. Omit it for a single node.
 #join:
 
-# Number of nodes that form the initial cluster.
-#bootstrap-expect: 3
+# Found a new cluster as soon as this many empty nodes have met. Default: when every node in join has answered that it
+# is empty, and there are at least 3.
+#bootstrap-expect:
 
 # Address for traffic between nodes. Default: 127.0.0.1:7070, or port 7070 of all addresses if join names other
 # machines.

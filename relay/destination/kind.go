@@ -158,6 +158,15 @@ func OriginOf(raw string) string {
 	return origin
 }
 
+// IsOtherHost reports whether a new URL would take credentials elsewhere. A mail gets none, and adding TLS changes no
+// host.
+func IsOtherHost(was, now string) bool {
+	before, after := strings.ToLower(OriginOf(was)), strings.ToLower(OriginOf(now))
+	kind := KindOf(was)
+	withTLS := strings.Replace(before, kind.Scheme+"://", kind.TLSScheme+"://", 1)
+	return after != "" && after != before && after != withTLS
+}
+
 // ServerOf returns a name that is the same for all URLs that lead to the same server: the first host with its port. All
 // mails share one server, whose name is the scheme.
 func ServerOf(raw string) string {

@@ -1,5 +1,5 @@
 // Package destination decides which URLs a webhook may have, and which addresses may be dialled after a name was
-// resolved. It does no I/O. The dialer calls Policy.Check for every connection.
+// resolved. It does no I/O itself. The dialer calls Policy.Check for every connection.
 package destination
 
 import (
@@ -15,20 +15,74 @@ import (
 type Policy struct {
 	// Allow returns additional address ranges, which are not public. They may change at any time. nil means none.
 	Allow func() []netip.Prefix
+	// AllowCustomers replaces Allow for the addresses that customers have entered.
+	AllowCustomers func() []netip.Prefix
 	// AllowLoopback reports whether 127.0.0.0/8 and ::1 are allowed at the moment. They are as long as the API accepts
 	// requests without a key. nil means never.
 	AllowLoopback func() bool
 	// ProxyResolves is set if an egress proxy resolves host names and checks their addresses. Then only IP addresses in
 	// URLs are checked here.
 	ProxyResolves bool
+
+	scope Scope
+}
+
+// Scope selects the rules of a Policy that apply to a webhook.
+type Scope uint8
+
+// The scopes.
+const (
+	OfTenant   Scope = iota // the tenant has entered the address
+	OfCustomer              // a customer may have entered it
+	Local                   // like OfTenant, and loopback is allowed: see relay.Webhook.Local
+)
+
+// ScopeOf returns the scope of a webhook's URL and token URL.
+func ScopeOf(w *relay.Webhook) Scope {
+	switch {
+	case w.Customer != "" && !w.AddressByTenant:
+		return OfCustomer
+	case w.Local:
+		return Local
+	}
+	return OfTenant
+}
+
+// For returns the policy for the addresses of a scope.
+func (p Policy) For(s Scope) Policy {
+	p.scope = s
+	return p
+}
+
+// Flag returns the flag with which the operator allows private addresses in this scope.
+func (s Scope) Flag() string {
+	if s == OfCustomer {
+		return "--allow-customer-destinations"
+	}
+	return "--allow-destinations"
 }
 
 // AllowLoopback always returns true. It can be used as Policy.AllowLoopback.
 func AllowLoopback() bool { return true }
 
-func (p Policy) allowed(addr netip.Addr) bool { return p.Allow != nil && contains(p.Allow(), addr) }
+// ranges returns the private ranges that are allowed.
+func (p Policy) ranges() []netip.Prefix {
+	allow := p.Allow
+	if p.scope == OfCustomer {
+		allow = p.AllowCustomers
+	}
 
-func (p Policy) loopback() bool { return p.AllowLoopback != nil && p.AllowLoopback() }
+	if allow == nil {
+		return nil
+	}
+	return allow()
+}
+
+func (p Policy) allowed(addr netip.Addr) bool { return contains(p.ranges(), addr) }
+
+func (p Policy) loopback() bool {
+	return p.scope == Local || p.AllowLoopback != nil && p.AllowLoopback()
+}
 
 // RefusedError is the reason why an address may not be dialled.
 type RefusedError struct {
@@ -130,7 +184,7 @@ func (p Policy) check(addr netip.Addr) *RefusedError {
 	}
 	for _, s := range nonPublic {
 		if s.prefix.Contains(addr) {
-			advice := fmt.Sprintf("with --allow-destinations %s/%d", addr, addr.BitLen())
+			advice := fmt.Sprintf("with %s %s/%d", p.scope.Flag(), addr, addr.BitLen())
 			return &RefusedError{Addr: addr, Reason: "not a public address (" + s.name + ")", Advice: advice}
 		}
 	}
@@ -162,7 +216,7 @@ func contains(prefixes []netip.Prefix, addr netip.Addr) bool {
 // AlwaysRefused reports whether no address of the prefix can ever be dialled. That is so if the prefix is within a
 // refused range and does not overlap an allowed one.
 func (p Policy) AlwaysRefused(prefix netip.Prefix) bool {
-	if p.Allow != nil && slices.ContainsFunc(p.Allow(), prefix.Overlaps) || prefix.Addr().IsLoopback() && p.loopback() {
+	if slices.ContainsFunc(p.ranges(), prefix.Overlaps) || prefix.Addr().IsLoopback() && p.loopback() {
 		return false
 	}
 	if inner := embeddedIPv4(prefix.Addr()); inner.IsValid() && prefix.IsSingleIP() {

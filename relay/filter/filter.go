@@ -122,15 +122,35 @@ func mapCase(r, from, to rune) rune {
 // it is known.
 func Compile(source string) (*Filter, error) { return filterScope.compile(source, checkCost) }
 
-// Load is Compile for a stored expression. It lacks the limits of checkCost, which earlier releases did not have.
+// Both returns an expression that an event passes if it passes two others. Either may be "".
+func Both(a, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return enclose(a) + " && " + enclose(b)
+}
+
+func enclose(expression string) string {
+	if strings.Contains(expression, "//") { // a comment would swallow the parenthesis
+		return "(" + expression + "\n)"
+	}
+	return "(" + expression + ")"
+}
+
+// Load is Compile for a stored expression, or for Both of two. It lacks the limit of length, and those of checkCost,
+// which earlier releases did not have.
 func Load(source string) (*Filter, error) {
-	return filterScope.compile(source, func(*cel.Ast) error { return nil })
+	return filterScope.compileAnyLength(source, func(*cel.Ast) error { return nil })
 }
 
 func (s scope) compile(source string, check func(*cel.Ast) error) (*Filter, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("is %d bytes long, more than the limit of %d", len(source), MaxBytes)
 	}
+	return s.compileAnyLength(source, check)
+}
+
+func (s scope) compileAnyLength(source string, check func(*cel.Ast) error) (*Filter, error) {
 	e, err := s.environment()
 	if err != nil {
 		return nil, err

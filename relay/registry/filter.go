@@ -25,6 +25,22 @@ func (l *lazyFilter) passes(e *filter.Event) (bool, error) {
 	return l.filter.Match(e)
 }
 
+// filterPair has the filter of the rules for customers that apply to a webhook, and its own. Either may be nil.
+type filterPair struct{ rules, own *lazyFilter }
+
+func (p filterPair) isEmpty() bool { return p == filterPair{} }
+
+func (p filterPair) passes(e *filter.Event) (passes bool, err error) {
+	passes = true
+	if p.rules != nil {
+		passes, err = p.rules.passes(e)
+	}
+	if p.own != nil && passes && err == nil {
+		return p.own.passes(e)
+	}
+	return passes, err
+}
+
 // ApplyFilters returns the targets whose filters the event passes. failed has the webhooks whose filter has an
 // error. cost is that of filter.Event. targets is not changed, because the events of a batch share it.
 func (r *Registry) ApplyFilters(targets []relay.Target, eventType string, data []byte) (left []relay.Target, failed []uint32, cost uint64) {
@@ -43,11 +59,11 @@ func (r *Registry) ApplyFiltersTo(
 	left = make([]relay.Target, 0, len(targets))
 	for i, t := range targets {
 		passes, filterErr := true, err
-		if filters[i] != nil && err == nil {
+		if !filters[i].isEmpty() && err == nil {
 			passes, filterErr = filters[i].passes(e)
 		}
 		switch {
-		case filters[i] == nil || passes && filterErr == nil:
+		case filters[i].isEmpty() || passes && filterErr == nil:
 			left = append(left, t)
 		case filterErr != nil:
 			failed = append(failed, t.Webhook)
@@ -77,21 +93,27 @@ func (r *Registry) PassesFilter(webhook uint32, e *filter.Event) (bool, error) {
 // HasFilter reports whether one of the targets has a filter.
 func (r *Registry) HasFilter(targets []relay.Target) bool { return r.filtersOf(targets) != nil }
 
-// filtersOf returns the filter of each target, nil for a target without one. The result is nil if no target has a
-// filter.
-func (r *Registry) filtersOf(targets []relay.Target) (filters []*lazyFilter) {
+// filtersOf returns the filters of each target. The result is nil if no target has a filter.
+func (r *Registry) filtersOf(targets []relay.Target) (filters []filterPair) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if len(r.filters) == 0 {
 		return nil
 	}
+
 	for i, t := range targets {
-		if s := r.filters[t.Webhook]; s != nil {
-			if filters == nil {
-				filters = make([]*lazyFilter, len(targets))
-			}
-			filters[i] = s
+		pair := filterPair{own: r.filters[t.Webhook]}
+		if rules := r.rulesOf(r.all[t.Webhook]); rules != 0 {
+			pair.rules = r.filters[rules]
 		}
+		if pair.isEmpty() {
+			continue
+		}
+
+		if filters == nil {
+			filters = make([]filterPair, len(targets))
+		}
+		filters[i] = pair
 	}
 	return filters
 }

@@ -12,20 +12,22 @@ type Reason string
 
 // The reasons.
 const (
-	SwitchedOff   Reason = "switched_off"
-	FilterFailed  Reason = "filter_failed"
-	FilterRefused Reason = "filter"
-	OtherChannel  Reason = "channel"
-	OtherType     Reason = "event_type"
-	HiddenType    Reason = "hidden_type"
-	CreatedLater  Reason = "created_later"
-	OtherCustomer Reason = "customer"
-	Unknown       Reason = "unknown"
+	SwitchedOff    Reason = "switched_off"
+	FilterFailed   Reason = "filter_failed"
+	FilterRefused  Reason = "filter"
+	CustomerFilter Reason = "customer_filter"
+	OtherChannel   Reason = "channel"
+	OtherType      Reason = "event_type"
+	HiddenType     Reason = "hidden_type"
+	CreatedLater   Reason = "created_later"
+	OtherCustomer  Reason = "customer"
+	Unknown        Reason = "unknown"
 )
 
 // Reasons has all reasons, first those that are most likely to need attention.
 var Reasons = []Reason{
-	SwitchedOff, FilterFailed, FilterRefused, OtherChannel, OtherType, HiddenType, CreatedLater, OtherCustomer, Unknown,
+	SwitchedOff, FilterFailed, FilterRefused, CustomerFilter, OtherChannel, OtherType, HiddenType, CreatedLater,
+	OtherCustomer, Unknown,
 }
 
 // ChangeMargin is how far apart, in ms, the time of a webhook's change and the time of the first event that it affects
@@ -60,6 +62,9 @@ func (x *Explainer) WhyNotSent(w *relay.Webhook) (Reason, relay.Subscription) {
 		if reason := refusal(w, &s, e); reason != "" {
 			return reason, s
 		}
+		if rules, refused := x.refusedByRules(w); refused {
+			return CustomerFilter, rules
+		}
 		switch filtered := s.Filter != ""; {
 		case filtered && certain && (len(near) == 1 || e.Data == nil), filtered && e.Data != nil && x.refuses(w, s.Filter):
 			return FilterRefused, s
@@ -70,6 +75,19 @@ func (x *Explainer) WhyNotSent(w *relay.Webhook) (Reason, relay.Subscription) {
 		}
 	}
 	return Unknown, near[0]
+}
+
+// refusedByRules reports whether the tenant's filter for customers has refused the event, and returns that version of
+// the rules.
+func (x *Explainer) refusedByRules(w *relay.Webhook) (relay.Subscription, bool) {
+	if rules := x.registry.RulesFor(w); rules != nil && x.event.Data != nil {
+		for _, s := range subscriptionsNear(rules, x.event.AcceptedAt) {
+			if s.Filter != "" && x.refuses(rules, s.Filter) {
+				return s, true
+			}
+		}
+	}
+	return relay.Subscription{}, false
 }
 
 // subscriptionsNear returns the subscriptions that an event of a time may have met, first the one that the times
@@ -115,8 +133,9 @@ func (x *Explainer) refuses(w *relay.Webhook, expression string) bool {
 		x.input = input
 	}
 	f := &lazyFilter{source: expression}
-	if current := x.registry.filtersOf([]relay.Target{{Webhook: w.Ordinal}}); current != nil && current[0].source == expression {
-		f = current[0]
+	current := x.registry.filtersOf([]relay.Target{{Webhook: w.Ordinal}})
+	if current != nil && current[0].own != nil && current[0].own.source == expression {
+		f = current[0].own
 	}
 	passes, err := f.passes(x.input)
 	return err == nil && !passes

@@ -26,8 +26,7 @@ func (r *Registry) LastPluginRemoval(ordinal uint32) (last PluginRemoval) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	e, known := r.all[ordinal]
-	h := r.chains.get(ordinal)
-	if !known || h == nil {
+	if !known {
 		return last
 	}
 
@@ -36,14 +35,23 @@ func (r *Registry) LastPluginRemoval(ordinal uint32) (last PluginRemoval) {
 			last = PluginRemoval{ordinal, revision, at}
 		}
 	}
-	for i, c := range h.Chains {
+	for _, h := range r.historiesOf(ordinal, e) {
+		if h != nil {
+			r.eachRemoval(r.tenants[e.tenant], h.Chains, note)
+		}
+	}
+	return last
+}
+
+func (r *Registry) eachRemoval(t *tenantData, chains []relay.Chain, note func(revision uint32, at int64)) {
+	for i, c := range chains {
 		next := relay.Chain{Revision: r.revision, Plugins: c.Plugins}
-		if i+1 < len(h.Chains) {
-			next = h.Chains[i+1]
+		if i+1 < len(chains) {
+			next = chains[i+1]
 		}
 
 		for _, use := range c.Plugins {
-			newest := r.tenants[e.tenant].resolve(use.Name, next.Revision)
+			newest := t.resolve(use.Name, next.Revision)
 			switch {
 			case !hasEntry(next, use):
 				note(next.Revision, next.At)
@@ -52,7 +60,6 @@ func (r *Registry) LastPluginRemoval(ordinal uint32) (last PluginRemoval) {
 			}
 		}
 	}
-	return last
 }
 
 func hasEntry(c relay.Chain, use relay.ChainEntry) bool {

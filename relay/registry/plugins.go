@@ -145,21 +145,22 @@ func (r *Registry) Revision(ordinal uint32) uint32 {
 func (r *Registry) ChainChangedAt(ordinal uint32) int64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if h := r.chains.get(ordinal); h != nil && len(h.Chains) > 0 {
-		return h.Chains[len(h.Chains)-1].At
+
+	var at int64
+	for _, h := range r.historiesOf(ordinal, r.all[ordinal]) {
+		if h != nil && len(h.Chains) > 0 {
+			at = max(at, h.Chains[len(h.Chains)-1].At)
+		}
 	}
-	return 0
+	return at
 }
 
-// ReplayRevision returns the revision for a replay that starts now. 0 means that of the event.
+// ReplayRevision returns the revision for a replay that starts now.
 func (r *Registry) ReplayRevision(ordinal uint32, asAccepted bool) uint32 {
-	if !asAccepted {
-		return r.Revision(ordinal)
-	}
-	if w := r.Webhook(ordinal); w != nil && w.MinRevision != 0 {
+	if asAccepted {
 		return r.Revision(ordinal) | relay.RevisionAsAccepted
 	}
-	return 0
+	return r.Revision(ordinal)
 }
 
 // Replaced reports whether a webhook's chain has changed after a revision, and when it first did, in unix ms. A new
@@ -167,67 +168,110 @@ func (r *Registry) ReplayRevision(ordinal uint32, asAccepted bool) uint32 {
 func (r *Registry) Replaced(ordinal, revision uint32) (at int64, replaced bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	e, known := r.all[ordinal]
-	h := r.chains.get(ordinal)
-	if !known || h == nil {
-		return 0, false
-	}
+	return r.replaced(ordinal, r.all[ordinal], revision)
+}
 
-	var times []int64
-	var uses []relay.ChainEntry
-	for _, c := range h.Chains {
-		if c.Revision > revision {
-			times = append(times, c.At)
-			break
+func (r *Registry) replaced(ordinal uint32, e entry, revision uint32) (at int64, replaced bool) {
+	note := func(changedAt int64) {
+		if !replaced || changedAt < at {
+			at = changedAt
 		}
-		uses = c.Plugins
+		replaced = true
 	}
 
-	for _, use := range uses {
-		followed := r.tenants[e.tenant].plugins[use.Name] // nil if the name has a version
-		if followed == nil {
+	for _, h := range r.historiesOf(ordinal, e) {
+		if h == nil {
 			continue
 		}
-		for _, p := range followed.versions {
-			if p.FirstRevision > revision {
-				times = append(times, p.CreatedAt*1000)
+
+		var uses []relay.ChainEntry
+		for _, c := range h.Chains {
+			if c.Revision > revision {
+				note(c.At)
+				break
+			}
+			uses = c.Plugins
+		}
+
+		for _, use := range uses {
+			followed := r.readTenant(e.tenant).plugins[use.Name] // nil if the name has a version
+			if followed == nil {
+				continue
+			}
+			for _, p := range slices.Backward(followed.versions) {
+				if p.FirstRevision <= revision {
+					break
+				}
+				note(p.CreatedAt * 1000)
 			}
 		}
 	}
-
-	if len(times) == 0 {
-		return 0, false
-	}
-	return slices.Min(times), true
+	return at, replaced
 }
 
 // revisionOf returns a webhook's own revision if it has no plugins, so that changes of other webhooks do not affect it.
 func (r *Registry) revisionOf(e entry) uint32 {
-	if e.revision == followsNewest {
+	revision := e.revision
+	if rules := r.rulesOf(e); rules != 0 {
+		revision = max(revision, r.all[rules].revision)
+	}
+
+	if revision == followsNewest {
 		return r.revision
 	}
-	return e.revision
+	return revision
 }
 
-// Chain returns the plugin chain for a webhook's events of a revision, or nil if the webhook had no plugins then. If
-// the webhook or the revision is unknown, or was deleted, it returns a chain that fails.
+// Chain returns the plugin chain that a webhook had at a revision, or nil if it had no plugins then. If the webhook or
+// the revision is unknown, or was deleted, it returns a chain that fails.
 func (r *Registry) Chain(ordinal, revision uint32) []relay.ResolvedPlugin {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+
 	e, known := r.all[ordinal]
 	if !known || revision > r.revision {
 		return truncatedChain
 	}
-	h := r.chains.get(ordinal)
-	if h == nil {
-		return nil
+	return r.chain(ordinal, e, revision)
+}
+
+// ChainAfter returns a webhook's current chain with its revision, and whether it has changed after an earlier revision.
+// If the earlier revision is not known yet, it returns a chain that fails, like Chain.
+func (r *Registry) ChainAfter(ordinal, earlier uint32) (plugins []relay.ResolvedPlugin, revision uint32, changed bool) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+
+	e, known := r.all[ordinal]
+	if !known || earlier > r.revision {
+		return truncatedChain, earlier, false
 	}
-	if last := h.last.Load(); last != nil && last.revision == revision {
-		return last.resolved
+
+	revision = r.revisionOf(e)
+	if revision > earlier { // it also rises with the plugins of other webhooks
+		_, changed = r.replaced(ordinal, e, earlier)
 	}
-	resolved := r.tenants[e.tenant].resolveChain(h.Chains, revision)
-	h.last.Store(&resolvedChain{revision, resolved})
-	return resolved
+	return r.chain(ordinal, e, revision), revision, changed
+}
+
+func (r *Registry) chain(ordinal uint32, e entry, revision uint32) (plugins []relay.ResolvedPlugin) {
+	for _, h := range r.historiesOf(ordinal, e) {
+		if h == nil {
+			continue
+		}
+
+		last := h.last.Load()
+		if last == nil || last.revision != revision {
+			last = &resolvedChain{revision, r.tenants[e.tenant].resolveChain(h.Chains, revision)}
+			h.last.Store(last)
+		}
+
+		if plugins == nil {
+			plugins = last.resolved
+		} else if last.resolved != nil {
+			plugins = slices.Concat(plugins, last.resolved)
+		}
+	}
+	return plugins
 }
 
 // resolveChain returns the chain that applies to a revision, with the plugin versions that it used then.
@@ -321,21 +365,32 @@ func (r *Registry) Plugins(tenant uint32, after string, limit int) (page []*rela
 	return page
 }
 
-// UsedBy returns the webhooks whose chain uses a plugin version now, ascending by ordinal. version 0 means any version.
+// UsedBy returns the webhooks whose chain uses a plugin version now, ascending by ordinal, in the form that Effective
+// gives them. version 0 means any version.
 func (r *Registry) UsedBy(tenant uint32, name string, version int) (webhooks []*relay.Webhook) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+
 	s := r.readTenant(tenant)
 	if s.plugins[name] == nil {
 		return nil
 	}
-	for _, ordinal := range s.plugins[name].users {
-		w := r.webhooks.peek(ordinal)
-		if version == 0 || slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool {
-			of, _, _ := relay.SplitRef(u.Name)
-			p := s.resolve(u.Name, r.revision)
-			return of == name && p != nil && p.Version == version
-		}) {
+	candidates := s.plugins[name].users
+	if slices.Contains(candidates, s.rules) {
+		candidates = s.ordinals
+	}
+
+	uses := func(u relay.ChainEntry) bool {
+		of, _, _ := relay.SplitRef(u.Name)
+		if of != name || version == 0 {
+			return of == name
+		}
+		p := s.resolve(u.Name, r.revision)
+		return p != nil && p.Version == version
+	}
+	rules := r.webhooks.get(s.rules)
+	for _, ordinal := range candidates {
+		if w := WithRules(r.webhooks.peek(ordinal), rules); slices.ContainsFunc(w.Plugins, uses) {
 			webhooks = append(webhooks, w)
 		}
 	}

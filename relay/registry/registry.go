@@ -38,8 +38,9 @@ type Registry struct {
 
 // entry has the properties of a webhook that Match needs.
 type entry struct {
-	tenant   uint32
-	revision uint32 // followsNewest: the webhook has plugins, whose versions may change
+	tenant     uint32
+	revision   uint32 // followsNewest: the webhook has plugins, whose versions may change
+	ofCustomer bool
 }
 
 const followsNewest = math.MaxUint32
@@ -50,6 +51,7 @@ type tenantData struct {
 	off      []uint32           // of its own that somebody has switched off, ascending
 	stopped  []uint32           // of those that the gateway has stopped, ascending
 	plugins  map[string]*plugin // by name
+	rules    uint32             // the ordinal of its rules for customers, or 0
 
 	certificates map[uint32]lazyCertificates // by webhook
 }
@@ -130,7 +132,7 @@ func (r *Registry) readTenant(ordinal uint32) *tenantData {
 }
 
 func (r *Registry) add(w *relay.Webhook) {
-	e := entry{w.Store, max(w.Revision, w.MinRevision)}
+	e := entry{tenant: w.Store, revision: w.Revision, ofCustomer: w.Customer != ""}
 	if len(w.Plugins) > 0 {
 		e.revision = followsNewest
 	}
@@ -141,6 +143,12 @@ func (r *Registry) add(w *relay.Webhook) {
 	}
 	s := r.tenant(w.Store)
 	s.updateUsers(w, insertSorted)
+	if w.ID == relay.CustomerRulesID { // no list and no event finds it
+		s.rules = w.Ordinal
+		r.webhooks.put(w.Ordinal, w)
+		return
+	}
+
 	s.addCertificates(w)
 	s.ordinals = insertSorted(s.ordinals, w.Ordinal)
 	if w.HeldBy() == relay.WaitSwitchedOff && w.Customer == "" {
@@ -163,6 +171,9 @@ func (r *Registry) remove(ordinal uint32) {
 	delete(r.all, ordinal)
 	delete(r.filters, ordinal)
 	s := r.tenants[w.Store]
+	if s.rules == ordinal {
+		s.rules = 0
+	}
 	s.ordinals = removeSorted(s.ordinals, ordinal)
 	s.off = removeSorted(s.off, ordinal)
 	s.stopped = removeSorted(s.stopped, ordinal)

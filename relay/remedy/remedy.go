@@ -72,11 +72,6 @@ func TryNow(webhookID, tenant string) string {
 	return "edgerelay webhooks try-now " + webhookID + tenantFlag(tenant)
 }
 
-// CurrentPlugins returns the command line that moves waiting deliveries to a webhook's current plugins.
-func CurrentPlugins(webhookID, tenant string) string {
-	return "edgerelay webhooks use-current-plugins " + webhookID + tenantFlag(tenant)
-}
-
 // Release returns the command line that ends the quarantine of a webhook's plugin.
 func Release(webhookID, tenant, plugin string) string {
 	return "edgerelay plugins release " + webhookID + " " + plugin + tenantFlag(tenant)

@@ -49,13 +49,15 @@ type Config struct {
 	MaxInFlightHost int           `group:"Deliveries" name:"max-in-flight-per-host" default:"512" help:"Maximum concurrent requests of this node to one host."`
 	DrainTimeout    time.Duration `group:"Deliveries" default:"25s" help:"How long to wait for requests in flight when the node stops."`
 
-	RequireHTTPS      bool     `group:"Reaching receivers" name:"require-https" help:"Reject webhook URLs that do not start with https://."`
-	AllowDestinations networks `group:"Reaching receivers" help:"Private networks that webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default."`
-	DNSServer         []string `group:"Reaching receivers" name:"dns-server" placeholder:"HOST:PORT,…" help:"DNS servers for the hosts of webhooks. Default: the system's."`
-	EgressProxy       string   `group:"Reaching receivers" placeholder:"URL" secret:"" help:"HTTP proxy for all deliveries: http://[user:password@]host:port. If it has a password, use the environment variable."`
-	mailFlags         `embed:"" group:"Reaching receivers"`
-	EgressResolves    bool `group:"Reaching receivers" name:"egress-proxy-resolves" help:"Let the egress proxy resolve host names. It must refuse private addresses itself. It gets requests to http:// URLs without CONNECT, which Squid allows for port 443 only."`
-	awsFlags          `embed:"" group:"Reaching receivers"`
+	RequireHTTPS              bool     `group:"Reaching receivers" name:"require-https" help:"Reject new unencrypted URLs also if their address is private."`
+	AllowUnencrypted          bool     `group:"Reaching receivers" help:"Accept new http://, kafka:// and amqp:// URLs with public addresses. Their events and credentials cross the internet as plain text."`
+	AllowDestinations         networks `group:"Reaching receivers" help:"Private networks that the tenants' webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default."`
+	AllowCustomerDestinations networks `group:"Reaching receivers" help:"Private networks that customers may enter as the address of their webhooks."`
+	DNSServer                 []string `group:"Reaching receivers" name:"dns-server" placeholder:"HOST:PORT,…" help:"DNS servers for the hosts of webhooks. Default: the system's."`
+	EgressProxy               string   `group:"Reaching receivers" placeholder:"URL" secret:"" help:"HTTP proxy for all deliveries: http://[user:password@]host:port. If it has a password, use the environment variable."`
+	mailFlags                 `embed:"" group:"Reaching receivers"`
+	EgressResolves            bool `group:"Reaching receivers" name:"egress-proxy-resolves" help:"Let the egress proxy resolve host names. It must refuse private addresses itself. It gets requests to http:// URLs without CONNECT, which Squid allows for port 443 only."`
+	awsFlags                  `embed:"" group:"Reaching receivers"`
 
 	signInFlags `embed:"" group:"Single sign-on"`
 

@@ -38,11 +38,8 @@ func (n *Node) newClient() (*wire.Client, error) {
 		MaxOpen:  n.files.idle + n.files.attempts,
 		Sessions: 4 * max(n.files.attempts, minAttempts),
 		Time:     n.clock.Now,
-		Resolver: n.machine.Resolver,
+		Resolver: n.resolver(),
 		Dial:     n.machine.Dial,
-	}
-	if o.Resolver == nil {
-		o.Resolver = wire.NewTTLResolver(n.config.DNSServer...)
 	}
 	if n.config.EgressProxy != "" {
 		var err error
@@ -51,6 +48,14 @@ func (n *Node) newClient() (*wire.Client, error) {
 		}
 	}
 	return wire.New(o), nil
+}
+
+// resolver returns a resolver for the hosts of webhooks.
+func (n *Node) resolver() destination.Resolver {
+	if n.machine.Resolver != nil {
+		return n.machine.Resolver
+	}
+	return wire.NewTTLResolver(n.config.DNSServer...)
 }
 
 // newBrokerPool returns the pool for all kinds of broker.
@@ -66,8 +71,9 @@ func newBrokerPool() *broker.Pool {
 func (n *Node) policy() destination.Policy {
 	allow := func() []netip.Prefix { return n.live.Load().AllowDestinations.ranges }
 	return destination.Policy{
-		Allow:         allow,
-		AllowLoopback: func() bool { return len(allow()) == 0 && n.authenticator.IsOpen() },
-		ProxyResolves: n.config.EgressResolves,
+		Allow:          allow,
+		AllowCustomers: func() []netip.Prefix { return n.live.Load().AllowCustomerDestinations.ranges },
+		AllowLoopback:  func() bool { return len(allow()) == 0 && n.authenticator.IsOpen() },
+		ProxyResolves:  n.config.EgressResolves,
 	}
 }

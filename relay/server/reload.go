@@ -14,7 +14,10 @@ import (
 )
 
 // appliedLive are the settings that Reload changes.
-var appliedLive = []string{"log-level", "shutdown-delay", "drain-timeout", "retention", "retention-bytes", "allow-destinations"}
+var appliedLive = []string{
+	"log-level", "shutdown-delay", "drain-timeout", "retention", "retention-bytes", "allow-destinations",
+	"allow-customer-destinations",
+}
 
 // watchCertificates keeps the certificates up to date with their files, until the node stops.
 func (n *Node) watchCertificates() {
@@ -91,6 +94,7 @@ func (n *Node) reloadSettings(path string, read func() (*Config, error)) (change
 	}
 	used.LogLevel, used.ShutdownDelay, used.DrainTimeout = next.LogLevel, next.ShutdownDelay, next.DrainTimeout
 	used.Retention, used.RetentionBytes, used.AllowDestinations = next.Retention, next.RetentionBytes, next.AllowDestinations
+	used.AllowCustomerDestinations = next.AllowCustomerDestinations
 	n.logLevel.Set(used.LogLevel.Level)
 	n.live.Store(&used)
 	return changed

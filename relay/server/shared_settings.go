@@ -46,6 +46,9 @@ func (c *Config) sharedSettings() map[string]string {
 		"plugin-memory-bytes":   strconv.FormatInt(c.PluginMemoryBytes, 10),
 		"plugin-fuel":           strconv.FormatInt(c.PluginFuel, 10),
 
+		"allow-unencrypted":           strconv.FormatBool(c.AllowUnencrypted),
+		"allow-customer-destinations": networksText(c.AllowCustomerDestinations),
+
 		"oidc-issuer":       publicURLText(c.issuer()),
 		"oidc-client-id":    cmp.Or(c.OIDCClientID, notSet),
 		"oidc-roles":        c.grantsText(),

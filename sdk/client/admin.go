@@ -98,11 +98,14 @@ type PortalSettings struct {
 	Origins []string `json:"origins,omitzero"`
 }
 
-// CustomerLimits limit what each customer of a tenant can create.
+// CustomerLimits limit what each customer of a tenant can create and receive.
 type CustomerLimits struct {
 	MaxWebhooks int `json:"max_webhooks,omitzero"`
 	// RateLimit is the highest rate limit of a customer's webhook, and its default. nil: none.
 	RateLimit *RateLimit `json:"rate_limit,omitzero"`
+	// Plugins and Filter apply to all webhooks of customers, before a webhook's own. An empty list or text removes them.
+	Plugins []PluginUse `json:"plugins,omitzero"`
+	Filter  *string     `json:"filter,omitzero"`
 }
 
 // SettingsFields are the settings to change. A field that is nil is omitted.

@@ -119,7 +119,7 @@ type Event struct {
 	// FilterErrors has the webhooks that did not match because their filter failed. Only GetEvent returns it.
 	FilterErrors []FilterError `json:"filter_errors"`
 	// NotSent has the webhooks that did not get the event, at most 20 for each reason. NotSentMore counts the others by
-	// reason. Only GetEvent and ExplainEvent return them. They are nil for a key with the role publish.
+	// reason. Only GetEvent and ExplainEvent return them.
 	NotSent     []NotSent      `json:"not_sent"`
 	NotSentMore map[string]int `json:"not_sent_more"`
 }
@@ -128,8 +128,8 @@ type Event struct {
 type NotSent struct {
 	WebhookID   string `json:"webhook_id"`
 	WebhookName string `json:"webhook_name"`
-	// Reason is one of switched_off, filter_failed, filter, channel, event_type, hidden_type, created_later, customer and
-	// unknown.
+	// Reason is one of switched_off, filter_failed, filter, customer_filter, channel, event_type, hidden_type,
+	// created_later, customer and unknown.
 	Reason  string `json:"reason"`
 	Message string `json:"message"` // the reason in a sentence
 }

@@ -246,8 +246,7 @@ type ResendRequest struct {
 	// WhileSwitchedOff limits Missing to the events that the webhook missed because it was switched off. Since is
 	// optional then.
 	WhileSwitchedOff bool `json:"while_switched_off,omitzero"`
-	// Waiting, with a range, also attempts the waiting deliveries now. With the role manage, it moves all waiting
-	// deliveries of the webhook to its current plugins.
+	// Waiting, with a range, also attempts the waiting deliveries now.
 	Waiting bool `json:"waiting,omitzero"`
 }
 
@@ -273,21 +272,6 @@ type GivenUp struct {
 func (c *Client) GiveUp(ctx context.Context, webhookID, eventID, orderingKey string) (*GivenUp, error) {
 	in := ResendRequest{EventID: eventID, OrderingKey: orderingKey}
 	return one[GivenUp](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/give-up")}, in)
-}
-
-// WaitingDeliveries describes the unfinished deliveries of a webhook.
-type WaitingDeliveries struct {
-	Answer  `json:"-"`
-	Pending int `json:"pending"`
-	// OlderPlugins is true if some of them may use older plugins than the webhook has now.
-	OlderPlugins bool `json:"older_plugins"`
-}
-
-// UseCurrentPlugins moves all waiting deliveries of a webhook to its current plugins, unless dryRun is set. The result
-// describes the deliveries before the change.
-func (c *Client) UseCurrentPlugins(ctx context.Context, webhookID string, dryRun bool) (*WaitingDeliveries, error) {
-	request := call{method: http.MethodPost, path: webhookPath(webhookID, "/use-current-plugins")}
-	return one[WaitingDeliveries](ctx, c, request, map[string]bool{"dry_run": dryRun})
 }
 
 // span is a time range in a request. An open end is omitted.

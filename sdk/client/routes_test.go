@@ -93,9 +93,6 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`GET /api/webhooks/w/stats?since=2025-01-16T10%3A30%3A00Z `: func(ctx context.Context, c *Client) error {
 			return second(c.GetStatsBetween(ctx, "w", at, time.Time{}))
 		},
-		`POST /api/webhooks/w/use-current-plugins {"dry_run":true}`: func(ctx context.Context, c *Client) error {
-			return second(c.UseCurrentPlugins(ctx, "w", true))
-		},
 		`POST /api/webhooks/w/try-now {}`: func(ctx context.Context, c *Client) error {
 			return second(c.TryNow(ctx, "w"))
 		},

@@ -189,7 +189,7 @@ interface CryptoKey {
 }
 
 declare var crypto: {
-  /** Random values are derived from the event's and the webhook's ids. Don't use them as secrets. */
+  /** Random values can't be predicted. Every attempt of a delivery gets the same ones. */
   getRandomValues<T extends ArrayBufferView>(array: T): T;
   /** The result is the same in every attempt of a delivery. Don't use it as a secret. */
   randomUUID(): string;

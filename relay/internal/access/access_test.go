@@ -34,7 +34,7 @@ func TestAPIWithoutKeysAcceptsOnlyLocalRequests(t *testing.T) {
 	for name, r := range map[string]Request{
 		"rebound name": {Host: "evil.example:8080"}, "no host": {}, "lan": {Host: "192.168.1.5:8080"}, "suffix": {Host: "localhost.evil.example"}, "other loopback": {Host: "127.0.0.2"},
 		"foreign page": {Host: "localhost:8080", Origin: "https://evil.example"}, "other port": {Host: "localhost:8080", Origin: "http://localhost:3000"}, "opaque": {Host: "localhost", Origin: "null"},
-		"cross-site": {Host: "localhost:8080", SecFetchSite: "cross-site"}, "same-site": {Host: "localhost:8080", SecFetchSite: "same-site"}, "proxy": {Host: "localhost:8080", Forwarded: true},
+		"cross-site": {Host: "localhost:8080", SecFetchSite: "cross-site"}, "same-site": {Host: "localhost:8080", SecFetchSite: "same-site"}, "proxy": {Host: "localhost:8080", Proxy: "nginx"},
 	} {
 		if _, err := g.Authenticate(r); code(err) != relay.CodeForbidden || !strings.Contains(err.Error(), "edgerelay keys create") {
 			t.Errorf("%s: %v", name, err)
@@ -74,7 +74,7 @@ func TestRolesAndTenantsOfKeys(t *testing.T) {
 		{"key_admin", "red", "", "", relay.CodeNotFound}, {"key_blue", "", "key_blue", "blue", ""}, {"key_blue", "blue", "key_blue", "blue", ""},
 		{"key_blue", "default", "", "", relay.CodeForbidden}, {"key_blue", "red", "", "", relay.CodeForbidden}, {"key_old", "", "", "", relay.CodeUnauthorized}, {"0123456789abcde", "", "", "", relay.CodeUnauthorized},
 	} {
-		p, err := g.Authenticate(Request{Host: "anything", Authorization: "Bearer " + c.bearer, Tenant: c.tenant, Forwarded: true, Now: 100})
+		p, err := g.Authenticate(Request{Host: "anything", Authorization: "Bearer " + c.bearer, Tenant: c.tenant, Proxy: "nginx", Now: 100})
 		if code(err) != c.code || err == nil && (p.Actor != c.actor || p.Tenant.Name != c.in) {
 			t.Errorf("%s in %q: %v, %v", c.bearer, c.tenant, p, err)
 		}

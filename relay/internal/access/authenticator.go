@@ -52,8 +52,8 @@ func (a *Authenticator) IsOpen() bool {
 // Request has the properties of a request that matter for authentication.
 type Request struct {
 	Host, Origin, SecFetchSite, Authorization string
-	// Forwarded is set if there is a Forwarded, X-Forwarded-* or Via header.
-	Forwarded bool
+	// Proxy describes what has forwarded the request, or is "".
+	Proxy string
 	// Store is the tenant that the request names, or "".
 	Tenant string
 	// OrDeleted allows an admin to name a tenant that was deleted.
@@ -188,8 +188,8 @@ func checkLocal(r Request) error {
 	switch {
 	case !localHost(r.Host):
 		return forbidden("the Host header is not 127.0.0.1, [::1] or localhost")
-	case r.Forwarded:
-		return forbidden("the request was forwarded by a proxy")
+	case r.Proxy != "":
+		return forbidden("the request was forwarded by " + r.Proxy)
 	case r.SecFetchSite != "" && r.SecFetchSite != "none" && r.SecFetchSite != "same-origin":
 		return forbidden("the request comes from another website")
 	case r.Origin != "":

@@ -55,6 +55,11 @@ func KeyPosition(k *relay.Key) string {
 }
 
 func (ks *KeyStore) putKey(k *relay.Key) {
+	if role := relay.RoleNamed(string(k.Role)); role != k.Role {
+		k = new(*k)
+		k.Role = role
+	}
+
 	ks.byHash[k.Hash], ks.byID[k.ID] = k, k
 	for _, l := range listsOf(k) {
 		if at, found := slices.BinarySearchFunc(ks.lists[l], k, l.compare); found {

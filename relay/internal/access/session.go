@@ -24,7 +24,7 @@ func (a *Authenticator) SignIn(random io.Reader, key string, now int64) (session
 	switch {
 	case err != nil:
 		return "", p, err
-	case !p.Role.Allows(""):
+	case !p.Role.Allows(relay.RoleRead):
 		return "", p, &relay.Error{
 			Code: relay.CodeForbidden,
 			Message: "a key with the role " + string(p.Role) +

@@ -42,45 +42,47 @@ import (
 
 // Options configures a Server. All fields are required unless noted otherwise.
 type Options struct {
-	Meta          MetaWriter
-	Partitions    EventStore
-	Jobs          jobs.Jobs
-	Health        Health
-	Lease         Lease
-	Cluster       cluster.Cluster
-	KeyRotation   cluster.KeyRotation
-	Comparer      cluster.Comparer
-	Backups       cluster.Backups
-	Tester        webhooks.Tester
-	Plugins       dryrun.PluginHost
-	Judge         *attention.Judge
-	Deliveries    dryrun.Deliveries
-	Registry      *registry.Registry
-	Types         *catalogue.Types
-	Intake        Intake
-	Streams       live.Streams
-	Keyring       *access.Keyring
-	Authenticator *access.Authenticator
-	UIFiles       UIFiles
-	Manual        Manual
-	KeyStore      *access.KeyStore
-	Keys          Keys
-	Idempotency   IdempotencyStore
-	Policy        destination.Policy
-	AWSRoles      destination.AWSRoles
-	RequireHTTPS  bool
-	Mail          bool                                           // deliveries can be sent by e-mail
-	PublicURL     string                                         // address under which people reach the node; "": unknown
-	Retention     func() time.Duration                           // may change at any time
-	DefaultRetry  retry.Schedule                                 // for webhooks that are created without a schedule
-	Metrics       func(tenant *relay.Tenant) prometheus.Gatherer // metrics that a tenant may see; nil: all metrics
-	Publishes     publishing.PublishMetrics                      // nil: publishes are not measured
-	Tracer        publishing.Tracer                              // nil: publishes have no spans
-	Refusals      *share.Refusals                                // nil: they are not reported
-	Logger        *slog.Logger
-	Now           func() time.Time
-	Random        io.Reader
-	MaxEventBytes int
+	Meta             MetaWriter
+	Partitions       EventStore
+	Jobs             jobs.Jobs
+	Health           Health
+	Lease            Lease
+	Cluster          cluster.Cluster
+	KeyRotation      cluster.KeyRotation
+	Comparer         cluster.Comparer
+	Backups          cluster.Backups
+	Tester           webhooks.Tester
+	Plugins          dryrun.PluginHost
+	Judge            *attention.Judge
+	Deliveries       dryrun.Deliveries
+	Registry         *registry.Registry
+	Types            *catalogue.Types
+	Intake           Intake
+	Streams          live.Streams
+	Keyring          *access.Keyring
+	Authenticator    *access.Authenticator
+	UIFiles          UIFiles
+	Manual           Manual
+	KeyStore         *access.KeyStore
+	Keys             Keys
+	Idempotency      IdempotencyStore
+	Policy           destination.Policy
+	AWSRoles         destination.AWSRoles
+	RequireHTTPS     bool
+	AllowUnencrypted bool
+	Resolver         destination.Resolver
+	Mail             bool                                           // deliveries can be sent by e-mail
+	PublicURL        string                                         // address under which people reach the node; "": unknown
+	Retention        func() time.Duration                           // may change at any time
+	DefaultRetry     retry.Schedule                                 // for webhooks that are created without a schedule
+	Metrics          func(tenant *relay.Tenant) prometheus.Gatherer // metrics that a tenant may see; nil: all metrics
+	Publishes        publishing.PublishMetrics                      // nil: publishes are not measured
+	Tracer           publishing.Tracer                              // nil: publishes have no spans
+	Refusals         *share.Refusals                                // nil: they are not reported
+	Logger           *slog.Logger
+	Now              func() time.Time
+	Random           io.Reader
+	MaxEventBytes    int
 	// MaxModuleBytes is the maximum size of an uploaded plugin.
 	MaxModuleBytes int
 	// MaxConns limits the open connections. The default, 0, is maxConns, which is also the upper limit.

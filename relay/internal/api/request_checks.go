@@ -25,6 +25,9 @@ func (r *call) authenticate() (err error) {
 	}
 	a := r.Access()
 	a.OrDeleted = r.route != nil && r.route.ofDeleted
+	if c, ok := r.Conn().(*drainConn); ok && r.opt.Authenticator.IsOpen() {
+		a.Proxy = cmp.Or(c.proxy(), a.Proxy)
+	}
 	r.Principal, err = r.opt.Authenticator.Authenticate(a)
 	if err != nil {
 		return err

@@ -128,29 +128,30 @@ func newResources(opt *Options) *resources {
 
 	// The configuration of a tenant.
 	s.webhooks = &webhooks.Service{
-		Meta:         opt.Meta,
-		Tester:       opt.Tester,
-		Waits:        s.waits,
-		DryRuns:      dryRuns,
-		Judge:        opt.Judge,
-		Policy:       opt.Policy,
-		AWSRoles:     opt.AWSRoles,
-		RequireHTTPS: opt.RequireHTTPS,
-		Mail:         opt.Mail,
-		DefaultRetry: opt.DefaultRetry,
+		Meta:             opt.Meta,
+		Tester:           opt.Tester,
+		Waits:            s.waits,
+		DryRuns:          dryRuns,
+		Judge:            opt.Judge,
+		Policy:           opt.Policy,
+		AWSRoles:         opt.AWSRoles,
+		RequireHTTPS:     opt.RequireHTTPS,
+		AllowUnencrypted: opt.AllowUnencrypted,
+		Resolver:         opt.Resolver,
+		Mail:             opt.Mail,
+		DefaultRetry:     opt.DefaultRetry,
 	}
-	s.events.Chains = s.webhooks
 	s.eventTypes = &eventtypes.Service{
 		Meta:         opt.Meta,
 		EnterPreview: func(r *web.Request) (func(), error) { return dryRuns.For(r).EnterPreview() },
 	}
 	s.plugins = &plugins.Service{Meta: opt.Meta, Plugins: opt.Plugins, DryRuns: dryRuns, Judge: opt.Judge}
-	s.settings = &settings.Service{Meta: opt.Keys, DefaultRetry: opt.DefaultRetry}
+	s.settings = &settings.Service{Meta: opt.Keys, Webhooks: s.webhooks, DefaultRetry: opt.DefaultRetry}
 	s.plan = &plan.Service{Plugins: opt.Plugins, DryRuns: dryRuns, Webhooks: s.webhooks, Settings: s.settings}
 
 	// Access.
 	s.tenants = &tenants.Service{Meta: opt.Keys}
-	s.keys = &keys.Service{Keys: opt.Keys, Policy: opt.Policy}
+	s.keys = &keys.Service{Keys: opt.Keys, Webhooks: s.webhooks}
 	s.portal = &portal.Service{Keys: opt.Keys}
 	s.customers = &customers.Service{Judge: opt.Judge}
 	s.sessions = &sessions.Service{

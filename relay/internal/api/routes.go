@@ -86,12 +86,11 @@ func onAllWebhooks[H any](s service[H], method func(H, *relay.Webhook) error) ha
 
 // Values of route.role.
 const (
-	everyone = relay.Role("") // any valid key, except those with the role monitor or send
-	admin    = relay.RoleAdmin
-	manage   = relay.RoleManage
-	support  = relay.RoleSupport
-	send     = relay.RoleSend
-	read     = relay.RoleRead
+	admin   = relay.RoleAdmin
+	manage  = relay.RoleManage
+	support = relay.RoleSupport
+	send    = relay.RoleSend
+	read    = relay.RoleRead
 )
 
 var (
@@ -233,9 +232,6 @@ func routes(opt *Options, s *resources) []route {
 			types: asJSON, audit: "webhook.rotate_secret"},
 		{method: "POST", path: "/api/webhooks/{id}/plugins/{name}/release",
 			handler: onWebhook(s.webhooks, webhooks.Handler.ReleasePlugin), role: manage, audit: "plugin.release"},
-		{method: "POST", path: "/api/webhooks/{id}/use-current-plugins",
-			handler: onWebhook(s.webhooks, webhooks.Handler.UseCurrentPlugins), role: manage, body: web.SmallBody,
-			types: asJSON, audit: "webhook.use_current_plugins"},
 
 		{method: "POST", path: "/api/events", handler: on(s.publishing, publishing.Handler.Publish),
 			role: send, body: eventBody, types: asJSON, keyIsEventID: true},
@@ -248,7 +244,7 @@ func routes(opt *Options, s *resources) []route {
 		{method: "GET", path: "/api/events/stream", handler: on(s.live, live.Handler.Subscribe),
 			role: read, query: []string{"event", "webhook_id", "kind", "last_event_id"}},
 		{method: "GET", path: "/api/events/{id}", handler: on(s.events, events.Handler.Get),
-			role: everyone, query: []string{"ordering_key", "webhook_id"}},
+			role: read, query: []string{"ordering_key", "webhook_id"}},
 		{method: "DELETE", path: "/api/events/{id}/data", handler: on(s.events, events.Handler.EraseData),
 			role: manage, query: []string{"ordering_key"}, audit: "event.erase", ofDeleted: true},
 		{method: "POST", path: "/api/events/erase", handler: on(s.events, events.Handler.EraseReference),
@@ -331,11 +327,11 @@ func routes(opt *Options, s *resources) []route {
 			role: admin, query: append(paged, "actor", "since", "until")},
 
 		{method: "GET", path: "/api/retry-presets", handler: on(s.settings, settings.Handler.ListRetryPresets),
-			role: everyone, customer: true},
+			role: read, customer: true},
 		{method: "GET", path: "/api/event-types", handler: on(s.eventTypes, eventtypes.Handler.List),
-			role: everyone, customer: true, query: append(paged, "expected")},
+			role: read, customer: true, query: append(paged, "expected")},
 		{method: "GET", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Get),
-			role: everyone, customer: true},
+			role: read, customer: true},
 		{method: "PUT", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Put),
 			role: manage, body: web.TypeBody, types: asJSON, audit: "event_type.put"},
 		{method: "POST", path: "/api/event-types/preview", handler: on(s.eventTypes, eventtypes.Handler.Preview),
@@ -350,11 +346,11 @@ func sessionRoutes(s *resources) []route {
 	return []route{
 		// allowStale is set because the cluster page must work without a metadata lease.
 		{method: "GET", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.Get),
-			role: everyone, customer: true, allowStale: true},
+			role: read, customer: true, allowStale: true},
 		{method: "POST", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.SignIn),
 			public: true, body: web.SmallBody, types: asJSON, keyIsEventID: true},
 		{method: "DELETE", path: "/webhooks/session", handler: on(s.sessions, sessions.Handler.SignOut),
-			role: everyone},
+			role: read},
 		{method: "GET", path: "/webhooks/session/methods", handler: on(s.sessions, sessions.Handler.Methods),
 			public: true},
 		{method: "GET", path: sessions.StartPath, handler: on(s.sessions, sessions.Handler.Start),

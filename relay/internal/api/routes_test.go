@@ -29,17 +29,6 @@ func TestSendKeysPublishOnly(t *testing.T) {
 	}
 }
 
-// The manual, the help and the admin UI say what the role publish can read.
-func TestPublishKeysAlsoReadEventsByIDAndTheirTypes(t *testing.T) {
-	readable := []string{"/api/events/{id}", "/api/event-types", "/api/event-types/{id}", "/api/retry-presets"}
-	for _, to := range routes(&Options{}, &resources{}) {
-		want := to.permits(relay.RoleSend) || to.method == "GET" && slices.Contains(readable, to.path)
-		if got := to.permits(relay.RolePublish); !to.public && got != want {
-			t.Errorf("%s %s: permitted %t", to.method, to.path, got)
-		}
-	}
-}
-
 func TestEveryChangeExceptPublishingIsAudited(t *testing.T) {
 	for _, to := range routes(&Options{}, &resources{}) {
 		isDryRun := slices.Contains([]string{"test", "preview", "plan"}, path.Base(to.path))

@@ -7,9 +7,11 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay/internal/api/localproxy"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
@@ -28,6 +30,7 @@ type drainListener struct {
 	maxConns int64
 	log      *slog.Logger
 	room     *web.WaitingRoom // closes old connections before maxConns is reached; nil: they stay
+	proxies  localproxy.Detector
 	open     atomic.Int64
 	refusing atomic.Int64 // connections above the limit that are being drained
 }
@@ -69,6 +72,7 @@ func (l *drainListener) Accept() (net.Conn, error) {
 
 func (l *drainListener) admit(c net.Conn) *drainConn {
 	admitted := &drainConn{Conn: c, listener: l}
+	admitted.proxy = sync.OnceValue(func() string { return l.proxies.Find(c) })
 	if l.room != nil {
 		admitted.seat.Evict = admitted.evict
 		l.room.Use(&admitted.seat, 1)
@@ -107,6 +111,8 @@ type drainConn struct {
 	net.Conn
 	listener *drainListener
 	closed   atomic.Bool
+	// proxy returns the name of the program on this machine that forwards the connection, or "".
+	proxy    func() string
 	drain    atomic.Bool
 	seat     web.Seat // in the listener's room
 	evicted  atomic.Bool

@@ -43,6 +43,10 @@ type withoutPlugins struct{ webhookMap }
 func (withoutPlugins) Chain(_, _ uint32) []relay.ResolvedPlugin { return nil }
 func (withoutPlugins) Watch(func(uint32)) (stop func())         { return func() {} }
 
+func (withoutPlugins) ChainAfter(_, earlier uint32) ([]relay.ResolvedPlugin, uint32, bool) {
+	return nil, earlier, false
+}
+
 // yielding is a client without a network. Other goroutines run before it returns, as they do while a worker waits for a
 // receiver.
 type yielding struct{}

@@ -41,7 +41,7 @@ type delivery struct {
 	slot       slot               // of the attempt
 	revision   uint32             // selects its plugin chain
 	replayedAt uint32             // the revision at which a replay asked for the chain of the event; 0: none did
-	moved      bool               // its revision is the webhook's MinRevision
+	moved      bool               // the webhook's plugins have changed while it waited
 	inHold     bool               // the attempt started while the breaker was open
 	probe      bool               // the hold applied to it
 	reresolved bool               // the revision is not the one from acceptance, so the attempt's details must name it

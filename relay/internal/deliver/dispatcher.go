@@ -152,9 +152,6 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	if r.TryNow != nil && r.TryNow.Stamp != d.releaseStamp { // only a person overrules Retry-After
 		d.engine.tryNow(r.TryNow.Webhook, r.TryNow.Stamp)
 	}
-	if r.SelectedChain != nil {
-		d.selectChain(r.SelectedChain)
-	}
 	if r.Closed && d.closedAt == 0 {
 		d.closedAt = d.newest
 		d.wake()
@@ -242,7 +239,6 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		}
 	}
 	if l != nil && o.State.Terminal() {
-		delete(l.selected, o.Sequence)
 	}
 	if l != nil && l.ordering != nil {
 		l.ordering.outcomeCommitted(o, dl)

@@ -38,6 +38,8 @@ type Registry interface {
 	// Chain returns a webhook's plugins at a revision. Revision returns the revision for an event that is accepted now.
 	Chain(ordinal, revision uint32) []relay.ResolvedPlugin
 	Revision(ordinal uint32) uint32
+	// ChainAfter returns the current plugins with their revision, and whether they have changed after an earlier one.
+	ChainAfter(ordinal, earlier uint32) (plugins []relay.ResolvedPlugin, revision uint32, changed bool)
 	// PassesFilter runs the current filter of one webhook.
 	PassesFilter(webhook uint32, e *filter.Event) (bool, error)
 	// Watch calls fn after each change of a webhook, or with 0 if many changed.

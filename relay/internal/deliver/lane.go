@@ -26,12 +26,12 @@ type lane struct {
 	deleted    bool       // the webhook was deleted
 
 	position      position
-	isHolder      bool              // it is in cursor.holders
-	readRequested bool              // it is in catchUp.wanting
-	rowsThrough   uint64            // deliveries up to this event get rows instead of waiting
-	givenUp       map[uint64]bool   // unread deliveries that a user has given up, by sequence
-	selected      map[uint64]uint32 // plugin revisions of unfinished deliveries that were resent, by sequence
-	spills        []*delivery       // they are in no queue and need a backlog row
+	isHolder      bool            // it is in cursor.holders
+	readRequested bool            // it is in catchUp.wanting
+	rowsThrough   uint64          // deliveries up to this event get rows instead of waiting
+	givenUp       map[uint64]bool // unread deliveries that a user has given up, by sequence
+
+	spills []*delivery // they are in no queue and need a backlog row
 
 	queue     turn.Queue[*delivery]
 	queuedNew int // deliveries without a row that wait in memory, also behind their ordering key
@@ -54,7 +54,6 @@ type lane struct {
 	chains     pluginchain.Queue     // has a lock of its own
 	chainsDone queue.Ring[*delivery] // in flight; their chain has run and they wait for a worker
 
-	broken        atomic.Pointer[relay.Plugin]   // has failed and was corrected; used without a lock
 	prepared      atomic.Pointer[sender.Webhook] // used without a lock
 	badVersion    atomic.Pointer[relay.Webhook]  // could not be prepared, which was logged; used without a lock
 	detailsBudget detailsBudget                  // has a lock of its own
@@ -290,9 +289,6 @@ func (l *lane) startFirst(now time.Time) {
 	l.d.inFlight++
 	l.inFlight.add(dl)
 	dl.start(now)
-	if revision, ok := l.selected[dl.sequence]; ok {
-		dl.setRevision(revision)
-	}
 	l.endpoint.countResend(dl)
 }
 

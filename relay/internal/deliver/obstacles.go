@@ -46,7 +46,7 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 				all[webhook] = append(all[webhook], o)
 			}
 		}
-		if w := e.opt.Registry.Webhook(webhook); w != nil && len(w.Plugins) > 0 {
+		if w := e.opt.Registry.Webhook(webhook); w != nil {
 			add(e.pluginErrors.Hidden(w, e.currentChain(webhook)))
 		}
 		add(ep.slowedBy(now))

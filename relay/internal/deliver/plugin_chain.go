@@ -2,7 +2,6 @@ package deliver
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -18,33 +17,40 @@ const maxChainAge = 2 * time.Second
 // then continues with ChainDone.
 func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 	e := w.engine
-	dl.raiseRevision(webhook.MinRevision)
-	if dl.failed { // like any resend, it uses the current plugins
-		dl.raiseRevision(webhook.Revision)
-	}
+	plugins := e.selectChain(dl)
 
 	if dl.chain.ChainResult != nil && dl.chain.UsesAttemptAt && !dl.refreshed &&
 		e.opt.Now().Sub(time.UnixMilli(dl.chain.AttemptAt)) > maxChainAge {
 		dl.chain, dl.refreshed = pluginchain.Result{}, true
 	}
-	for {
-		if dl.chain.ChainResult == nil {
-			plugins := e.chainOf(dl)
-			if len(plugins) == 0 {
-				return true
-			}
-			e.preparePlugins(dl.lane, plugins)
-			w.chainCall = newChainCall(plugins, dl, webhook)
-			if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
-				e.waitForChain(dl)
-				return false
-			}
-			e.noteChain(dl, &dl.chain)
-		}
-		if !e.takeCorrection(dl, dl.chain.Failed()) {
-			return true
-		}
+	if len(plugins) == 0 || dl.chain.ChainResult != nil {
+		return true
 	}
+
+	e.preparePlugins(dl.lane, plugins)
+	w.chainCall = newChainCall(plugins, dl, webhook)
+	if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
+		e.waitForChain(dl)
+		return false
+	}
+	e.noteChain(dl, &dl.chain)
+	return true
+}
+
+// selectChain returns the plugins for the next request of a delivery. If the webhook's plugins have changed since the
+// delivery got its revision, it switches the delivery to the current ones, and discards the result of the older ones.
+func (e *Engine) selectChain(dl *delivery) []relay.ResolvedPlugin {
+	plugins, revision, changed := e.opt.Registry.ChainAfter(dl.lane.webhook, max(dl.revision, dl.replayedAt))
+	switch {
+	case changed:
+		dl.revision = revision
+		dl.reresolved = true
+		dl.moved = true
+		dl.chain = pluginchain.Result{}
+	case dl.replayedAt > dl.revision:
+		return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+	}
+	return plugins
 }
 
 // preparePlugins suspends the chains of a lane while plugins are compiled, so that other lanes can use the slots.
@@ -56,44 +62,6 @@ func (e *Engine) preparePlugins(l *lane, chain []relay.ResolvedPlugin) {
 			})
 		}
 	}
-}
-
-// chainOf returns the plugin chain of a delivery: that of its event, unless a plugin there has failed and was corrected
-// since. So the deliveries that wait for a correction don't all try a plugin that may use up its time again. A
-// config that can't be decrypted counts as a failure.
-func (e *Engine) chainOf(dl *delivery) []relay.ResolvedPlugin {
-	plugins := e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
-	sealed := slices.IndexFunc(plugins, func(p relay.ResolvedPlugin) bool { return p.Use.SealedConfig != nil })
-	if e.takeCorrection(dl, sealed) {
-		return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
-	}
-
-	if broken := dl.lane.broken.Load(); broken != nil {
-		at := slices.IndexFunc(plugins, func(p relay.ResolvedPlugin) bool { return p.Plugin == broken })
-		if e.takeCorrection(dl, at) {
-			return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
-		}
-	}
-	return plugins
-}
-
-// takeCorrection switches a delivery to the webhook's current chain if that corrects the plugin that failed. It reports
-// whether it did. So a corrected plugin also helps the deliveries that were waiting, for example in quarantine. failed
-// is the plugin's index in the delivery's chain, or -1 if none failed.
-func (e *Engine) takeCorrection(dl *delivery, failed int) bool {
-	if failed < 0 {
-		return false
-	}
-	r, webhook := e.opt.Registry, dl.lane.webhook
-	own, now := r.Chain(webhook, dl.revision), r.Revision(webhook)
-	if !pluginchain.Corrects(r.Chain(webhook, now), own, failed) {
-		return false
-	}
-	if own[failed].Use.SealedConfig == nil { // a lost config says nothing about the plugin in other chains
-		dl.lane.broken.Store(own[failed].Plugin)
-	}
-	dl.setRevision(now)
-	return true
 }
 
 // waitForChain lets a delivery wait until its plugin chain has run. The caller must not use it any more.
@@ -138,7 +106,13 @@ func (dl *delivery) PrepareChain(call *pluginchain.Call) bool {
 	if ready == nil {
 		return false
 	}
-	*call = newChainCall(e.opt.Registry.Chain(w.Ordinal, dl.revision), dl, ready)
+
+	before := dl.revision
+	plugins := e.selectChain(dl)
+	if dl.revision != before {
+		return false // a worker starts again, because the new plugins may have to be compiled
+	}
+	*call = newChainCall(plugins, dl, ready)
 	return true
 }
 

@@ -24,7 +24,7 @@ func allTenants(uint32) bool { return true }
 func TestKeysAreReportedWhileClientsDependOnThem(t *testing.T) {
 	key := func(created, used, expires int) *relay.Key {
 		return &relay.Key{
-			ID: rand.Text(), Name: "checkout", Role: relay.RolePublish, Store: 1,
+			ID: rand.Text(), Name: "checkout", Role: relay.RoleSend, Store: 1,
 			CreatedAt: inDays(created).Unix(), LastUsedAt: inDays(used).Unix(), ExpiresAt: inDays(expires).Unix(),
 		}
 	}

@@ -12,7 +12,7 @@ import (
 const AdminKey = "0123456789abcdef-key"
 
 // AllowLoopback has the flags with which a node that has keys delivers to the receivers of a test.
-var AllowLoopback = []string{"--allow-destinations", "127.0.0.0/8"}
+var AllowLoopback = []string{"--allow-destinations", "127.0.0.0/8", "--allow-customer-destinations", "127.0.0.0/8"}
 
 // Key is a new API key.
 type Key struct{ ID, Key, Prefix string }

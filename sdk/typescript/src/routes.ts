@@ -371,7 +371,7 @@ export interface ConfirmBackupRequest {
 export interface CreateKeyRequest {
   /** Who or what uses the key. */
   name: string;
-  /** What the key may do; see Authorization. */
+  /** What the key may do; see Authorization. In a request, `publish` is another name of `send`. */
   role: Role;
   /**
    * The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
@@ -453,10 +453,7 @@ export interface Delivery {
   last_attempt_at?: string | null;
   /** The error of the last attempt, as in the list of attempts. */
   error?: string | null;
-  /**
-   * The start of the last response, if it is text and was stored. Null for a key with the role `publish`, which gets
-   * only the code of `error`.
-   */
+  /** The start of the last response, if it is text and was stored. */
   response_excerpt?: string | null;
   /** Why the delivery isn't finished; null if it is. */
   waiting?: Waiting | null;
@@ -574,8 +571,8 @@ export interface EraseEventsRequest {
    */
   field?: string;
   /**
-   * Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It
-   * reads all stored events of the tenant. Not with `field`.
+   * Also covers events that have the whole value in any other field. An e-mail address needs no `anywhere`, and is
+   * found inside texts too. It reads all stored events of the tenant. Not with `field`.
    */
   anywhere?: boolean;
   /** Only counts the events. */
@@ -646,7 +643,7 @@ export interface Event {
   filter_errors?: EventFilterError[];
   /**
    * Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each
-   * reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`.
+   * reason. Deleted webhooks are left out. Not in lists.
    */
   not_sent?: NotSent[];
   /**
@@ -841,23 +838,18 @@ export interface Inbound {
   event_id: string | null;
   /**
    * A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-   * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+   * Shopify, WooCommerce, Stripe and GitHub.
    */
   ordering_key: string | null;
   /**
    * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-   * missing, null, invalid, before 1990 or over five minutes ahead.
+   * seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+   * and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or
+   * over five minutes ahead.
    */
   event_time: string | null;
   /** Turns each verified request into events and a response. */
   plugin: InboundPlugin | null;
-  /**
-   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
-   * null removes it. A configuration that leaves it out doesn't change it.
-   */
-  compatibility: '0.4' | '0.5' | null;
   /** Null if only one secret is valid. */
   previous_secret_expires_at: string | null;
   /** Null if no node has had a request since it started. */
@@ -896,23 +888,18 @@ export interface InboundInput {
   event_id?: string | null;
   /**
    * A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-   * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+   * Shopify, WooCommerce, Stripe and GitHub.
    */
   ordering_key?: string | null;
   /**
    * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-   * missing, null, invalid, before 1990 or over five minutes ahead.
+   * seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+   * and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or
+   * over five minutes ahead.
    */
   event_time?: string | null;
   /** Turns each verified request into events and a response. */
   plugin?: InboundPlugin | null;
-  /**
-   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
-   * null removes it. A configuration that leaves it out doesn't change it.
-   */
-  compatibility?: '0.4' | '0.5' | null;
   /**
    * A new plugin or config is tried on each topic that the endpoint has received. If it fails on a request that the
    * endpoint accepts now, `save`, the default, gives a warning. `reject` saves nothing, and the response is 409 with
@@ -942,8 +929,9 @@ export interface InboundPlugin {
    */
   config?: Record<string, any> | null;
   /**
-   * What happens to a request on which the plugin fails. `refuse`, the default, answers 503 and stores nothing. `keep`
-   * answers 200, and stores the request encrypted until it is retried or erased.
+   * What happens to a request on which the plugin fails. `keep`, the default, answers 200, and stores the request
+   * encrypted until it is retried or erased. `refuse` answers 503 and stores nothing, for data that must reach no disk.
+   * An update that leaves it out keeps the stored value.
    */
   on_error?: 'refuse' | 'keep' | null;
 }
@@ -1139,7 +1127,7 @@ export interface Jwt {
 export interface Key {
   id: string;
   name: string;
-  /** What the key may do; see Authorization. */
+  /** What the key may do; see Authorization. In a request, `publish` is another name of `send`. */
   role: Role;
   /** Null for an admin key. */
   store: string | null;
@@ -1155,7 +1143,7 @@ export interface Key {
 export interface KeyWithKey {
   id: string;
   name: string;
-  /** What the key may do; see Authorization. */
+  /** What the key may do; see Authorization. In a request, `publish` is another name of `send`. */
   role: Role;
   /** Null for an admin key. */
   store: string | null;
@@ -1543,7 +1531,9 @@ export interface NewWebhook {
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
    * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
    * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+   * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+   * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
   /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
@@ -1774,8 +1764,8 @@ export interface NotSent {
   webhook_id: string;
   webhook_name: string;
   /** `unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept. */
-  reason: 'switched_off' | 'filter_failed' | 'filter' | 'channel' | 'event_type' | 'hidden_type' | 'created_later' |
-  'customer' | 'unknown';
+  reason: 'switched_off' | 'filter_failed' | 'filter' | 'customer_filter' | 'channel' | 'event_type' | 'hidden_type' |
+  'created_later' | 'customer' | 'unknown';
   /** The reason in a sentence. */
   message: string;
 }
@@ -1971,23 +1961,18 @@ export interface PlannedInbound {
   event_id?: string | null;
   /**
    * A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-   * Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+   * Shopify, WooCommerce, Stripe and GitHub.
    */
   ordering_key?: string | null;
   /**
    * A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-   * seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-   * `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-   * missing, null, invalid, before 1990 or over five minutes ahead.
+   * seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+   * and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or
+   * over five minutes ahead.
    */
   event_time?: string | null;
   /** Turns each verified request into events and a response. */
   plugin?: InboundPlugin | null;
-  /**
-   * The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it, and
-   * null removes it. A configuration that leaves it out doesn't change it.
-   */
-  compatibility?: '0.4' | '0.5' | null;
 }
 
 /** A plugin with one of `source`, `module` and `sha256`. */
@@ -2532,10 +2517,7 @@ export interface ResendEventsRequest {
    * `while_switched_off`.
    */
   missing?: boolean;
-  /**
-   * Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change
-   * webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`.
-   */
+  /** Also attempt the waiting deliveries of the time range now, without using up an attempt. */
   waiting?: boolean;
   /** Only the events that were skipped because the webhook was switched off. `since` is optional then. */
   while_switched_off?: boolean;
@@ -2615,7 +2597,7 @@ export interface RetryPreset {
   retry: Retry;
 }
 
-/** What the key may do; see Authorization. */
+/** What the key may do; see Authorization. In a request, `publish` is another name of `send`. */
 export type Role = 'admin' | 'manage' | 'support' | 'publish' | 'read' | 'monitor' | 'send';
 
 export interface RotateSecretKeyRequest {
@@ -2808,7 +2790,7 @@ export interface Store {
 }
 
 export interface StoreSettings {
-  /** Limits for each of your customers. */
+  /** What applies to each of your customers. */
   customers?: StoreSettingsCustomers;
   /** Maximum number of attempts of new webhooks that are created without a schedule. Null: see `retry`. */
   max_retries?: number | null;
@@ -2843,6 +2825,10 @@ export interface StoreSettingsCustomers {
   max_webhooks?: number;
   /** The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events. */
   rate_limit?: RateLimit | null;
+  /** Plugins that run for all webhooks of customers, before a webhook's own. Customers can't see or remove them. */
+  plugins?: PluginUseInput[] | null;
+  /** Customers' webhooks get only the events for which this expression is true, and that pass their own filter. */
+  filter?: string | null | '';
 }
 
 export interface StoreSettingsPortal {
@@ -3116,11 +3102,6 @@ export interface UnsentEvents {
   message: string;
 }
 
-export interface UseCurrentPluginsRequest {
-  /** Change nothing, and only describe the waiting deliveries. */
-  dry_run?: boolean;
-}
-
 export interface Utilization {
   /** The amount that the node's process uses. */
   used: number;
@@ -3200,27 +3181,19 @@ export interface Waiting {
   since: string | null;
 }
 
-export interface WaitingDeliveries {
-  /** The number of the webhook's unfinished deliveries. */
-  pending: number;
-  /** Whether some of them may use older plugins, because their events were accepted before the plugins changed. */
-  older_plugins: boolean;
-}
-
 export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
-  'retry_exceeds_retention' | 'rate_unreachable' | 'ordering_key_missing' | 'out_of_order' | 'credentials_moved' |
-  'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' |
-  'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'type_removed' | 'api_closed' | 'webhook_held' |
-  'delivery_waits' | 'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' |
-  'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' |
-  'plugin_on_error_removed' | 'older_plugins' | 'filter_fails' | 'secret_replaced' | 'secret_kept' |
-  'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' | 'certificate_expires' | 'partition_unavailable' |
-  'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' | 'nested_array' | 'same_for_all_items' |
-  'latest_only_with_plugins' | 'latest_only_not_subscribed' | 'latest_only_not_previewed' | 'not_pruned' | 'url_in_use'
-  | 'references_missing' | 'reference_not_in_sample' | 'erasure_incomplete' | 'secret_missing' | 'event_id_missing' |
-  'no_recent_event_matches';
+  'retry_exceeds_retention' | 'rate_unreachable' | 'ordering_key_missing' | 'out_of_order' | 'notices_with_events' |
+  'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'schema_refuses_events' |
+  'schema_not_previewed' | 'type_unknown' | 'type_removed' | 'api_closed' | 'webhook_held' | 'delivery_waits' |
+  'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' | 'plugin_unpinned' |
+  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'plugin_removed' | 'filter_fails' |
+  'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
+  'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' |
+  'nested_array' | 'same_for_all_items' | 'latest_only_with_plugins' | 'latest_only_not_subscribed' |
+  'latest_only_not_previewed' | 'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample' |
+  'erasure_incomplete' | 'secret_missing' | 'event_id_missing' | 'no_recent_event_matches';
   message: string;
   field?: string;
 }
@@ -3233,7 +3206,9 @@ export interface Webhook {
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
    * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
    * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+   * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+   * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
   /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
@@ -3411,7 +3386,9 @@ export interface WebhookChange {
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
    * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
    * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+   * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+   * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url?: string;
   /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
@@ -3593,7 +3570,9 @@ export interface WebhookWithSecret {
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
    * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
    * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+   * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+   * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+   * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
   /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
@@ -3961,8 +3940,7 @@ export class Routes extends Caller {
    * themselves stay the same, and the cluster keeps working. Responds when everything is encrypted again. If the
    * request is interrupted, repeat it.
    * The nodes keep the old key to decrypt sessions, cursors and responses to requests with an `Idempotency-Key`. The
-   * next rotation removes it, or this request with `finish`. Copy `secret.key` from a node's data directory again after
-   * each rotation: new backups need it.
+   * next rotation removes it, or this request with `finish`.
    * Returns 409 if a node is down, if another rotation is running, or if the old key is still needed.
    */
   rotateSecretKey(body?: RotateSecretKeyRequest, options?: CallOptions): Promise<SecretKeys> {
@@ -4268,11 +4246,10 @@ export class Routes extends Caller {
    * delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time
    * range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
    * With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now,
-   * without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. In both
-   * cases it uses the current plugins from now on, unless `as_accepted` is true. Other waiting deliveries are left
-   * alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns
-   * 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning
-   * `webhook_held`.
+   * without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. Other
+   * waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be resent:
+   * with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and
+   * the response has the warning `webhook_held`.
    *
    * Use either `event_id`, `since`, or `missing` with `while_switched_off`.
    */
@@ -4328,17 +4305,6 @@ export class Routes extends Caller {
   }
 
   /**
-   * Move waiting deliveries to the current plugins.
-   *
-   * All waiting deliveries of the webhook use its current plugins, versions and configs from their next attempt on.
-   * They keep their order, their attempts and the times of their retries. A plugin that was removed from the webhook no
-   * longer runs for them. Safe to repeat.
-   */
-  useCurrentPlugins(id: string, body?: UseCurrentPluginsRequest, options?: CallOptions): Promise<WaitingDeliveries> {
-    return this.one('POST', path`/api/webhooks/${id}/use-current-plugins`, {body}, options);
-  }
-
-  /**
    * List events.
    *
    * Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is
@@ -4354,8 +4320,7 @@ export class Routes extends Caller {
   /**
    * Get an event.
    *
-   * Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the role
-   * `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
+   * Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
    */
   getEvent(id: string, query?: GetEventQuery, options?: CallOptions): Promise<Event> {
     return this.one('GET', path`/api/events/${id}`, {query}, options);
@@ -4381,8 +4346,9 @@ export class Routes extends Caller {
    * Erase all events with a reference.
    *
    * Erases the data of every event that has the value in one of its type's `references`, as `DELETE
-   * /api/events/{id}/data` does for one. That includes events from before the type had these references. With
-   * `dry_run`, the events are only counted.
+   * /api/events/{id}/data` does for one. That includes events from before the type had these references. An e-mail
+   * address is looked for in all fields, unless `field` is set. With `dry_run`, the events are only counted. Before you
+   * erase another value, count with `anywhere` too, to see how many events have it elsewhere.
    * A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request again
    * with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it succeeds,
    * even if no events are left, because their data may still be on a disk.

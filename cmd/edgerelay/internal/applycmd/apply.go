@@ -217,7 +217,7 @@ func (c *Apply) planAgain(ctx context.Context, s *cli.Session, config *configura
 func (c *configuration) send(ctx context.Context, api *client.Client,
 	step client.PlanStep) (done reportedStep, err error) {
 	done.PlanStep = step
-	ctx = client.IfMatch(ctx, step.ETag)
+	ctx = client.Confirmed(client.IfMatch(ctx, step.ETag)) // the user has agreed to the risks of the plan
 
 	switch step.Action + " " + step.Kind {
 	case "update settings":

@@ -71,10 +71,15 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 
+	settings, err := s.GetSettings(ctx)
+	if err != nil {
+		return err
+	}
+
 	files := map[string][]byte{schemaFile: schema}
-	if err := cmp.Or(exportWebhooks(files, webhooks, nodes), exportSettings(ctx, s.Client, files),
+	if err := cmp.Or(exportWebhooks(files, webhooks, nodes), exportSettings(files, settings, found),
 		exportTypes(ctx, s.Client, files), exportInbound(files, endpoints, found),
-		exportPlugins(ctx, s.Client, files, webhooks, endpoints)); err != nil {
+		exportPlugins(ctx, s.Client, files, webhooks, endpoints, settings)); err != nil {
 		return err
 	}
 
@@ -198,22 +203,6 @@ func exportWebhooks(files map[string][]byte, webhooks []*client.Webhook, nodes [
 	return err
 }
 
-// exportSettings writes the defaults too, because they are few and show what can be set.
-func exportSettings(ctx context.Context, api *client.Client, files map[string][]byte) error {
-	settings, err := api.GetSettings(ctx)
-	if err != nil {
-		return err
-	}
-
-	node, err := unedited("", settings.Raw)
-	if err != nil {
-		return fmt.Errorf("settings: %w", err)
-	}
-
-	files["settings.yaml"], err = encodeSection("settings", node)
-	return err
-}
-
 func exportTypes(ctx context.Context, api *client.Client, files map[string][]byte) (err error) {
 	list := &yaml.Node{Kind: yaml.SequenceNode}
 	for t, err := range api.ListEventTypes(ctx) {
@@ -236,7 +225,7 @@ func exportTypes(ctx context.Context, api *client.Client, files map[string][]byt
 
 // exportPlugins adds the newest version of each plugin, and the versions that webhooks and endpoints name.
 func exportPlugins(ctx context.Context, api *client.Client, files map[string][]byte, webhooks []*client.Webhook,
-	endpoints []*client.Inbound) error {
+	endpoints []*client.Inbound, settings *client.Settings) error {
 	refs := map[string]bool{}
 	for p, err := range api.ListPlugins(ctx) {
 		if err != nil {
@@ -248,6 +237,9 @@ func exportPlugins(ctx context.Context, api *client.Client, files map[string][]b
 		for _, u := range w.Plugins {
 			refs[u.Name] = true
 		}
+	}
+	for _, u := range settings.Customers.Plugins {
+		refs[u.Name] = true
 	}
 	for _, in := range endpoints {
 		if in.Plugin != nil {

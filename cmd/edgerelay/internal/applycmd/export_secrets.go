@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	configField   = regexp.MustCompile(`(?s)^(?:plugins\.(\d+)|plugin)\.config\.(.*)`)
+	configField   = regexp.MustCompile(`(?s)^(?:(?:customers\.)?plugins\.(\d+)|plugin)\.config\.(.*)`)
 	secretWord    = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|auth|credential|assertion|salt|\bpin\b`)
 	notInVariable = regexp.MustCompile(`[^A-Z0-9]+`)
 )

@@ -55,7 +55,7 @@ func (c *configuration) warningsOf(plan *client.Plan) (notes []client.Warning, r
 		w := &plan.Warnings[i]
 		w.Message = c.locate(w.Field) + c.mask.message(w.Field, cli.InCommands(w.Message))
 
-		if w.Code == "credentials_moved" {
+		if w.Code == "plugin_removed" {
 			risks = append(risks, w.Message)
 		} else {
 			notes = append(notes, *w)

@@ -67,10 +67,16 @@ func newVariables(ctx context.Context, api *client.Client) *variables {
 			return nil, err
 		}
 
+		settings, err := api.GetSettings(ctx)
+		if err != nil {
+			return nil, err
+		}
+
 		_, found, err := webhookNodes(webhooks)
+		_, settingsErr := settingsNode(settings, found)
 		endpoints, listErr := inboundEndpoints(ctx, api)
 		_, inboundErr := inboundNodes(endpoints, found)
-		return found, cmp.Or(err, listErr, inboundErr)
+		return found, cmp.Or(err, settingsErr, listErr, inboundErr)
 	})}
 }
 

@@ -46,7 +46,7 @@ func Confirmed[T any](
 	ctx context.Context, s *Session, c *Consent, request func(context.Context) (*T, error),
 ) (*T, error) {
 	if c.Yes {
-		return request(ctx)
+		return request(client.Confirmed(ctx))
 	}
 
 	result, err := request(client.AskFirst(ctx))
@@ -58,7 +58,7 @@ func Confirmed[T any](
 	if err := c.ConfirmLosses(ctx, s, s.WarningTexts(client.Warning{Message: refusal.Message})); err != nil {
 		return nil, err
 	}
-	return request(ctx)
+	return request(client.Confirmed(ctx))
 }
 
 // answers returns where the user answers questions, or nil if nobody can.

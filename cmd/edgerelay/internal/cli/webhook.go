@@ -108,7 +108,7 @@ func (s *Session) PrintWebhook(w *client.Webhook) error {
 		pairs = append(pairs, plainSettings(w, "method", "allow_encoded_slashes", "description", "paused", "format")...)
 		pairs = append(pairs,
 			"latest only", latestText(w.LatestOnly),
-			"plugins", pluginUses(w.Plugins),
+			"plugins", PluginUses(w.Plugins),
 			"stopped plugins", quarantines(w),
 			"created", LocalTime(w.CreatedAt),
 			"updated", LocalTime(w.UpdatedAt),
@@ -166,7 +166,8 @@ func tlsParts(t *client.TLS) string {
 	return "own CA, client certificate"
 }
 
-func pluginUses(plugins []client.PluginUse) string {
+// PluginUses returns plugins in the form of their flag.
+func PluginUses(plugins []client.PluginUse) string {
 	uses := make([]string, len(plugins))
 	for i, p := range plugins {
 		uses[i] = p.Name

@@ -3,13 +3,10 @@ package clustercmd
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -25,20 +22,16 @@ var checklist = []checklistItem{
 	{"three-nodes", "one node may fail", (*installation).checkNodes},
 	{"https", "clients reach the API over HTTPS", (*installation).checkHTTPS},
 	{"sign-in", "a person has signed in with OpenID Connect", (*installation).checkSignIn},
-	{"retries", "deliveries outlast an outage of their receiver", (*installation).checkRetries},
-	{"https-receivers", "no webhook can use http://", (*installation).checkHTTPSReceivers},
-	{"private-addresses", "no customer can reach a private address", (*installation).checkPrivateAddresses},
-	{"send-only-keys", "publishers have keys that can only send", (*installation).checkKeys},
 	{"outage-alerts", "system events reach their receiver", (*installation).checkAlerts},
 	{"backup", "there is a recent backup", (*installation).checkBackup},
-	{"secret-key", "the copy has the cluster's current key", (*installation).checkSecretKey},
 	{"no-warnings", "the other checks have no warnings", (*installation).checkWarnings},
 }
 
-// checkFlags returns an error if the flags for the checklist are wrong.
-func (d *Doctor) checkFlags() error {
-	if !d.GoingLive && (len(d.Skip) > 0 || d.SecretKey != "") {
-		return userinput.Mistake("--skip and --secret-key need --going-live")
+// checkFlags returns an error if the flags for the checklist are wrong. Skipping an unknown item hides nothing, so
+// that is only a warning.
+func (d *Doctor) checkFlags(s *cli.Session) error {
+	if !d.GoingLive && len(d.Skip) > 0 {
+		return userinput.Mistake("--skip needs --going-live")
 	}
 	if d.GoingLive && d.Remote.Tenant != "" {
 		return userinput.Mistake("--going-live checks all tenants: remove --tenant and EDGERELAY_TENANT")
@@ -50,7 +43,7 @@ func (d *Doctor) checkFlags() error {
 	}
 	for _, name := range d.Skip {
 		if !slices.Contains(names, name) {
-			return userinput.Mistake(fmt.Sprintf("--skip: no item %q; use %s", name, strings.Join(names, ", ")))
+			s.Warn(fmt.Sprintf("--skip: no item %q; use %s", name, strings.Join(names, ", ")))
 		}
 	}
 	return nil
@@ -59,16 +52,6 @@ func (d *Doctor) checkFlags() error {
 // runChecklist returns one finding for each item. others has the findings of the usual checks.
 func (d *Doctor) runChecklist(ctx context.Context, s *cli.Session, c *client.Cluster, others findings) (findings, error) {
 	in := &installation{cluster: c, others: others, servers: strings.Split(cli.Unquote(d.Remote.Server), ",")}
-	if d.SecretKey != "" {
-		_, ids, err := datadir.ReadSecretCopy(d.SecretKey)
-		if err != nil {
-			return nil, fmt.Errorf("--secret-key: %w", err)
-		}
-		in.copiedKeyIDs = ids
-
-		_, err = os.Stat(filepath.Join(filepath.Dir(d.SecretKey), "cluster.json"))
-		in.keyIsInDataDir = err == nil
-	}
 	if err := in.load(ctx, s, &d.Remote); err != nil {
 		return nil, err
 	}

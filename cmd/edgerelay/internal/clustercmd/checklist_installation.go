@@ -9,13 +9,9 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
-	urls "github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
-
-// minRetrySpan is how long a retry schedule must last to cover a deploy of the receiver that goes wrong.
-const minRetrySpan = 30 * time.Minute
 
 // signInDays is how long a sign-in shows that the provider works.
 const signInDays = 7
@@ -25,24 +21,16 @@ const outageEvent = "delivery.needs_attention"
 
 // installation has the facts that the checklist judges.
 type installation struct {
-	cluster      *client.Cluster
-	servers      []string      // the URLs with which doctor connects
-	copiedKeyIDs []string      // of --secret-key
-	keys         []*client.Key // that have not expired
-	others       findings      // of the usual checks
+	cluster *client.Cluster
+	servers []string // the URLs with which doctor connects
+	others  findings // of the usual checks
 
-	keyIsInDataDir, personSignedIn bool
-
-	// Names of tenants.
-	withCustomers, withoutAlerts []string
-
-	shortRetries, unencrypted, untestedAlerts []webhookRef
+	personSignedIn bool
+	withoutAlerts  []string // names of tenants
+	untestedAlerts []webhookRef
 }
 
-type webhookRef struct {
-	id, name, tenant string
-	kind             *urls.Kind
-}
+type webhookRef struct{ id, name, tenant string }
 
 // describeWebhooks returns a text such as `"Orders" and 2 more`.
 func describeWebhooks(all []webhookRef) string {
@@ -53,20 +41,10 @@ func describeTenants(all []string) string { return "the tenant " + all[0] + andM
 
 func andMore(total int) string { return cli.Unless(total == 1, fmt.Sprintf(" and %d more", total-1)) }
 
-// load reads the sign-ins, and the keys and webhooks of all tenants.
+// load reads the sign-ins, and the webhooks of all tenants.
 func (in *installation) load(ctx context.Context, s *cli.Session, r *cli.Connection) error {
 	if err := in.loadSignIns(ctx, s.Client); err != nil {
 		return err
-	}
-
-	for k, err := range s.ListKeys(ctx) {
-		if err != nil {
-			return err
-		}
-
-		if k.ExpiresAt.IsZero() || k.ExpiresAt.After(in.cluster.Date) {
-			in.keys = append(in.keys, k)
-		}
 	}
 
 	tenants, err := tenantChecks(ctx, s, r)
@@ -104,17 +82,11 @@ func (in *installation) loadSignIns(ctx context.Context, c *client.Client) error
 }
 
 func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWebhooks bool, err error) {
-	hasCustomers, err := hasPortalLinks(ctx, t.Client)
-	if err != nil {
-		return false, err
-	}
-
 	var alerts []*client.Webhook
 	for w, err := range t.ListWebhooks(ctx) {
 		if err != nil {
 			return false, err
 		}
-		hasCustomers = hasCustomers || w.Customer != ""
 		if !w.IsActive {
 			continue
 		}
@@ -123,19 +95,8 @@ func (in *installation) loadWebhooks(ctx context.Context, t *tenantCheck) (hasWe
 		if reportsOutages(w) {
 			alerts = append(alerts, w)
 		}
-
-		ref := webhookRef{w.ID, w.Name, t.name, urls.KindOf(w.URL)}
-		if !w.AutoReplay && isShort(w.MaxRetries, w.Retry) {
-			in.shortRetries = append(in.shortRetries, ref)
-		}
-		if hosts := urls.HostsOf(w.URL); len(hosts) > 0 && !hosts[0].TLS {
-			in.unencrypted = append(in.unencrypted, ref)
-		}
 	}
 
-	if hasCustomers {
-		in.withCustomers = append(in.withCustomers, t.name)
-	}
 	if !hasWebhooks {
 		return false, nil
 	}
@@ -165,13 +126,6 @@ func (in *installation) loadAlerts(ctx context.Context, t *tenantCheck, alerts [
 	return nil
 }
 
-func hasPortalLinks(ctx context.Context, c *client.Client) (bool, error) {
-	for _, err := range c.ListPortalLinks(ctx, "") {
-		return err == nil, err
-	}
-	return false, nil
-}
-
 // reportsOutages reports whether a webhook works, and hears of the outages of all other webhooks of its tenant. A
 // receiver of ordinary events doesn't count, because it can't be told of its own outage.
 func reportsOutages(w *client.Webhook) bool {
@@ -179,10 +133,6 @@ func reportsOutages(w *client.Webhook) bool {
 	hearsOfAll := registry.Covers(w.Events, outageEvent) && w.Customer == "" && len(w.Channels) == 0 && w.Filter == ""
 	getsOrdinaryEvents := slices.ContainsFunc(w.Events, func(pattern string) bool { return !relay.Reserved(pattern) })
 	return works && hearsOfAll && !getsOrdinaryEvents
-}
-
-func isShort(attempts int, r client.Retry) bool {
-	return cli.ScheduleOf(attempts, r).Span() < minRetrySpan
 }
 
 func hasScheme(url, scheme string) bool {

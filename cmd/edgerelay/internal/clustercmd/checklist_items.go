@@ -8,7 +8,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/diagnosis"
-	"github.com/omnisales/edgerelay/relay/remedy"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -74,54 +73,6 @@ func (in *installation) checkSignIn() string {
 	return ""
 }
 
-// checkRetries names the webhooks that have neither automatic resends nor a long schedule.
-func (in *installation) checkRetries() string {
-	if len(in.shortRetries) == 0 {
-		return ""
-	}
-
-	first := in.shortRetries[0]
-	return fmt.Sprintf("deliveries to %s give up within %.0f minutes, because auto_replay is off: run %s",
-		describeWebhooks(in.shortRetries), minRetrySpan.Minutes(), remedy.AutoReplay(first.id, first.tenant))
-}
-
-func (in *installation) checkHTTPSReceivers() string {
-	if nodes := in.nodesWhere(func(n client.Node) bool { return n.Settings["require-https"] != "true" }); nodes != "" {
-		return "anyone who creates a webhook, also a customer, can choose http://: set --require-https on " + nodes
-	}
-
-	if len(in.unencrypted) > 0 {
-		first := in.unencrypted[0]
-		return "deliveries to " + describeWebhooks(in.unencrypted) + " still use " + first.kind.Scheme + "://: " +
-			"run edgerelay webhooks update " + first.id + " --tenant " + first.tenant +
-			" --url " + first.kind.TLSScheme + "://HOST/PATH"
-	}
-	return ""
-}
-
-func (in *installation) checkPrivateAddresses() string {
-	nodes := in.nodesWhere(func(n client.Node) bool { return isSet(n, "allow-destinations") })
-	if nodes != "" && len(in.withCustomers) > 0 {
-		return "customers of " + describeTenants(in.withCustomers) + " can send requests into your network: " +
-			"remove --allow-destinations on " + nodes
-	}
-	return ""
-}
-
-func (in *installation) checkKeys() string {
-	const create = "edgerelay keys create --name NAME --role send"
-
-	if i := slices.IndexFunc(in.keys, func(k *client.Key) bool { return k.Role == "publish" }); i >= 0 {
-		k := in.keys[i]
-		return fmt.Sprintf("the key %q can also read events by their id: replace it with %s --tenant %s, "+
-			"then run edgerelay keys revoke %s", k.Name, create, k.Store, k.ID)
-	}
-	if !slices.ContainsFunc(in.keys, func(k *client.Key) bool { return k.Role == "send" }) {
-		return "no key is limited to sending events: with an admin key, run " + create
-	}
-	return ""
-}
-
 func (in *installation) checkAlerts() string {
 	if len(in.untestedAlerts) > 0 {
 		first := in.untestedAlerts[0]
@@ -141,21 +92,6 @@ func (in *installation) checkBackup() string {
 	if at := in.cluster.LastBackupAt; at == nil || time.Since(*at) > diagnosis.MaxBackupAge {
 		return fmt.Sprintf("there is no backup from the last %.0f hours: "+
 			"run edgerelay cluster backup --dir DIR every day", diagnosis.MaxBackupAge.Hours())
-	}
-	return ""
-}
-
-func (in *installation) checkSecretKey() string {
-	switch {
-	case len(in.copiedKeyIDs) == 0:
-		return "a backup can't be restored without secret.key: copy it from a node's data directory to a safe place, " +
-			"and name the copy with --secret-key"
-	case in.keyIsInDataDir:
-		return "the file is in a node's data directory, and would be lost with it: name a copy in a safe place"
-	case in.cluster.SecretKeyID == "":
-		return "the node's version doesn't report its key: finish the upgrade"
-	case !slices.Contains(in.copiedKeyIDs, in.cluster.SecretKeyID):
-		return "the copy is outdated or belongs to another cluster: copy secret.key from a node's data directory again"
 	}
 	return ""
 }

@@ -32,7 +32,7 @@ type Doctor struct {
 
 // Help explains what is checked.
 func (Doctor) Help() string {
-	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that delay webhooks. It warns of API keys and certificates that expire. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --tenant names. Exit code 1 if a check fails, 0 if there are only warnings.`
+	return `Checks nodes, disks, clocks, connections, settings that must be the same on all nodes, partition leaders, the age of the last backup, how far back the data reaches, and webhooks. It names tenants and customers that exceed their share of a resource, and limits that delay webhooks. It warns of API keys and certificates that expire, and of webhooks that cross the internet unencrypted. It finds deliveries that failed during an outage of their receiver. With an admin key it checks the webhooks of all tenants, or of the one that --tenant names. Exit code 1 if a check fails, 0 if there are only warnings.`
 }
 
 type finding struct {
@@ -49,7 +49,7 @@ func (f *findings) add(check, status, format string, values ...any) {
 
 // Run prints the findings.
 func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
-	if err := d.checkFlags(); err != nil {
+	if err := d.checkFlags(s); err != nil {
 		return err
 	}
 
@@ -66,6 +66,9 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	case err == nil:
 		f.clock(c.Date)
 		f = append(f, d.clusterFindings(c)...)
+		if err := f.secretKeyCopy(d.SecretKey, c); err != nil {
+			return err
+		}
 	case forbidden(err) && d.GoingLive:
 		return errors.New("--going-live needs an admin key: set EDGERELAY_API_KEY")
 	case forbidden(err):
@@ -77,7 +80,7 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	f.reach(ctx, s)
-	f.tenants(ctx, s, &d.Remote)
+	f.tenants(ctx, s, &d.Remote, allowsUnencrypted(c))
 
 	seesCluster := err == nil
 	f.expiries(ctx, s, seesCluster && d.Remote.Tenant == "")

@@ -22,17 +22,24 @@ type tenantCheck struct {
 	all, active int             // webhooks
 	plugins     map[string]bool // the plugins of the webhooks, such as cents or cents@2
 	stopped     []*client.Webhook
+	isPlain     map[string]bool // whether an origin is reached without TLS over the internet; nil: that is allowed
 	forbidden   bool
 	failed      bool
 }
 
 // tenants checks the webhooks of every tenant that the key and --tenant allow.
-func (f *findings) tenants(ctx context.Context, s *cli.Session, r *cli.Connection) {
+func (f *findings) tenants(ctx context.Context, s *cli.Session, r *cli.Connection, allowsUnencrypted bool) {
 	checks, err := tenantChecks(ctx, s, r)
 	if err != nil {
 		f.add("tenants", "failed", "cannot be listed: %v", cli.Explain(err))
 		return
 	}
+	for _, c := range checks {
+		if !allowsUnencrypted {
+			c.isPlain = map[string]bool{}
+		}
+	}
+
 	var next atomic.Int64
 	var failed atomic.Bool // if one tenant fails, the others would too
 	var workers sync.WaitGroup
@@ -132,6 +139,9 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 			return
 		}
 		c.all++
+		if w.IsActive && c.isPlain != nil {
+			c.encryption(w)
+		}
 		for _, use := range w.Plugins {
 			c.plugins[use.Name] = true
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
@@ -91,7 +90,7 @@ type updateCmd struct {
 	settingFlags
 	EndPreviousSecret bool `help:"End the replaced secret now. By default it is valid for 24 hours after the change."`
 
-	Clear []string `enum:"signature,token-header,topic,event-id,ordering-key,event-time,plugin,compatibility" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
+	Clear []string `enum:"signature,token-header,topic,event-id,ordering-key,event-time,plugin" placeholder:"FIELD" help:"Settings to remove: ${enum}."`
 }
 
 // longAgo is in the past for every node, even if the clock of this machine is ahead.
@@ -149,7 +148,6 @@ func (c *updateCmd) completePlugin(f *client.InboundFields, current *client.Inbo
 		return nil
 	}
 
-	f.Plugin.OnError = cmp.Or(f.Plugin.OnError, current.OnError)
 	if f.Plugin.Config == nil && cli.PluginNameOf(current.Name) == cli.PluginNameOf(f.Plugin.Name) {
 		f.Plugin.Config = current.Config
 	}
@@ -172,8 +170,6 @@ func clearField(f *client.InboundFields, name string) {
 		f.EventTime = new("")
 	case "plugin":
 		f.Plugin = &client.InboundPlugin{}
-	case "compatibility":
-		f.Compatibility = new("")
 	}
 }
 
@@ -191,7 +187,7 @@ type settingFlags struct {
 	EventTime   *string `placeholder:"CEL" help:"Time of the event, such as body.updated_at. Default: the shop's time, or else the node's."`
 
 	Plugin  cli.NonEmpty `placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that turns requests into events and responses: split, split@3, 'split={\"key\":1}' or split=@config.json. In an update, the same plugin without =CONFIG keeps its configuration; ={} removes it."`
-	OnError cli.NonEmpty `placeholder:"refuse|keep" help:"If the plugin fails: refuse answers 503, and keep stores the request, encrypted, for inbound retry. Default: refuse. Shops should keep."`
+	OnError cli.NonEmpty `placeholder:"keep|refuse" help:"If the plugin fails: keep stores the request, encrypted, for inbound retry. refuse answers 503, for data that must reach no disk. Default: keep."`
 	Strict  bool         `help:"Save nothing and exit with code 1 if the plugin fails its test."`
 	cli.Consent
 }
@@ -217,18 +213,8 @@ func (s *settingFlags) save(
 	if err == nil {
 		err = session.Hide(in, &in.Raw, cli.Sensitive{Values: []string{"/plugin/config"}})
 	}
-
-	if err == nil && s.Plugin != "" && f.Plugin.OnError == "" && slices.Contains(shops, in.Provider) {
-		fmt.Fprintf(session.Err, keepHint, session.Command("inbound", "update", in.Name, "--on-error", "keep"))
-	}
 	return in, err
 }
-
-var shops = []string{"shopify", "woocommerce", "stripe"}
-
-const keepHint = `If the plugin fails, the shop gets 503 and may give up. To keep such requests for a retry, encrypted:
-  %s
-`
 
 func (s *settingFlags) fields() (f client.InboundFields, err error) {
 	f = client.InboundFields{

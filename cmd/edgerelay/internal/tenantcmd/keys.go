@@ -21,7 +21,7 @@ type Keys struct {
 
 type keyCreateCmd struct {
 	Name      string             `required:"" placeholder:"NAME" help:"Name of the person or program that uses the key."`
-	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,support,publish,send,read,monitor" help:"Role: admin, manage, support, publish, send, read or monitor."`
+	Role      string             `required:"" placeholder:"ROLE" enum:"admin,manage,support,publish,send,read,monitor" help:"Role: admin, manage, support, send, read or monitor."`
 	ExpiresIn userinput.Duration `placeholder:"90d" help:"Lifetime, such as 90d or 12h. Default: until the key is revoked."`
 }
 
@@ -29,8 +29,7 @@ type keyCreateCmd struct {
 func (keyCreateCmd) Help() string {
 	return `Roles:
 
-    send     publish events, and nothing else
-    publish  also read event types, and any event with its data by its id
+    send     publish events, and nothing else; publish is another name for it
     read     see everything in the tenant except secrets
     support  also resend events
     manage   do everything in the tenant

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,6 +19,9 @@ type tenantSettingsCmd struct {
 	CustomerWebhooks  cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
 	CustomerRate      cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
 	CustomerBurst     cli.Positive `placeholder:"N" help:"Burst size of --customer-rate."`
+	CustomerPlugins   []string     `name:"customer-plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that runs for all webhooks of customers, before their own. Repeat the flag for more. It replaces the list."`
+	NoCustomerPlugins bool         `help:"Remove all plugins of --customer-plugin."`
+	CustomerFilter    *string      `placeholder:"CEL" help:"Customers' webhooks get only the events that match this expression. An empty one removes it."`
 	Retry             string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
 	MaxRetries        cli.Positive `name:"max-attempts" aliases:"max-retries" placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
 	PortalName        *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
@@ -46,13 +50,12 @@ func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
 		return userinput.Mistake("--customer-burst needs --customer-rate")
 	}
 
-	var f client.SettingsFields
-	if c.CustomerWebhooks != 0 || c.CustomerRate != 0 {
-		f.Customers = &client.CustomerLimits{MaxWebhooks: int(c.CustomerWebhooks)}
-		if c.CustomerRate != 0 {
-			f.Customers.RateLimit = &client.RateLimit{PerSecond: float64(c.CustomerRate), Burst: int(c.CustomerBurst)}
-		}
+	customers, err := c.customers()
+	if err != nil {
+		return err
 	}
+
+	f := client.SettingsFields{Customers: customers}
 	if f.MaxRetries = int(c.MaxRetries); c.Retry != "" {
 		f.Retry = &client.RetryFields{Preset: c.Retry}
 	}
@@ -60,11 +63,37 @@ func (c *tenantSettingsCmd) Run(ctx context.Context, s *cli.Session) error {
 		f.Portal = &client.PortalSettings{Name: c.PortalName, Logo: c.PortalLogo, Color: c.PortalColor, Origins: c.PortalOrigins}
 	}
 	f.UserAgent, f.HeaderPrefix, f.BuiltInEventTypes = c.UserAgent, c.HeaderPrefix, c.BuiltInEventTypes
-	var err error
 	if f.Signature, err = cli.ReadSignature(c.Signature); err != nil {
 		return err
 	}
 	return cli.RepeatIfOvertaken(func() error { return c.change(ctx, s, f) })
+}
+
+// customers returns the settings for customers that the flags change, or nil.
+func (c *tenantSettingsCmd) customers() (*client.CustomerLimits, error) {
+	limits := &client.CustomerLimits{MaxWebhooks: int(c.CustomerWebhooks), Filter: c.CustomerFilter}
+	if c.CustomerRate != 0 {
+		limits.RateLimit = &client.RateLimit{PerSecond: float64(c.CustomerRate), Burst: int(c.CustomerBurst)}
+	}
+
+	if c.NoCustomerPlugins && c.CustomerPlugins != nil {
+		return nil, userinput.Mistake("use either --customer-plugin or --no-customer-plugins")
+	}
+	if c.NoCustomerPlugins {
+		limits.Plugins = []client.PluginUse{}
+	}
+	for _, text := range c.CustomerPlugins {
+		use, err := cli.ParsePluginUse(text)
+		if err != nil {
+			return nil, err
+		}
+		limits.Plugins = append(limits.Plugins, use)
+	}
+
+	if reflect.ValueOf(*limits).IsZero() {
+		return nil, nil
+	}
+	return limits, nil
 }
 
 func (c *tenantSettingsCmd) change(ctx context.Context, s *cli.Session, f client.SettingsFields) error {
@@ -78,12 +107,24 @@ func (c *tenantSettingsCmd) change(ctx context.Context, s *cli.Session, f client
 	losses.AddObject("signature", current.Signature, f.Signature)
 	if f.Customers != nil {
 		losses.AddBurst("--customer-burst", current.Customers.RateLimit, f.Customers.RateLimit)
+
+		f.Customers = new(*f.Customers)
+		f.Customers.Plugins = slices.Clone(f.Customers.Plugins)
+		if err := cli.CompletePlugins(current.Customers.Plugins, f.Customers.Plugins); err != nil {
+			return err
+		}
+		losses.AddPlugins("customers.plugins", "--customer-plugin", current.Customers.Plugins, f.Customers.Plugins)
 	}
 	if err := c.ConfirmLosses(ctx, s, losses); err != nil {
 		return err
 	}
 
-	settings, err := s.UpdateSettings(client.IfMatch(ctx, current.ETag), f)
+	settings, err := cli.Confirmed(ctx, s, &c.Consent, func(ctx context.Context) (*client.Settings, error) {
+		return s.UpdateSettings(client.IfMatch(ctx, current.ETag), f)
+	})
+	if err == nil {
+		err = s.Hide(settings, &settings.Raw, cli.Sensitive{Values: []string{"/customers/plugins/*/config"}})
+	}
 	return showSettings(s, settings, err)
 }
 
@@ -100,7 +141,9 @@ func showSettings(s *cli.Session, t *client.Settings, err error) error {
 		if t.Retry != nil {
 			retries = cli.Schedule(t.MaxRetries, *t.Retry)
 		}
-		cli.PrintPairs(w, "webhooks per customer", strconv.Itoa(t.Customers.MaxWebhooks), "rate limit of a customer's webhook", rate, "retries of new webhooks", retries,
+		cli.PrintPairs(w, "webhooks per customer", strconv.Itoa(t.Customers.MaxWebhooks), "rate limit of a customer's webhook", rate,
+			"plugins for customers", cli.PluginUses(t.Customers.Plugins), "filter for customers", text(t.Customers.Filter),
+			"retries of new webhooks", retries,
 			"portal name", text(t.Portal.Name), "portal logo", text(t.Portal.Logo), "portal color", text(t.Portal.Color), "portal origins", strings.Join(t.Portal.Origins, ", "),
 			"user agent", t.UserAgent, "header prefix", t.HeaderPrefix, "additional signature", cli.SignatureName(t.Signature),
 			"built-in event types", map[bool]string{true: "yes", false: "no"}[t.BuiltInEventTypes == nil || *t.BuiltInEventTypes])

@@ -26,19 +26,6 @@ func lossesOf(w *client.Webhook, f client.WebhookFields) (losses cli.Losses) {
 	losses.AddObject("auth", w.Auth, f.Auth)
 	losses.AddObject("signature", w.Signature, f.Signature)
 	losses.AddBurst("--burst", w.RateLimit, f.RateLimit)
-
-	if len(f.Plugins) == 0 {
-		return losses
-	}
-	for i, use := range w.Plugins {
-		given := usesOf(f.Plugins, use.Name)
-		occurrence := len(usesOf(w.Plugins[:i], use.Name))
-		switch {
-		case occurrence >= len(given):
-			losses.Add("the webhook", []string{"the plugin " + use.Name}, "--plugin replaces the whole list")
-		case given[occurrence].OnError == "" && use.OnError != "retry":
-			losses.Add("the plugin "+use.Name, []string{"on_error=" + use.OnError}, "append it to --plugin to keep it")
-		}
-	}
+	losses.AddPlugins("the webhook", "--plugin", w.Plugins, f.Plugins)
 	return losses
 }

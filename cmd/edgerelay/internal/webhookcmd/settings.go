@@ -145,8 +145,11 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 			return err
 		}
 	}
+	if err := c.checkCopiedCredentials(current, f); err != nil {
+		return err
+	}
 	f.Plugins = slices.Clone(f.Plugins)
-	if err := completePlugins(current.Plugins, f.Plugins); err != nil {
+	if err := cli.CompletePlugins(current.Plugins, f.Plugins); err != nil {
 		return err
 	}
 
@@ -161,6 +164,28 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 	}
 
 	return c.previewAndUpdate(ctx, s, id, current, f)
+}
+
+// checkCopiedCredentials refuses flags that would copy stored headers or configs into a request for another host. The
+// node can't tell these from values that the user has entered.
+func (c *webhookUpdateCmd) checkCopiedCredentials(current *client.Webhook, f client.WebhookFields) error {
+	if f.URL == "" || !destination.IsOtherHost(current.URL, f.URL) {
+		return nil
+	}
+
+	const refusal = "saved secrets are not sent to another host: "
+	if c.editsHeaders() && len(withoutHeaders(current.Headers, c.RemoveHeader...)) > 0 {
+		return userinput.Mistake(refusal + "give all headers again with --header, or use --clear headers")
+	}
+
+	completed := slices.Clone(f.Plugins)
+	_ = cli.CompletePlugins(current.Plugins, completed) // the caller reports the error
+	for i, use := range completed {
+		if f.Plugins[i].Config == nil && len(use.Config) > len("null") {
+			return userinput.Mistake(refusal + "write --plugin " + use.Name + "=CONFIG")
+		}
+	}
+	return nil
 }
 
 func (c *webhookUpdateCmd) previewAndUpdate(ctx context.Context, s *cli.Session, id string, current *client.Webhook,

@@ -28,8 +28,6 @@ type Webhooks struct {
 	Unsent       webhookUnsentCmd   `cmd:"" help:"Count, send or dismiss the events that a webhook skipped while it was off."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
-
-	UseCurrentPlugins useCurrentPluginsCmd `cmd:"" help:"Move all waiting deliveries to the webhook's current plugins."`
 }
 
 type webhookGetCmd struct {

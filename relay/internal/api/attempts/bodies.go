@@ -254,14 +254,14 @@ func StepsOf(body json.RawMessage, out *relay.ChainResult) []PluginBodies {
 }
 
 // SeesPayload reports whether the request's key may see an event as it was published. A customer may not if the webhook
-// has plugins, or had them when the event was accepted, because they may remove data.
+// has plugins, or has had any since the event was accepted, because they may remove data.
 func SeesPayload(r *web.Request, w *relay.Webhook, ev *relay.Event) bool {
 	return r.Principal.Customer == "" || !HasOrHadPlugins(r.Node.Registry, w, ev)
 }
 
-// HasOrHadPlugins reports whether a webhook has plugins now, or had them when an event was accepted.
+// HasOrHadPlugins reports whether a webhook has plugins now, or has had any since an event was accepted.
 func HasOrHadPlugins(from *registry.Registry, w *relay.Webhook, e *relay.Event) bool {
-	return len(w.Plugins) > 0 || hadPlugins(from, w.Ordinal, e)
+	return from.HasPlugins(w) || hadPlugins(from, w.Ordinal, e) || from.LastPluginRemoval(w.Ordinal).Follows(e)
 }
 
 // hadPlugins reports whether a webhook had plugins when an event was accepted.

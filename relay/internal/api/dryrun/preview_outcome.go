@@ -28,6 +28,7 @@ type previewVersion struct {
 }
 
 func (h Runner) newVersion(w *relay.Webhook, uploads map[string]*relay.Plugin) (v *previewVersion, err error) {
+	w = h.Node.Registry.Effective(w)
 	v = &previewVersion{Runner: h, webhook: w}
 	if w.Filter != "" {
 		v.filter, err = filter.Load(w.Filter)

@@ -73,7 +73,7 @@ func customerDeliveries(
 // superseded delivery also names a later event, which a plugin that was removed since may have dropped.
 func mayBeDropped(webhooks *registry.Registry, w *relay.Webhook, e *relay.Event, state relay.State) bool {
 	if state == relay.Superseded {
-		return attempts.HasOrHadPlugins(webhooks, w, e) || webhooks.LastPluginRemoval(w.Ordinal).Follows(e)
+		return attempts.HasOrHadPlugins(webhooks, w, e)
 	}
 	return state == relay.Filtered
 }

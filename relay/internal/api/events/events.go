@@ -25,14 +25,6 @@ type Service struct {
 	Jobs       *jobs.Service
 	Judge      *attention.Judge
 	Waits      *waits.Service
-	Chains     Chains
-}
-
-// Chains changes the plugins of waiting deliveries. webhooks.Service implements it.
-type Chains interface {
-	HasOlderPlugins(r *web.Request, w *relay.Webhook) bool
-	// MoveToCurrentPlugins moves all waiting deliveries of the webhook in the request's path.
-	MoveToCurrentPlugins(r *web.Request) error
 }
 
 // Finder finds events by their ids. partition.Events implements it.
@@ -53,8 +45,6 @@ type Store interface {
 	EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error
 	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
 	TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error
-	// SelectChain makes an unfinished delivery use the webhook's current plugins, if all nodes support that.
-	SelectChain(ctx context.Context, webhook uint32, partition int, sequence uint64) (supported bool, err error)
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, partition int, sequence uint64) error
 	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.

@@ -45,9 +45,9 @@ func (j *eventJSON) addFilterErrors(r *web.Request, e *relay.Event) error {
 			continue // it was deleted
 		}
 		item := filterErrorJSON{WebhookID: w.ID}
-		if w.Filter != "" && e.Data != nil {
+		if expression := r.Node.Registry.Effective(w).Filter; expression != "" && e.Data != nil {
 			var err error
-			if _, item.Error, err = TryFilter(w.Filter, e); err != nil {
+			if _, item.Error, err = TryFilter(expression, e); err != nil {
 				return err
 			}
 		}

@@ -21,16 +21,9 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found) error {
 	reasons := h.newWaitingReasons(f, f.Deliveries...)
 	for i, d := range f.Deliveries {
 		last := f.LastAttempts[d.Webhook]
-		if a := last.Attempt; a != nil && !h.ReadsLogs() {
-			a.Error = relay.ParseAttemptError(a.Error).FullCode()
-		}
-
 		item := &j.Deliveries[i]
 		if err := item.addLastAttempt(h.Request, d.Webhook, last); err != nil {
 			return err
-		}
-		if !h.ReadsLogs() {
-			item.hideLogs()
 		}
 		if d.State == relay.Dead && item.Error != nil {
 			item.PluginFailed = relay.ParseAttemptError(*item.Error).InPlugin()
@@ -38,14 +31,6 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found) error {
 		item.Waiting = reasons.of(d, item, last.Attempt)
 	}
 	return nil
-}
-
-// hideLogs leaves out what only the logs show.
-func (j *deliveryJSON) hideLogs() {
-	j.Excerpt = nil
-	if j.Error != nil {
-		j.Error = new(relay.ParseAttemptError(*j.Error).FullCode())
-	}
 }
 
 func (j *deliveryJSON) addLastAttempt(r *web.Request, webhook uint32, last lastAttempt) error {

@@ -29,10 +29,6 @@ const (
 // addNotSent adds why webhooks did not get an event: all that subscribe to its type or did so then, or the one that
 // ?webhook_id= names.
 func (h Handler) addNotSent(j *eventJSON, f Found) error {
-	if !h.ReadsLogs() {
-		return nil
-	}
-
 	e := f.Event
 	// A webhook whose filter has failed is listed although it has a delivery, because programs look for that reason.
 	lacks := func(w *relay.Webhook) bool {
@@ -111,6 +107,8 @@ func (j *eventJSON) newNotSentJSON(w *relay.Webhook, e *relay.Event, reason regi
 		if then.Filter != w.Filter {
 			s.Message = "The event did not pass the filter that the webhook had then: " + then.Filter
 		}
+	case registry.CustomerFilter:
+		s.Message = "The event did not pass the filter for all webhooks of customers: " + then.Filter
 	case registry.OtherChannel:
 		s.Message = "The webhook only took events on its channels (" + strings.Join(then.Channels, ", ") + "). " +
 			"The event has " + cmp.Or(strings.Join(e.Channels, ", "), "no channel") + "."

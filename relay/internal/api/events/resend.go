@@ -3,7 +3,6 @@ package events
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
@@ -21,7 +20,6 @@ type resendRequest struct {
 	Ref
 	jobs.Fields
 	missing, whileOff, waiting bool
-	keepsChain                 bool // a delivery that still waits is not moved to the current plugins
 }
 
 func readResend(r *web.Request) (c resendRequest, err error) {
@@ -132,23 +130,7 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 		return 0, nil, err
 	}
 	if keepsItsPlace && f.Event.ErasedAt == 0 {
-		notMoved, err := h.useCurrentChain(w, c, f)
-		if err != nil {
-			return 0, nil, err
-		}
-
-		// An attempt may have ended while useCurrentChain was waiting.
-		f, err := c.Ref.Find(h.Partitions, h.Tenant)
-		if err != nil {
-			return 0, nil, err
-		}
-		d := deliveryTo(f, w)
-		if d == nil || d.State.Terminal() {
-			return 0, nil, nil
-		}
-
-		n, waits, err := h.attemptNow(w, f, *d)
-		return n, append(notMoved, waits...), err
+		return h.attemptNow(w, f, *d)
 	}
 	if f.Expired {
 		return 0, nil, relay.FieldConflict("event_id",
@@ -186,7 +168,6 @@ func (h Handler) restrictCustomer(
 		return relay.FieldConflict("event_id", message)
 	}
 
-	c.keepsChain = true
 	c.AsAccepted = false
 	return nil
 }
@@ -200,48 +181,6 @@ func (h Handler) stillAllows(w *relay.Webhook, e *relay.Event) bool {
 
 	passed, _, _ := h.Node.Registry.ApplyFilters([]relay.Target{{Webhook: w.Ordinal}}, e.Type, e.Data)
 	return len(passed) > 0
-}
-
-// The chain of a delivery is stored in its row, so useCurrentChain waits for the dispatcher to write one.
-const (
-	selectChainTries = 12
-	selectChainEvery = 250 * time.Millisecond
-)
-
-// useCurrentChain moves an unfinished delivery to the webhook's current plugins, unless the request has as_accepted.
-// It warns if the move could not be stored.
-func (h Handler) useCurrentChain(w *relay.Webhook, c *resendRequest, f Found) ([]relay.Warning, error) {
-	target, _ := f.Event.TargetIndex(w.Ordinal)
-	_, replaced := h.Node.Registry.Replaced(w.Ordinal, f.Event.Targets[target].Revision)
-	if !replaced || c.AsAccepted || c.keepsChain {
-		return nil, nil
-	}
-
-	for range selectChainTries {
-		d := deliveryTo(f, w)
-		if d == nil {
-			return nil, nil
-		}
-
-		supported, err := h.Partitions.SelectChain(context.Background(), w.Ordinal, f.partition, f.Event.Sequence)
-		switch {
-		case err != nil:
-			return nil, err
-		case !supported:
-			const message = "the delivery keeps its older plugins; upgrade all nodes, then resend it again"
-			return []relay.Warning{{Code: "older_plugins", Message: message}}, nil
-		case d.State != relay.Pending:
-			return nil, nil
-		}
-
-		<-time.After(selectChainEvery)
-		if f, err = c.Ref.Find(h.Partitions, h.Tenant); err != nil {
-			return nil, err
-		}
-	}
-
-	const message = "the delivery is far back in its queue and may return to its older plugins; resend it again later"
-	return []relay.Warning{{Code: "older_plugins", Message: message}}, nil
 }
 
 // attemptNow brings the retry of an unfinished delivery forward, and ends a Retry-After or hold of its webhook. It

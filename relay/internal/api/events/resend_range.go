@@ -2,7 +2,6 @@ package events
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
@@ -16,9 +15,7 @@ func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJ
 	j := h.resendJob(w, c)
 
 	if c.waiting {
-		var move bool
-		move, c.Risks = h.planMove(w, j)
-		c.BeforeStart = func() error { return h.prepareWaiting(w, move) }
+		c.BeforeStart = func() error { return h.checkRateIfWaiting(w) }
 	}
 
 	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
@@ -28,33 +25,7 @@ func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJ
 	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings), err
 }
 
-// planMove reports whether a resend moves the webhook's waiting deliveries to its current plugins, and warns of what
-// happens to them.
-func (h Handler) planMove(w *relay.Webhook, j *relay.ReplayJob) (move bool, _ []relay.Warning) {
-	if h.Principal.Customer != "" || !h.Chains.HasOlderPlugins(h.Request, w) {
-		return false, nil
-	}
-
-	j.Store = h.Tenant
-	counting, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	if n, err := h.Jobs.Jobs.CountJob(counting, j); err == nil && !n.TimedOut && n.ByStatus.Waiting == 0 {
-		return false, nil
-	}
-
-	// A move can take a plugin away that removes data.
-	move = h.Principal.Role.Allows(relay.RoleManage)
-	message := "all waiting events of the webhook switch to its current plugins, so removed ones no longer run"
-	if !move {
-		message = "waiting events keep their older plugins, unless these fail; the role manage can switch them"
-	}
-	return move, []relay.Warning{{Code: "older_plugins", Message: message}}
-}
-
-func (h Handler) prepareWaiting(w *relay.Webhook, move bool) error {
-	if move {
-		return h.Chains.MoveToCurrentPlugins(h.Request)
-	}
+func (h Handler) checkRateIfWaiting(w *relay.Webhook) error {
 	if h.Judge.Partitions.DeliveryCounts(attention.SetOf(w.Ordinal))[w.Ordinal].Pending == 0 {
 		return nil
 	}

@@ -7,11 +7,9 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"net/netip"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
@@ -20,8 +18,14 @@ import (
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	Keys   Writer
-	Policy destination.Policy
+	Keys     Writer
+	Webhooks Webhooks
+}
+
+// Webhooks is implemented by webhooks.Service.
+type Webhooks interface {
+	// KeepLocal lets the webhooks that deliver to this machine go on doing so when the API needs a key.
+	KeepLocal(r *web.Request) error
 }
 
 // Writer changes API keys. metadata.Changes implements it.
@@ -74,6 +78,14 @@ func (h Handler) Create() error {
 	if err := h.check(&k); err != nil {
 		return err
 	}
+
+	isFirst := h.Principal.Actor == access.ActorOpen
+	if isFirst {
+		if err := h.Webhooks.KeepLocal(h.Request); err != nil {
+			return err
+		}
+	}
+
 	random := web.RandomBytes(h.Random(), 40)
 	text := access.KeyPrefix + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID, k.Prefix, k.Hash = "key_"+hex.EncodeToString(random[32:]), text[:10], sha256.Sum256([]byte(text))
@@ -82,12 +94,8 @@ func (h Handler) Create() error {
 		return err
 	}
 	var warnings []relay.Warning
-	if h.Principal.Actor == access.ActorOpen {
-		message := "every request now needs an API key"
-		if h.Policy.Check(netip.AddrFrom4([4]byte{127, 0, 0, 1}), nil) != nil {
-			message += ", and deliveries to webhooks on this machine now fail; to allow them, start edgerelay with --allow-destinations 127.0.0.0/8"
-		}
-		warnings = append(warnings, relay.Warning{Code: "api_closed", Message: message})
+	if isFirst {
+		warnings = append(warnings, relay.Warning{Code: "api_closed", Message: "every request now needs an API key"})
 	}
 	s := h.newJSON(&k)
 	s.Key = text
@@ -101,7 +109,7 @@ func (h Handler) readField(k *relay.Key, key string, raw []byte) error {
 	case "role":
 		var role string
 		err := decode.String(raw, key, &role, 20)
-		k.Role = relay.Role(role)
+		k.Role = relay.RoleNamed(role)
 		return err
 	case "tenant", "store":
 		if string(raw) == "null" {
@@ -133,7 +141,7 @@ func (h Handler) check(k *relay.Key) error {
 	case strings.TrimSpace(k.Name) == "":
 		return relay.Invalid("name", "is required; say who uses the key")
 	case !relay.ValidRole(k.Role):
-		return relay.Invalid("role", "must be admin, manage, support, publish, send, read or monitor")
+		return relay.Invalid("role", "must be admin, manage, support, send, read or monitor")
 	case k.Role.OfCluster() && k.Store != 0:
 		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave the tenant out")
 	case k.Role == relay.RoleAdmin:

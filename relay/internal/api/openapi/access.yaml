@@ -274,10 +274,12 @@ components:
         customers:
           type: object
           additionalProperties: false
-          description: "Limits for each of your customers."
+          description: "What applies to each of your customers."
           properties:
             max_webhooks: {type: integer, minimum: 1, maximum: 10000, default: 50, description: "How many webhooks a customer can have."}
             rate_limit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}], default: null, description: "The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events."}
+            plugins: {type: [array, 'null'], maxItems: 10, items: {$ref: '#/components/schemas/PluginUseInput'}, default: [], description: "Plugins that run for all webhooks of customers, before a webhook's own. Customers can't see or remove them."}
+            filter: {anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}, {const: ''}], default: null, description: "Customers' webhooks get only the events for which this expression is true, and that pass their own filter."}
         max_retries: {type: [integer, 'null'], minimum: 1, maximum: 50, default: null, description: "Maximum number of attempts of new webhooks that are created without a schedule. Null: see `retry`."}
         retry: {anyOf: [{$ref: '#/components/schemas/RetryInput'}, {type: 'null'}], default: null, description: "The retry schedule of new webhooks that are created without one. Null for the default of the node (flag `--default-retry`)."}
         portal:
@@ -300,7 +302,7 @@ components:
       properties:
         name: {$ref: '#/components/schemas/StoreName'}
         created_at: {anyOf: [{$ref: '#/components/schemas/Seconds'}, {type: 'null'}], description: "Null for the tenant `default`, which always exists."}
-    Role: {enum: [admin, manage, support, publish, read, monitor, send], description: "What the key may do; see Authorization."}
+    Role: {enum: [admin, manage, support, publish, read, monitor, send], description: "What the key may do; see Authorization. In a request, `publish` is another name of `send`."}
     Key:
       type: object
       required: [id, name, role, store, prefix, created_at, last_used_at, expires_at]

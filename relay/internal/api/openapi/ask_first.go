@@ -6,6 +6,8 @@ import "slices"
 var riskyRoutes = []string{
 	"PUT /api/webhooks/{id}",
 	"PATCH /api/webhooks/{id}",
+	"PUT /api/settings",
+	"PATCH /api/settings",
 	"POST /api/webhooks/{id}/replay",
 	"POST /api/webhooks/{id}/resend",
 	"POST /api/webhooks/{id}/unsent/resend",

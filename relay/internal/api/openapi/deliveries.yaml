@@ -361,7 +361,7 @@ paths:
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook` if it includes events from before the webhook was created.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
-        With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. In both cases it uses the current plugins from now on, unless `as_accepted` is true. Other waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
+        With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. Other waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
         required: true
         description: "Use either `event_id`, `since`, or `missing` with `while_switched_off`. At most 64 KiB."
@@ -376,7 +376,7 @@ paths:
                 since: {$ref: '#/components/schemas/TimeOrSeconds', description: Resend events that were published from this time on. It must not be in the future.}
                 until: {$ref: '#/components/schemas/TimeOrSeconds', description: By default the current time.}
                 missing: {type: boolean, description: "Only failed and skipped events, including those from before the webhook was created. Must be true with `while_switched_off`."}
-                waiting: {type: boolean, description: "Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`."}
+                waiting: {type: boolean, description: "Also attempt the waiting deliveries of the time range now, without using up an attempt."}
                 while_switched_off: {type: boolean, description: "Only the events that were skipped because the webhook was switched off. `since` is optional then."}
                 event: {$ref: '#/components/schemas/JobEvent'}
                 as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its current plugins are used."}
@@ -501,31 +501,6 @@ paths:
           description: The delivery, which has failed.
           content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Delivery'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
-  /api/webhooks/{id}/use-current-plugins:
-    parameters: [{$ref: '#/components/parameters/WebhookId'}]
-    post:
-      operationId: useCurrentPlugins
-      tags: [Deliveries]
-      summary: Move waiting deliveries to the current plugins
-      description: |
-        All waiting deliveries of the webhook use its current plugins, versions and configs from their next attempt on. They keep their order, their attempts and the times of their retries. A plugin that was removed from the webhook no longer runs for them. Safe to repeat.
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              properties:
-                dry_run: {type: boolean, description: "Change nothing, and only describe the waiting deliveries."}
-            example: {dry_run: true}
-      responses:
-        "200":
-          description: The waiting deliveries, before the change.
-          content:
-            application/json:
-              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/WaitingDeliveries'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
-              example: {success: true, data: {pending: 120, older_plugins: true}}
-        "409": {$ref: '#/components/responses/Conflict'}
 components:
   parameters:
     StatsWindow: {name: window, in: query, description: The time range., schema: {enum: [1h, 24h, 7d], default: 24h}}
@@ -582,13 +557,6 @@ components:
       additionalProperties: false
       properties:
         count: {type: integer, minimum: 0, description: "The number of deliveries that were dismissed, or with `dry_run` would be."}
-    WaitingDeliveries:
-      type: object
-      required: [pending, older_plugins]
-      additionalProperties: false
-      properties:
-        pending: {type: integer, minimum: 0, description: The number of the webhook's unfinished deliveries.}
-        older_plugins: {type: boolean, description: "Whether some of them may use older plugins, because their events were accepted before the plugins changed."}
     LeftOut:
       type: object
       description: Webhooks whose failed deliveries a replay for all webhooks leaves out.
@@ -682,7 +650,7 @@ components:
             The HTTP request; null if a plugin prevented it. Signatures, the values of your own headers and those of headers set by plugins are shown as `***`.
             The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if `evidence` is `reduced`.
         response: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: The HTTP response.}
-        plugins: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/PluginRun'}, description: "The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and the request has no `plugin_bodies`."}
+        plugins: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/PluginRun'}, description: "The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and the request has no `plugin_bodies`."}
         plugin_bodies_missing: {type: string, description: "Why bodies that plugins made are missing: the request's `body` and, with `plugin_bodies`, the `input` and `output` of a plugin."}
         evidence: {enum: [full, reduced], description: "How much is stored of the attempt. `full`: request and response details. `reduced`: only status code, time and size, as for most successful attempts."}
         node: {type: string, description: The node that made the request.}

@@ -125,7 +125,7 @@ paths:
       operationId: getEvent
       tags: [Events]
       summary: Get an event
-      description: Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the role `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
+      description: Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
       parameters:
         - {name: webhook_id, in: query, description: "`not_sent` then has only this webhook, whatever it is subscribed to. It is empty if the webhook has a delivery.", schema: {type: string, format: uuid}}
         - {name: ordering_key, in: query, description: "Only needed if several events have the same id with different ordering keys: the key of the event that you mean. Empty for the event without a key.", schema: {type: string, maxLength: 128}, example: ord_789}
@@ -322,7 +322,7 @@ components:
         not_sent:
           type: array
           items: {$ref: '#/components/schemas/NotSent'}
-          description: "Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`."
+          description: "Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each reason. Deleted webhooks are left out. Not in lists."
         not_sent_more:
           type: object
           additionalProperties: {type: integer, minimum: 1}
@@ -335,7 +335,7 @@ components:
       properties:
         webhook_id: {type: string, format: uuid}
         webhook_name: {type: string}
-        reason: {enum: [switched_off, filter_failed, filter, channel, event_type, hidden_type, created_later, customer, unknown], description: "`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."}
+        reason: {enum: [switched_off, filter_failed, filter, customer_filter, channel, event_type, hidden_type, created_later, customer, unknown], description: "`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."}
         message: {type: string, description: The reason in a sentence.}
     Delivery:
       type: object
@@ -355,7 +355,7 @@ components:
         response_code: {type: [integer, 'null'], description: "The HTTP status of the last attempt; null if there was no response."}
         last_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "This field and the following ones are not in lists. The results of attempts are only looked up for the first 100 deliveries."}
         error: {type: [string, 'null'], description: "The error of the last attempt, as in the list of attempts."}
-        response_excerpt: {type: [string, 'null'], maxLength: 300, description: "The start of the last response, if it is text and was stored. Null for a key with the role `publish`, which gets only the code of `error`."}
+        response_excerpt: {type: [string, 'null'], maxLength: 300, description: "The start of the last response, if it is text and was stored."}
         waiting: {anyOf: [{$ref: '#/components/schemas/Waiting'}, {type: 'null'}], description: "Why the delivery isn't finished; null if it is."}
         plugins: {type: array, minItems: 1, maxItems: 10, items: {$ref: '#/components/schemas/PluginRun'}, description: "The result of each plugin in the last attempt that is stored with full details. Only for the first 100 deliveries, and not in lists."}
     Waiting:

@@ -6,7 +6,7 @@ components:
       description: |
         Send an API key as `Authorization: Bearer erk_…`. Create keys with `POST /api/keys`, or set an admin key with the flag `--admin-key-file`. No key is needed as long as edgerelay listens on localhost only and no key was ever created.
 
-        A key has one of these roles. `admin` can do everything in every tenant. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one tenant: `manage` can do everything there, `send` can only publish events, `publish` can also read the event types and any event by its id, with its data, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
+        A key has one of these roles. `admin` can do everything in every tenant. `monitor` can read `/metrics` and `GET /api/cluster`, and nothing else. The other roles belong to one tenant: `manage` can do everything there, `send` can only publish events, `read` can read everything except secrets, and `support` can also replay failed deliveries, resend events and cancel these jobs.
 
         Keys that can't change webhooks see `***` instead of their secrets: header values, the URL's query, the part of the URL's path that looks like a token (16 or more characters with letters and digits), and plugin configs (`{"***": "***"}`). If you send `***` back in a change, the stored value is kept.
   parameters:
@@ -120,7 +120,7 @@ components:
         code:
           type: string
           description: "For programs; never changes."
-          enum: [destination_refused, insecure_url, format_refused, ip_unreachable, number_not_exact, retry_exceeds_retention, rate_unreachable, ordering_key_missing, out_of_order, credentials_moved, notices_with_events, type_in_use, type_visible, pattern_not_checked, sample_removed, schema_refuses_events, schema_not_previewed, type_unknown, type_removed, api_closed, webhook_held, delivery_waits, past_retention, before_webhook, webhook_changed, failed_at_sender, large_body, plugin_unpinned, plugin_trial_failed, plugin_trial_incomplete, plugin_config_removed, plugin_on_error_removed, older_plugins, filter_fails, secret_replaced, secret_kept, refresh_token_kept, refresh_token_in_use, tls_unused, certificate_expires, partition_unavailable, channels_hidden, rules_not_previewed, batch_not_previewed, nested_array, same_for_all_items, latest_only_with_plugins, latest_only_not_subscribed, latest_only_not_previewed, not_pruned, url_in_use, references_missing, reference_not_in_sample, erasure_incomplete, secret_missing, event_id_missing, no_recent_event_matches]
+          enum: [destination_refused, insecure_url, format_refused, ip_unreachable, number_not_exact, retry_exceeds_retention, rate_unreachable, ordering_key_missing, out_of_order, notices_with_events, type_in_use, type_visible, pattern_not_checked, sample_removed, schema_refuses_events, schema_not_previewed, type_unknown, type_removed, api_closed, webhook_held, delivery_waits, past_retention, before_webhook, webhook_changed, failed_at_sender, large_body, plugin_unpinned, plugin_trial_failed, plugin_trial_incomplete, plugin_config_removed, plugin_removed, filter_fails, secret_replaced, secret_kept, refresh_token_kept, refresh_token_in_use, tls_unused, certificate_expires, partition_unavailable, channels_hidden, rules_not_previewed, batch_not_previewed, nested_array, same_for_all_items, latest_only_with_plugins, latest_only_not_subscribed, latest_only_not_previewed, not_pruned, url_in_use, references_missing, reference_not_in_sample, erasure_incomplete, secret_missing, event_id_missing, no_recent_event_matches]
         message: {type: string, minLength: 1}
         field: {type: string, minLength: 1}
     Fault:
@@ -213,7 +213,7 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {enum: [conflict, id_conflict]}}}}}]}
           example: {success: false, error: {code: conflict, message: this Idempotency-Key was used for a different request in the last 24 hours; use a new one, field: Idempotency-Key}}
     Unconfirmed:
-      description: "Only with the header `Edgerelay-Ask-First: true`. The request would get the warning `out_of_order` (old events with ordering keys go to an ordered webhook), `before_webhook` (it gets events from before it was created), `older_plugins` (a resend switches the plugins of waiting events) or `credentials_moved` (saved credentials go to another host). Nothing was changed. Show the message to your user, then repeat the request without the header."
+      description: "Nothing was changed. Show the message to your user, then repeat the request with the header `Edgerelay-Ask-First: false`. A change gets this response if it removes a plugin while deliveries wait or have failed. With `Edgerelay-Ask-First: true`, so does a resend that would get the warning `out_of_order` (old events with ordering keys go to an ordered webhook) or `before_webhook` (it gets events from before it was created)."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unconfirmed}}}}}]}

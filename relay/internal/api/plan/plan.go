@@ -77,6 +77,7 @@ type planner struct {
 	prune, preview, skipTrials bool
 
 	stored   []*relay.Webhook
+	rules    *relay.Webhook    // for customers, afterwards
 	webhooks []plannedWebhook  // all that the tenant has afterwards
 	refs     map[string]string // the version on this cluster for each plugin file, such as redact@3
 	uploads  []*pluginFile
@@ -159,10 +160,20 @@ func (p *planner) plan(ctx context.Context, parts map[string][]byte) error {
 	if err := p.planTypes(ctx, parts["event_types"]); err != nil {
 		return err
 	}
-	settingsWait := p.planSettings(p.stored) != nil // until the webhooks fit them
+	afterTypes := len(p.result.Steps)
 	if err := p.planPlugins(ctx, parts["plugins"]); err != nil {
 		return err
 	}
+	if err := p.readRules(parts["settings"]); err != nil {
+		return within("settings", err)
+	}
+
+	// The trials of uploads need the settings, unless the settings need the uploads.
+	settingsAt := afterTypes
+	if len(p.rules.Plugins) > 0 {
+		settingsAt = len(p.result.Steps)
+	}
+	settingsWait := p.planSettings(p.stored, settingsAt) != nil // until the webhooks fit them
 	if err := p.planInbound(ctx, parts["inbound"]); err != nil {
 		return err
 	}
@@ -170,7 +181,7 @@ func (p *planner) plan(ctx context.Context, parts map[string][]byte) error {
 		return err
 	}
 	if settingsWait {
-		if err := p.planSettings(p.futureWebhooks()); err != nil {
+		if err := p.planSettings(p.futureWebhooks(), len(p.result.Steps)); err != nil {
 			return within("settings", err)
 		}
 	}
@@ -180,7 +191,6 @@ func (p *planner) plan(ctx context.Context, parts map[string][]byte) error {
 		p.pruneTypes()
 	}
 
-	p.warnOlderPlugins()
 	return p.pinFollowers()
 }
 

@@ -171,6 +171,9 @@ func (p *planner) futureUses() (uses []pluginUse) {
 			uses = append(uses, pluginUse{u.Name, "webhook", w.after.Name, w.field != ""})
 		}
 	}
+	for _, u := range p.rules.Plugins {
+		uses = append(uses, pluginUse{ref: u.Name, kind: "setting", name: "customers.plugins"})
+	}
 	for _, e := range p.future.Node.Inbound.Of(p.Tenant) {
 		if e.Plugin != nil {
 			uses = append(uses, pluginUse{e.Plugin.Name, "inbound endpoint", e.Name, p.inbound[e.Name] != ""})
@@ -213,21 +216,6 @@ func (p *planner) pinFollowers() error {
 	}
 	p.result.Steps = slices.Insert(p.result.Steps, 0, steps...)
 	return nil
-}
-
-// warnOlderPlugins warns about the waiting deliveries of webhooks whose plugins the plan changes.
-func (p *planner) warnOlderPlugins() {
-	getsNewVersion := func(u relay.ChainEntry) bool {
-		return slices.ContainsFunc(p.uploads, func(f *pluginFile) bool { return f.plugin.Name == u.Name })
-	}
-
-	var changed []*relay.Webhook
-	for _, w := range p.webhooks {
-		if w.before != nil && (w.changesAny("plugins") || slices.ContainsFunc(w.after.Plugins, getsNewVersion)) {
-			changed = append(changed, w.before)
-		}
-	}
-	p.warnings = append(p.warnings, p.Webhooks.Judge.WarnOlderPlugins(changed...)...)
 }
 
 // prunePlugins deletes the plugins that the configuration doesn't have, unless they are in use.

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -30,24 +32,57 @@ func (p *planner) readSettings(raw []byte) error {
 	return nil
 }
 
-// planSettings adds the step for the settings, or returns why a tenant with the given webhooks would refuse it.
-func (p *planner) planSettings(webhooks []*relay.Webhook) error {
+// readRules reads the rules for customers in the settings. They name plugins, so these must be planned first.
+func (p *planner) readRules(raw []byte) (err error) {
+	p.rules = p.Webhooks.For(p.Request).Rules()
+	if raw == nil {
+		return nil
+	}
+
+	// Missing fields get their defaults, but a mask refers to the stored config.
+	var given struct {
+		Customers struct{ Plugins json.RawMessage }
+	}
+	_ = json.Unmarshal(raw, &given) // readSettings has checked it
+	if given.Customers.Plugins == nil {
+		p.rules.Plugins = nil
+	}
+	p.rules.Filter = ""
+	if err := p.Settings.For(p.future).ApplyRules(p.rules, raw); err != nil {
+		return err
+	}
+
+	for i, u := range p.rules.Plugins {
+		p.rules.Plugins[i].Name, err = p.plannedRef(fmt.Sprintf("customers.plugins[%d].name", i), u.Name)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planSettings inserts the step for the settings at an index, or returns why a tenant with the given webhooks would
+// refuse it.
+func (p *planner) planSettings(all []*relay.Webhook, at int) error {
 	stored, s := p.Node.KeyStore.SettingsOf(p.Tenant), p.future.Node.KeyStore.SettingsOf(p.Tenant)
-	body := settings.NewJSON(s)
-	changes := allChangesOf(exactRecordOf(settings.NewJSON(stored)), exactRecordOf(body))
+	hooks := p.Webhooks.For(p.Request)
+	storedRules := hooks.Rules()
+	changes := allChangesOf(settings.Record(stored, storedRules, exactValuesOf), settings.Record(s, p.rules, exactValuesOf))
 	if changes == nil {
 		return nil
 	}
-	if err := p.Settings.For(p.future).CheckWebhooks(stored, s, slices.Values(webhooks)); err != nil {
+	if err := p.Settings.For(p.future).CheckWebhooks(stored, s, slices.Values(all)); err != nil {
 		return err
 	}
-	p.add(stepJSON{
+
+	p.warn("settings.customers", hooks.RemovedPlugins(storedRules, p.rules)...)
+	p.result.Steps = slices.Insert(p.result.Steps, at, stepJSON{
 		Action:  "update",
 		Kind:    "settings",
 		Name:    p.Principal.Tenant.Name,
 		Field:   "settings",
 		Changes: changes,
-		Body:    body,
+		Body:    settings.NewJSON(s, webhooks.NewRulesJSON(p.rules, true)),
 		ETag:    web.SettingsTag(p.Tenant, stored),
 	})
 	return nil

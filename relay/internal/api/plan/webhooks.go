@@ -122,8 +122,7 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 	w.changes = allChangesOf(h.Record(old, webhookValuesOf), h.Record(w.after, webhookValuesOf))
 	if stored != nil {
 		p.warnUnchanged(item, &in, stored)
-		moved, _ := h.MovedCredentials(stored, w.after)
-		p.warn(item.field, moved...)
+		p.warn(item.field, h.RemovedPlugins(stored, w.after)...)
 	}
 
 	step.Changes = w.changes
@@ -146,6 +145,8 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 	w := webhooks.New(old.Store, old.ID, 0)
 	w.Ordinal = old.Ordinal
+	w.AddressByTenant = old.AddressByTenant
+	w.Local = old.Local
 	w.Active = old.Active
 	w.Paused = old.Paused
 	for key := range item.members {
@@ -243,9 +244,12 @@ func (p *planner) webhookBody(item planItem, w plannedWebhook) (body map[string]
 		return nil, err
 	}
 
+	moves := w.before != nil && webhooks.MovesCredentials(w.before, w.after)
 	for _, key := range onlyIfChanged {
 		body[key] = item.members[key]
-		if !w.changesAny(key) {
+		s, _ := setting.Find(key)
+		bringAgain := moves && s.HasWriteOnlyPart() && body[key] != nil
+		if !w.changesAny(key) && !bringAgain {
 			delete(body, key)
 		}
 	}

@@ -114,9 +114,6 @@ func (h Handler) Push() error {
 		warnings = append(warnings, relay.Warning{Code: "plugin_trial_incomplete", Message: message})
 	}
 
-	if previous != nil && previous.Version != p.Version {
-		warnings = append(warnings, h.Judge.WarnOlderPlugins(followers...)...)
-	}
 	h.SetETag(web.PluginTag(p))
 	return h.Succeed(201, s, warnings...)
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -45,43 +44,7 @@ func receivedBodies(t *testing.T, rc *servertest.Receiver, requests int) (all st
 	return all
 }
 
-func TestResendMovesOnlyItsDeliveryToTheCurrentPlugins(t *testing.T) {
-	for _, restart := range []bool{false, true} {
-		servertest.RunAlone(t, func(t *testing.T) {
-			n, rc := servertest.Start(t), servertest.Receive(t, refuseWrong)
-			pushMapping(t, n, "wrong")
-			path := "/api/webhooks/" + n.Subscribe(t, rc.URL, withMapping+hourlyRetry+`,"ordered":true`).ID
-			publishWithKey(t, n, "a", "b", "c")
-			waitForStatus(t, n, "a", "retrying")
-
-			pushMapping(t, n, "right")
-			n.Must(t, 200, "POST", path+"/resend", `{"event_id":"b"}`)
-			n.Must(t, 200, "POST", path+"/resend", `{"event_id":"c","as_accepted":true}`)
-			if restart {
-				n = n.Restart()
-			}
-			n.Must(t, 200, "POST", path+"/resend", `{"event_id":"a"}`)
-
-			wantMapped(t, receivedBodies(t, rc, 4), "(a wrong)(a right)(b right)(c wrong)")
-			wantMapped(t, n.Must(t, 200, "GET", path+"/logs?event_id=a", "").Raw, "(a right)(a wrong)")
-		})
-	}
-}
-
-func TestResendMovesADeliveryThatWaitsForItsBatch(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
-		pushMapping(t, n, "wrong")
-		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, withMapping+`,"batch":{"max_wait_ms":10000}`).ID
-		publishWithKey(t, n, "a")
-
-		pushMapping(t, n, "right")
-		n.Must(t, 200, "POST", path+"/resend", `{"event_id":"a"}`)
-		wantMapped(t, receivedBodies(t, rc, 1), "(a right)")
-	})
-}
-
-func TestMovedDeliveriesKeepOrderAndChainThroughRestarts(t *testing.T) {
+func TestWaitingEventsUseTheCurrentPluginsThroughRestarts(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c, rc := servertest.StartCluster(t, 3), servertest.Receive(t, refuseWrong)
 		n := c.Node(0)
@@ -93,41 +56,35 @@ func TestMovedDeliveriesKeepOrderAndChainThroughRestarts(t *testing.T) {
 		n.Must(t, 200, "PATCH", path, `{"paused":true}`)
 		publishWithKey(t, n, "c")
 
-		move := func(body string, older bool) {
-			t.Helper()
-			got := n.Must(t, 200, "POST", path+"/use-current-plugins", body).Object(t)
-			if got["pending"] != 3.0 || got["older_plugins"] != older {
-				t.Errorf("got %v, want older_plugins %t", got, older)
-			}
-		}
-		move(`{"dry_run":true}`, false)
-		const plan = `{"plugins":[{"name":"mapping","source":"export default e => e"}]}`
-		if r := n.Must(t, 200, "POST", "/api/plan", plan); !slices.Contains(warned(r), "older_plugins") {
-			t.Errorf("no warning: %s", r.Raw)
-		}
-		if r := pushMapping(t, n, "right"); !slices.Contains(warned(r), "older_plugins") {
-			t.Errorf("no warning: %s", r.Raw)
-		}
-		move(`{"dry_run":true}`, true)
-		move("", true)
-		move("", false)
-
-		pushMapping(t, n, "later")
+		pushMapping(t, n, "right")
 		for i := range 3 {
 			c.Node(i).Kill()
 		}
 		c.Restart(0, 1, 2)
 		n = c.Node(1)
 		n.Must(t, 200, "PATCH", path, `{"paused":false}`)
-		publishWithKey(t, n, "d")
-		<-time.After(10 * time.Second)
 
-		wantMapped(t, receivedBodies(t, rc, 5), "(a wrong)(a right)(b right)(c right)(d later)")
+		wantMapped(t, receivedBodies(t, rc, 4), "(a wrong)(a right)(b right)(c right)")
+		waitForStatus(t, n, "c", "succeeded")
 		wantMapped(t, n.Must(t, 200, "GET", path+"/logs?event_id=a", "").Raw, "(a right)(a wrong)")
 	})
 }
 
-func TestAsAcceptedIgnoresEarlierMovesOnly(t *testing.T) {
+func TestWaitingEventGetsAPluginThatIsAttachedLater(t *testing.T) {
+	for _, settings := range []string{`,"paused":true`, `,"batch":{"max_wait_ms":10000}`} {
+		servertest.RunAlone(t, func(t *testing.T) {
+			n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
+			pushMapping(t, n, "right")
+			path := "/api/webhooks/" + n.Subscribe(t, rc.URL, settings).ID
+			publishWithKey(t, n, "a")
+
+			n.Must(t, 200, "PATCH", path, `{"paused":false`+withMapping+`}`)
+			wantMapped(t, receivedBodies(t, rc, 1), "(a right)")
+		})
+	}
+}
+
+func TestAsAcceptedIgnoresEarlierChangesOnly(t *testing.T) {
 	for _, c := range []struct{ route, body string }{
 		{"/resend", `{"event_id":"a","as_accepted":true}`},
 		{"/replay", `{"since":1,"as_accepted":true}`},
@@ -140,56 +97,70 @@ func TestAsAcceptedIgnoresEarlierMovesOnly(t *testing.T) {
 			waitForStatus(t, n, "a", "dead")
 
 			pushMapping(t, n, "right")
-			n.Must(t, 200, "POST", path+"/use-current-plugins", "")
-			n.Must(t, 200, "PATCH", path, `{"max_retries":2,"retry":{"initial_delay_ms":5000}}`)
+			n.Must(t, 200, "PATCH", path, `{"max_retries":2,"retry":{"initial_delay_ms":30000}}`)
 			n.Must(t, 200, "POST", path+c.route, c.body)
 			rc.Wait(t, 2)
 
-			wantOneMove(t, n, path)
-			wantMapped(t, receivedBodies(t, rc, 3), "(a wrong)(a wrong)(a right)")
+			pushMapping(t, n, "later")
+			wantMapped(t, receivedBodies(t, rc, 3), "(a wrong)(a wrong)(a later)")
 		})
 	}
 }
 
-// wantOneMove moves a webhook's deliveries twice. Only the first move may find older plugins, and it must.
-func wantOneMove(t *testing.T, n *servertest.Node, path string) {
-	t.Helper()
-	for _, want := range []bool{true, false} {
-		if got := n.Must(t, 200, "POST", path+"/use-current-plugins", "").Object(t); got["older_plugins"] != want {
-			t.Errorf("got %v, want older_plugins %t", got, want)
-		}
-	}
-}
+// confirmed is the header with which a client accepts the risks of a request.
+const confirmed = "Edgerelay-Ask-First: false"
 
-func TestOlderPluginsAreFoundBehindAResentEvent(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Subscribe(t, nowhere, `,"paused":true`)
-		publishWithKey(t, n, "a")
-		pushMapping(t, n, "wrong")
-		path := "/api/webhooks/" + n.Subscribe(t, nowhere, withMapping+`,"paused":true`).ID
-		publishWithKey(t, n, "b")
-
-		pushMapping(t, n, "right")
-		n.Must(t, 200, "POST", path+"/resend", `{"event_id":"a"}`)
-		wantOneMove(t, n, path)
-	})
-}
-
-func TestQuarantinedDeliveriesCanBeMovedToNoPlugins(t *testing.T) {
+func TestRemovingAPluginFromWaitingEventsNeedsConsent(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
-		n.Pushed(t, "probe", "probe")
-		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"ordered":false,"plugins":[{"name":"probe","config":{"do":"trap"}}]`).ID
-		publishWithKey(t, n, "a", "b", "c", "d", "e", "f")
-		servertest.Eventually(t, "the quarantine", func() bool {
-			return strings.Contains(n.Must(t, 200, "GET", path, "").Raw, `"quarantined":[{`)
-		})
+		pushMapping(t, n, "right")
+		n.Pushed(t, "echo", "echo")
+		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, withMapping+`,"paused":true`).ID
+		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`) // nothing waits yet
+		n.Must(t, 200, "PATCH", path, `{"name":"n"`+withMapping+`}`)
+		publishWithKey(t, n, "a")
 
-		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`)
-		n.Must(t, 200, "POST", path+"/use-current-plugins", "")
-		rc.Wait(t, 6)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"echo"},{"name":"mapping@1"}]}`)
+		for _, chain := range []string{`[]`, `null`, `[{"name":"echo"}]`} {
+			refusal := n.Must(t, 428, "PATCH", path, `{"plugins":`+chain+`}`).Raw
+			if !strings.Contains(refusal, "mapping") || !strings.Contains(refusal, confirmed) {
+				t.Errorf("the refusal of %s names no plugin or no remedy: %s", chain, refusal)
+			}
+		}
+
+		n.Must(t, 200, "PATCH", path, `{"plugins":[],"paused":false}`, confirmed)
+		wantMapped(t, receivedBodies(t, rc, 1), "")
 	})
+}
+
+func TestQuarantineEndsWhenThePluginIsRemoved(t *testing.T) {
+	const trap = `"plugins":[{"name":"probe","config":{"do":"trap"}}]`
+
+	for _, ofTenant := range []bool{false, true} {
+		servertest.RunAlone(t, func(t *testing.T) {
+			n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
+			n.Pushed(t, "probe", "probe")
+			path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"customer":"green"`).ID
+			setPlugins := func(plugins string) {
+				if ofTenant {
+					n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{`+plugins+`}}`, confirmed)
+				} else {
+					n.Must(t, 200, "PATCH", path, `{`+plugins+`}`, confirmed)
+				}
+			}
+
+			setPlugins(trap)
+			for range 6 {
+				n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","customer":"green","data":{}}`)
+			}
+			servertest.Eventually(t, "the quarantine", func() bool {
+				return strings.Contains(n.Must(t, 200, "GET", path, "").Raw, `"quarantined":[{`)
+			})
+
+			setPlugins(`"plugins":[]`)
+			rc.Wait(t, 6)
+		})
+	}
 }
 
 func TestLeavingOutAConfigCausesAWarning(t *testing.T) {

@@ -21,13 +21,14 @@ import (
 // Service has what the handlers need besides the request.
 type Service struct {
 	Meta         Writer
+	Webhooks     *webhooks.Service
 	DefaultRetry retry.Schedule // of the node
 }
 
 // Writer changes a tenant's settings. metadata.Changes implements it.
 // When a method returns, the change is effective on all nodes.
 type Writer interface {
-	PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error)
+	PutSettings(ctx context.Context, tenant uint32, s relay.Settings, rules *relay.Webhook) (*relay.Settings, error)
 }
 
 // Handler serves a tenant's settings and the retry presets.
@@ -57,12 +58,17 @@ type JSON struct {
 type customerLimitsJSON struct {
 	MaxWebhooks int              `json:"max_webhooks"`
 	RateLimit   *relay.RateLimit `json:"rate_limit"`
+	webhooks.RulesJSON
 }
 
 // NewJSON returns the JSON of a tenant's settings, with their defaults.
-func NewJSON(s *relay.Settings) JSON {
+func NewJSON(s *relay.Settings, rules webhooks.RulesJSON) JSON {
 	return JSON{
-		Customers:  customerLimitsJSON{cmp.Or(s.Customers.MaxWebhooks, relay.DefaultCustomerWebhooks), s.Customers.RateLimit},
+		Customers: customerLimitsJSON{
+			MaxWebhooks: cmp.Or(s.Customers.MaxWebhooks, relay.DefaultCustomerWebhooks),
+			RateLimit:   s.Customers.RateLimit,
+			RulesJSON:   rules,
+		},
 		Portal:     portal.SettingsJSON{JSON: *portal.NewJSON(s), Origins: web.OrEmpty(s.Portal.Origins)},
 		MaxRetries: web.OrNull(s.MaxRetries), Retry: s.Retry,
 		UserAgent:    cmp.Or(s.UserAgent, relay.DefaultUserAgent),
@@ -80,7 +86,15 @@ func (h Handler) Get() error {
 
 func (h Handler) show(s *relay.Settings) error {
 	h.SetETag(web.SettingsTag(h.Tenant, s))
-	return h.Succeed(200, NewJSON(s))
+	return h.Succeed(200, NewJSON(s, webhooks.NewRulesJSON(h.Webhooks.For(h.Request).Rules(), h.SeesSecrets())))
+}
+
+// Record returns the record of settings, in which the configs of plugins are compared but not shown.
+func Record(s *relay.Settings, rules *relay.Webhook, flatten func(any) map[string]string) audit.Record {
+	return audit.Record{
+		Values: flatten(NewJSON(s, webhooks.NewRulesJSON(rules, true))),
+		Shown:  flatten(NewJSON(s, webhooks.NewRulesJSON(rules, false))),
+	}
 }
 
 // Update changes the given settings. It retries if another node has changed them in the meantime.
@@ -102,8 +116,8 @@ func (h Handler) Update() error {
 		if err := h.CheckWebhooks(stored, &changed, h.AllWebhooks); err != nil {
 			return err
 		}
-		changes := audit.ChangesOf(audit.RecordOf(NewJSON(stored)), audit.RecordOf(NewJSON(&changed)))
-		now, err := h.Meta.PutSettings(h.Audited(h.Principal.Tenant.Name, changes...), h.Tenant, changed)
+
+		now, err := h.store(stored, &changed, body)
 		if web.ShouldRepeat(err, try) {
 			continue
 		}
@@ -114,7 +128,41 @@ func (h Handler) Update() error {
 	}
 }
 
-// Apply applies the JSON of settings to s. Missing fields do not change.
+// store stores changed settings, together with the rules for customers that the request has.
+func (h Handler) store(stored, changed *relay.Settings, body []byte) (*relay.Settings, error) {
+	hooks := h.Webhooks.For(h.Request)
+	was, rules := hooks.Rules(), hooks.Rules()
+	if err := h.ApplyRules(rules, body); err != nil {
+		return nil, err
+	}
+	if err := h.RequireConsent(hooks.RemovedPlugins(was, rules)); err != nil {
+		return nil, err
+	}
+
+	changes := audit.ChangesOf(Record(stored, was, audit.ValuesOf), Record(changed, rules, audit.ValuesOf))
+	if webhooks.SameRules(was, rules) {
+		rules = nil
+	}
+	return h.Meta.PutSettings(h.Audited(h.Principal.Tenant.Name, changes...), h.Tenant, *changed, rules)
+}
+
+// ApplyRules applies customers.plugins and customers.filter in the JSON of settings to the rules for customers.
+func (h Handler) ApplyRules(rules *relay.Webhook, body []byte) error {
+	return decode.Fields(body, func(key string, raw []byte) error {
+		if key != "customers" {
+			return nil
+		}
+
+		return decode.Members(raw, key, func(key string, raw []byte) error {
+			if key != "plugins" && key != "filter" {
+				return nil
+			}
+			return h.Webhooks.For(h.Request).ReadRule(rules, key, raw)
+		})
+	})
+}
+
+// Apply applies the JSON of settings to s, except for the fields of ApplyRules. Missing fields do not change.
 func (h Handler) Apply(s *relay.Settings, body []byte) error {
 	if err := decode.Fields(body, func(key string, raw []byte) error { return settingsField(s, key, raw) }); err != nil {
 		return err
@@ -148,6 +196,8 @@ func settingsField(s *relay.Settings, key string, raw []byte) error {
 			switch name := "customers." + key; key {
 			case "max_webhooks":
 				return decode.Int(raw, name, &s.Customers.MaxWebhooks, 1, 10_000)
+			case "plugins", "filter":
+				return nil
 			case "rate_limit":
 				s.Customers.RateLimit, err = webhooks.ReadRateLimit(raw, name)
 				return err

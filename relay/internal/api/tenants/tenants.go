@@ -115,6 +115,6 @@ func (h Handler) claimTag(tenant uint32) error {
 		return err
 	}
 
-	_, err := h.Meta.PutSettings(context.Background(), tenant, *stored)
+	_, err := h.Meta.PutSettings(context.Background(), tenant, *stored, nil)
 	return err
 }

@@ -29,15 +29,25 @@ func AccessOf(h *fasthttp.RequestHeader, query *fasthttp.Args, now time.Time) ac
 		a.Authorization = "Bearer " + string(key)
 		a.Session = "" // a damaged link must not get the rights of someone who is signed in to the admin UI
 	}
+	a.Proxy = proxyOf(h)
+	return a
+}
+
+// proxyOf describes the proxy of which a request shows signs, or returns "".
+func proxyOf(h *fasthttp.RequestHeader) string {
 	for name := range h.All() {
-		n := len(name)
-		switch {
-		case n == 3 && strings.EqualFold(string(name), "Via"), n == 9 && strings.EqualFold(string(name), "Forwarded"),
-			n > 12 && strings.EqualFold(string(name[:12]), "X-Forwarded-"):
-			a.Forwarded = true
+		is := func(other string) bool { return len(name) == len(other) && strings.EqualFold(string(name), other) }
+		hasPrefix := len(name) > 12 && strings.EqualFold(string(name[:12]), "X-Forwarded-")
+		if hasPrefix || is("Via") || is("Forwarded") || is("X-Real-IP") {
+			return "a proxy"
 		}
 	}
-	return a
+
+	// With nothing but proxy_pass, nginx adds no header and replaces Host. But most of its versions use HTTP/1.0.
+	if !h.IsHTTP11() {
+		return "a proxy, or its client uses HTTP/1.0"
+	}
+	return ""
 }
 
 // NamedTenants returns the values of all headers and parameters that name a tenant. Missing ones are "".

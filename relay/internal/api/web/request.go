@@ -90,10 +90,6 @@ func (r *Request) Owner() relay.Owner {
 // SeesSecrets reports whether the request's key may read the secrets of webhooks.
 func (r *Request) SeesSecrets() bool { return r.Principal.Role.Allows(relay.RoleManage) }
 
-// ReadsLogs reports whether the request's key may read the logs of webhooks. Other keys learn how an attempt ended, but
-// not what the endpoint or the network said.
-func (r *Request) ReadsLogs() bool { return r.Principal.Role.Allows(relay.RoleRead) }
-
 // ShownError returns an attempt's error as the sender may see it.
 func (r *Request) ShownError(err string) string {
 	if r.Principal.Customer != "" {

@@ -191,7 +191,7 @@ func (in *Input) warnTokenURL() {
 	}
 	ip := addressIn(t)
 	if ip.IsValid() {
-		if err := in.Policy.Check(ip, nil); err != nil {
+		if err := in.Policy.For(destination.ScopeOf(in.Webhook)).Check(ip, nil); err != nil {
 			in.warn("destination_refused", "auth.token_url",
 				"deliveries will fail, because auth.token_url can't be reached: "+err.Error())
 		}

@@ -1,14 +1,12 @@
 package webhooks
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
-	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // credential is a saved value that may give access to a receiver or to its identity provider.
@@ -78,45 +76,51 @@ func (h Handler) compareCredentials(was, w *relay.Webhook) (kept, added []string
 	return slices.Compact(kept), added
 }
 
-// MovedCredentials returns a warning for each new host at which a change uses saved credentials, and the detail for
-// its audit record.
-func (h Handler) MovedCredentials(was, w *relay.Webhook) (warnings []relay.Warning, detail relay.Change) {
-	if h.Principal.Customer != "" { // checkKeptSecrets has made the customer enter them again
-		return nil, detail
+// checkMovedCredentials returns an error if a change would send stored credentials to another host. The request must
+// have them again, or remove them. was is the webhook before the change.
+func (in *Input) checkMovedCredentials(was *relay.Webhook) error {
+	w := in.Webhook
+	moved := was.URL != "" && destination.IsOtherHost(was.URL, w.URL)
+	tokenMoved := tokenURLMoved(was, w)
+	keepsSignatureSecret := w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil &&
+		w.Signature.Secret == was.Signature.Secret
+	again := func(field, what, otherwise string) error { // people read this in the portal
+		return relay.InvalidBecause(field, "saved secrets are not sent to another host; enter "+what+" again"+otherwise)
 	}
 
-	var moves []string
-	add := func(field, address string, fields []string) {
-		origin := destination.OriginOf(address)
-		if origin == "" || len(fields) == 0 {
-			return
-		}
+	// A plugin may put its config into the request.
+	switch {
+	case moved && in.Principal.Customer != "" && in.Node.Registry.HasPluginConfig(w.Ordinal):
+		return relay.InvalidBecause("url", "the sender of the events has set up this webhook for its current host, so it "+
+			"can't get another one; ask the sender to change the URL")
+	case moved && in.keeps("plugins") && slices.ContainsFunc(w.Plugins, hasConfig):
+		return again("plugins", "the config of each plugin", ", or remove the plugins")
+	case moved && in.kept["url"]:
+		return again("url", "the whole URL", "")
+	case moved && len(w.Headers) > 0 && in.keeps("headers"):
+		return again("headers", "the value of each header", ", or remove the headers")
+	case (moved || tokenMoved) && w.Auth != nil && in.keeps("auth"):
+		return again("auth", authSecretNames(w.Auth), ", or remove the authentication")
+	case (moved || tokenMoved) && w.Auth != nil && in.kept["auth.token_url"]:
+		return again("auth.token_url", "the whole token URL", "")
+	case (moved || tokenMoved) && keepsClientKey(was, w):
+		return again("tls.key", "the key of the client certificate", ", or remove the certificate")
+	case moved && keepsSignatureSecret:
+		return again("signature.secret", "the secret of the additional signature", ", or remove that signature")
+	}
+	return nil
+}
 
-		names := strings.Join(fields, ", ")
-		moves = append(moves, names+" to "+origin)
-		warnings = append(warnings, relay.Warning{Code: "credentials_moved", Field: field, Message: fmt.Sprintf(
-			"saved credentials (%s) are used at %s after this change; if you don't trust that host with them, "+
-				"replace or remove them", names, origin)})
-	}
+func hasConfig(use relay.ChainEntry) bool { return hasMembers(use.Config) || use.SealedConfig != nil }
 
-	kept, _ := h.compareCredentials(was, w)
-	if !sameOrigin(was.URL, w.URL) {
-		fields := slices.Clone(kept)
-		if h.Node.Registry.HasPluginConfig(was.Ordinal) {
-			fields = append(fields, "any that plugins add from their config")
-		}
-		add("url", w.URL, fields)
-	}
-	if tokenURLMoved(was, w) {
-		onlyForReceiver := func(field string) bool { return !strings.HasPrefix(field, "auth") && field != "tls.key" }
-		add("auth.token_url", w.Auth.TokenURL, slices.DeleteFunc(kept, onlyForReceiver))
-	}
-	return warnings, web.Detail("credentials_moved", strings.Join(moves, "; "))
+// MovesCredentials reports whether a change gives the receiver or the identity provider another host.
+func MovesCredentials(was, w *relay.Webhook) bool {
+	return destination.IsOtherHost(was.URL, w.URL) || tokenURLMoved(was, w)
 }
 
 func tokenURLMoved(was, w *relay.Webhook) bool {
 	if w.Auth == nil || w.Auth.TokenURL == "" {
 		return false
 	}
-	return was.Auth == nil || !sameOrigin(was.Auth.TokenURL, w.Auth.TokenURL)
+	return was.Auth == nil || destination.IsOtherHost(was.Auth.TokenURL, w.Auth.TokenURL)
 }

@@ -1,7 +1,6 @@
 package webhooks
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 	"testing"
@@ -78,31 +77,48 @@ func TestCustomerKeepsTheSendersMaskedValuesOnlyForTheSameRequest(t *testing.T) 
 	}
 }
 
-func TestCredentialsThatMoveAreNamed(t *testing.T) {
+func TestNewHostGetsNoStoredCredentials(t *testing.T) {
 	const basic, oauth2, moved = `"auth":` + basicAuth, `"auth":` + oauth2Auth, `"url":"https://b.example/"`
+	const header, plugin = `"headers":{"X-A":"s3cret"}`, `"plugins":[{"name":"redact","config":{"key":"s3cret"}}]`
+	masked := strings.NewReplacer("key=s3cret", "key=new", "s3cret", "***")
 
 	h, plain := withAuth(t, "null")
-	for _, c := range []struct{ stored, change, want string }{
+	for _, c := range []struct{ stored, change, refusedField string }{
 		{"", moved, ""},
-		{`"url":"https://a.example/?k=s3cret&e=1"`, `"url":"https://b.example/?k=s3cret&e=2"`, "url to https://b.example"},
 		{basic, `"url":"https://A.example/other"`, ""},
 		{basic, moved + `,"auth":null`, ""},
-		{basic, moved + "," + strings.Replace(basic, "s3cret", "new", 1), ""},
-		{basic, moved, "auth to https://b.example"},
-		{basic, moved + "," + basic, "auth to https://b.example"},
-		{basic, `"url":"http://a.example/"`, "auth to http://a.example"},
-		{basic, `"url":"https://a.example:8443/"`, "auth to https://a.example:8443"},
-		{oauth2, strings.Replace(oauth2, "id.example", "b.example", 1), "auth, auth.token_url to https://b.example"},
-		{`"headers":{"X-A":"s3cret"}`, moved + `,"headers":{"x-a":"s3cret"}`, "headers.x-a to https://b.example"},
-		{`"headers":{"X-A":"s3cret"}`, oauth2, ""},
-		{`"url":"https://a.example/?k=s3cret"`, `"url":"https://b.example/b?***"`, "url to https://b.example"},
+		{basic, moved + "," + basic, ""},
+		{basic, moved, "auth"},
+		{basic, moved + "," + masked.Replace(basic), "auth"},
+		{basic, `"url":"http://a.example/"`, "auth"},
+		{basic, `"url":"https://a.example:8443/"`, "auth"},
+		{basic + `,"url":"http://a.example/"`, `"url":"https://a.example/"`, ""},
+		{oauth2, strings.Replace(oauth2, "id.example", "b.example", 1), ""},
+		{oauth2, masked.Replace(strings.Replace(oauth2, "id.example", "b.example", 1)), "auth"},
+		{header, moved, "headers"},
+		{header, moved + "," + masked.Replace(header), "headers"},
+		{header, moved + "," + header, ""},
+		{header, oauth2, ""},
+		{plugin, moved, "plugins"},
+		{plugin, moved + `,"plugins":[{"name":"redact","config":{"***":"***"}}]`, "plugins"},
+		{plugin, moved + "," + plugin, ""},
+		{`"plugins":[{"name":"redact"}]`, moved, ""},
+		{`"url":"https://a.example/?k=s3cret"`, `"url":"https://b.example/b?***"`, "url"},
 	} {
-		was := mustChange(t, h, "", plain, c.stored)
-		warnings, detail := h.MovedCredentials(was, mustChange(t, h, "", was, c.change))
-
-		got := *cmp.Or(detail.New, new(""))
-		if got != c.want || (warnings == nil) != (c.want == "") {
-			t.Errorf("%s after %s: %q, %v", c.change, c.stored, got, warnings)
+		_, err := changedBy(h, "", mustChange(t, h, "", plain, c.stored), c.change)
+		if got := fieldOf(err); got != c.refusedField {
+			t.Errorf("%s after %s: got %v, want an error for %q", c.change, c.stored, err, c.refusedField)
 		}
 	}
+}
+
+// fieldOf returns the field of an error, or "" for nil.
+func fieldOf(err error) string {
+	if e, ok := relay.AsError(err); ok {
+		return e.Field
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
 }

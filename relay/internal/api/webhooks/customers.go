@@ -14,36 +14,16 @@ import (
 	"github.com/omnisales/edgerelay/relay/setting"
 )
 
-// checkKeptSecrets returns an error if a customer sends stored secrets to another host. Otherwise the customer could
-// read there what responses mask. was is the webhook before the change.
-func (in *Input) checkKeptSecrets(was *relay.Webhook) error {
+// checkUseOfLogin returns an error if a customer uses a stored login for something else. was is the webhook before the
+// change.
+func (in *Input) checkUseOfLogin(was *relay.Webhook) error {
 	w := in.Webhook
-	moved := !sameOrigin(was.URL, w.URL)
-	tokenMoved := tokenURLMoved(was, w)
-	again := func(field, what, otherwise string) error { // people read this in the portal
-		return relay.InvalidBecause(field, "saved secrets are not sent to another host; enter "+what+" again"+otherwise)
-	}
 	switch {
 	case in.IsNew:
-	case moved && in.Node.Registry.HasPluginConfig(w.Ordinal): // a plugin may put its config into the request
-		return relay.InvalidBecause("url", "the sender of the events has set up this webhook for its current host, so it "+
-			"can't get another one; create a new webhook, or ask the sender to change the URL")
-	case moved && in.kept["url"]:
-		return again("url", "the whole URL", "")
-	case moved && len(w.Headers) > 0 && in.keeps("headers"):
-		return again("headers", "the value of each header", ", or remove the headers")
-	case w.Auth != nil && in.keeps("auth") && (moved || tokenMoved):
-		return again("auth", authSecretNames(w.Auth), ", or remove the authentication")
 	case in.keeps("auth") && !sameUseOfLogin(was, w):
 		return errOtherRequest("auth", authSecretNames(w.Auth))
 	case in.kept[relay.FieldPrivateKey] && !sameAssertion(was.Auth, w.Auth):
 		return relay.InvalidBecause(relay.FieldPrivateKey, "a saved key doesn't sign other claims; enter the key again")
-	case w.Auth != nil && in.kept["auth.token_url"] && (moved || tokenMoved):
-		return again("auth.token_url", "the whole token URL", "")
-	case (moved || tokenMoved) && keepsClientKey(was, w):
-		return again("tls.key", "the key of the client certificate", ", remove the certificate, or create a new webhook")
-	case moved && w.Signature != nil && w.Signature.Secret != nil && was.Signature != nil && w.Signature.Secret == was.Signature.Secret:
-		return again("signature.secret", "the secret of the additional signature", ", remove that signature, or create a new webhook")
 	}
 	return nil
 }

@@ -70,8 +70,12 @@ func (in *Input) Apply(body []byte) error {
 	if err := CheckDelays(&w.Retry); err != nil {
 		return err
 	}
+	if err := cmp.Or(in.checkMovedCredentials(&was), in.checkEncryption(&was)); err != nil {
+		return err
+	}
+	in.noteAddress(&was)
 	if in.Principal.Customer != "" {
-		if err := cmp.Or(in.limitCustomer(was.RateLimit), in.checkKeptSecrets(&was)); err != nil {
+		if err := cmp.Or(in.limitCustomer(was.RateLimit), in.checkUseOfLogin(&was)); err != nil {
 			return err
 		}
 	}

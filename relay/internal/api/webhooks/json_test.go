@@ -18,7 +18,7 @@ func newHandler(t testing.TB) Handler {
 		r.Node.Registry.PutPlugin(&relay.Plugin{Store: 1, Name: "redact", Version: i + 1, Trial: trial})
 	}
 
-	s := &Service{Mail: true, DefaultRetry: retry.Guide}
+	s := &Service{Mail: true, Resolver: hosts{}, DefaultRetry: retry.Guide}
 	s.Judge = &attention.Judge{
 		Partitions: webtest.Healthy{},
 		Receivers:  webtest.Healthy{},
@@ -158,7 +158,6 @@ func TestEachProbableMistakeCausesOneWarning(t *testing.T) {
 	for _, c := range []struct{ body, want string }{
 		{webhook("https://a.example/", `"*"`, ""), ""},
 		{webhook("http://a.example/", `"*"`, ""), "insecure_url url"},
-		{webhook("http://8.8.8.8/", `"*"`, ""), "insecure_url url"},
 		{webhook("http://10.0.0.1/", `"*"`, ""), "destination_refused url"},
 		{webhook("http://localhost/", `"*"`, ""), "destination_refused url"},
 		{webhook("https://8.8.8.8/", `"*"`, `,"ip_whitelist":["8.8.8.0/24"]`), ""},

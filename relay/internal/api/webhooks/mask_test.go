@@ -44,7 +44,7 @@ func secretiveWebhook(t *testing.T) (Handler, *relay.Webhook) {
 // Keys that may not change a webhook see none of its secrets.
 func TestOnlyEditorsSeeSecrets(t *testing.T) {
 	r, w := secretiveWebhook(t)
-	for role, secrets := range map[relay.Role]int{relay.RoleAdmin: 6, relay.RoleManage: 6, relay.RoleRead: 0, relay.RolePublish: 0} {
+	for role, secrets := range map[relay.Role]int{relay.RoleAdmin: 6, relay.RoleManage: 6, relay.RoleRead: 0, relay.RoleSupport: 0} {
 		if text := shownTo(t, r, role, w); strings.Count(text, "s3cret") != secrets {
 			t.Errorf("%s reads %s", role, text)
 		}
@@ -68,7 +68,7 @@ func TestMaskedValuesKeepTheStoredOnes(t *testing.T) {
 		{"header added", `{"headers":{"X-New":"1","X-Tenant":"***"}}`, "", `{"X-New":"1","X-Tenant":"t1-s3cret"}`, ""},
 		{"header replaced", `{"headers":{"Authorization":"new","X-Tenant":"***"}}`, "", `{"Authorization":"new","X-Tenant":"t1-s3cret"}`, ""},
 		{"mask within a value is text", `{"headers":{"X-Tenant":"a***"}}`, "", `{"X-Tenant":"a***"}`, ""},
-		{"url with another host", `{"url":"https://b.example/h?***"}`, "https://b.example/h?token=s3cret&x=1", "", ""},
+		{"url with another path", `{"url":"https://a.example/h?***"}`, "https://a.example/h?token=s3cret&x=1", "", ""},
 		{"url encoded again", `{"url":"https://a.example/hook?%2A%2A%2A="}`, "https://a.example/hook?token=s3cret&x=1", "", ""},
 		{"url with another query", `{"url":"https://a.example/hook/***?x=2"}`, "https://a.example/hook/s3cret-0123456789ab?x=2", "", ""},
 		{"url with another start of the path", `{"url":"https://a.example/v2/***?***"}`, "https://a.example/v2/s3cret-0123456789ab?token=s3cret&x=1", "", ""},

@@ -68,6 +68,8 @@ func (in *Input) readPlugins(raw []byte) error {
 	}
 
 	in.warnRemovedConfigs(stored)
+	isMasked := func(u relay.ChainEntry) bool { return secrets.IsMasked(u.Config) }
+	in.kept["plugins"] = slices.ContainsFunc(in.Webhook.Plugins, isMasked)
 	return unmaskConfigs(in.Webhook.Plugins, stored)
 }
 

@@ -21,8 +21,7 @@ func (h Handler) Preview(w *relay.Webhook) error {
 		return err
 	}
 
-	moved, _ := h.MovedCredentials(w, &changed)
-	in.Warnings = append(in.Warnings, moved...)
+	in.Warnings = append(in.Warnings, h.RemovedPlugins(w, &changed)...)
 
 	was := cmp.Or(w.Batch, &relay.Batch{})
 	now := cmp.Or(changed.Batch, &relay.Batch{})

@@ -52,8 +52,9 @@ func (in *Input) warnAddress() {
 
 	t := hosts[0] // the other brokers of a cluster are usually in the same network
 	ip := addressIn(t)
+	policy := in.Policy.For(destination.ScopeOf(in.Webhook))
 	for i, p := range allowed {
-		if in.Policy.AlwaysRefused(p) {
+		if policy.AlwaysRefused(p) {
 			in.warn("ip_unreachable", "ip_whitelist", "ip_whitelist contains "+in.Webhook.IPWhitelist[i]+", but edgerelay is not allowed to deliver there")
 		}
 	}
@@ -61,9 +62,9 @@ func (in *Input) warnAddress() {
 	case !ip.IsValid() && in.Policy.ProxyResolves && len(allowed) > 0:
 		in.warn("destination_refused", "ip_whitelist", "deliveries will fail: ip_whitelist can't be checked, because the egress proxy resolves the host of url")
 	case !ip.IsValid():
-	case in.Policy.Check(ip, nil) != nil:
-		in.warn("destination_refused", "url", "deliveries to url will fail: "+in.Policy.Check(ip, nil).Error())
-	case t.IP.IsValid() && in.Policy.Check(ip, allowed) != nil:
+	case policy.Check(ip, nil) != nil:
+		in.warn("destination_refused", "url", "deliveries to url will fail: "+policy.Check(ip, nil).Error())
+	case t.IP.IsValid() && policy.Check(ip, allowed) != nil:
 		in.warn("destination_refused", "ip_whitelist", "deliveries will fail: ip_whitelist doesn't contain "+ip.String()+", the address in url")
 	}
 	if kind := destination.KindOf(in.Webhook.URL); !t.TLS && !isNear(ip) {

@@ -33,8 +33,11 @@ type Service struct {
 	Policy       destination.Policy
 	AWSRoles     destination.AWSRoles
 	RequireHTTPS bool
-	Mail         bool           // deliveries can be sent by e-mail
-	DefaultRetry retry.Schedule // of the node
+	// AllowUnencrypted permits new URLs without TLS also if their address is public.
+	AllowUnencrypted bool
+	Resolver         destination.Resolver
+	Mail             bool           // deliveries can be sent by e-mail
+	DefaultRetry     retry.Schedule // of the node
 
 	// changing serializes the changes of a webhook on this node, so that each one sees the previous one. The index is
 	// the webhook's ordinal modulo the length.
@@ -95,6 +98,10 @@ func (h Handler) Create() error {
 	if err := in.Apply(body); err != nil {
 		return err
 	}
+	if err := in.inheritRestrictions(); err != nil {
+		return err
+	}
+
 	secret := in.Secret
 	if secret == nil {
 		if secret, err = webhook.NewSecret(h.Random()); err != nil {
@@ -147,12 +154,11 @@ func (h Handler) change(apply func(w *relay.Webhook) error) (*relay.Webhook, err
 		}
 		changed.UpdatedAt = h.Node.Now().Unix()
 
-		risks, moved := h.MovedCredentials(w, &changed)
-		if err := h.AskFirst(risks); err != nil {
+		if err := h.RequireConsent(h.RemovedPlugins(w, &changed)); err != nil {
 			return nil, err
 		}
 
-		ctx := h.Audited(w.ID, append(audit.ChangesOf(h.auditRecord(w), h.auditRecord(&changed)), moved)...)
+		ctx := h.Audited(w.ID, audit.ChangesOf(h.auditRecord(w), h.auditRecord(&changed))...)
 		stored, err := h.Meta.PutWebhook(ctx, &changed)
 		if web.ShouldRepeat(err, try) {
 			continue
@@ -181,13 +187,7 @@ func (h Handler) Update() error {
 		return err
 	}
 
-	moved, _ := h.MovedCredentials(&before, w)
-	warnings = append(warnings, moved...)
-
 	h.Waits.For(h.Request).AfterChange(&before, w)
-	if w.Revision != before.Revision {
-		warnings = append(warnings, h.Judge.WarnOlderPlugins(w)...)
-	}
 	warnings = append(warnings, h.DryRuns.For(h.Request).WarnAboutEvents(context.Background(), &before, w)...)
 	return h.show(w, warnings...)
 }
@@ -195,6 +195,9 @@ func (h Handler) Update() error {
 // Delete serves DELETE /api/webhooks/{id}.
 func (h Handler) Delete(w *relay.Webhook) error {
 	if err := h.CheckIfMatch(web.WebhookTag(w)); err != nil {
+		return err
+	}
+	if err := h.checkRestrictionsStay(w); err != nil {
 		return err
 	}
 

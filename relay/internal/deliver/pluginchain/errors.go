@@ -55,7 +55,7 @@ func (e *Errors) Note(
 	defer e.mu.Unlock()
 
 	chain := e.of(w)
-	chain.worked = chain.worked || r.Failed() < 0
+	chain.worked = chain.worked || !slices.ContainsFunc(r.Steps, failed)
 	for i := range r.Steps {
 		step := &r.Steps[i]
 		at := position{step.Name, step.Version, i}
@@ -197,3 +197,5 @@ func KeepsCrashing(own relay.PluginCrashes, others []relay.PluginCrashes) bool {
 	}
 	return crashes >= MaxCrashes
 }
+
+func failed(s relay.PluginStep) bool { return s.Decision == relay.DecisionError }

@@ -52,7 +52,13 @@ func (p *Preparer) newBrokerSender(signer *signer) (*brokerSender, error) {
 	timeout := min(max(w.Timeout()/time.Duration(len(address.Hosts)+1), minHostTimeout), maxHostTimeout)
 	s.broker.HostTimeout = timeout
 	s.broker.Dial = func(host *destination.Target) (net.Conn, *relay.AttemptError) {
-		return p.Dialer.Dial(&wire.Request{Target: host, Whitelist: whitelist, Credentials: credentials, Timeout: timeout})
+		return p.Dialer.Dial(&wire.Request{
+			Target:      host,
+			Scope:       destination.ScopeOf(w),
+			Whitelist:   whitelist,
+			Credentials: credentials,
+			Timeout:     timeout,
+		})
 	}
 	if w.Auth == nil {
 		return s, nil

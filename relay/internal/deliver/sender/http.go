@@ -36,6 +36,7 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Target:      h.target,
 		Method:      m.Method,
 		Path:        m.Path,
+		Scope:       destination.ScopeOf(h.webhook),
 		Whitelist:   h.whitelist,
 		Credentials: h.credentials,
 		Lease:       m.Lease,
@@ -83,6 +84,7 @@ func (h *httpSender) Connect(timeout time.Duration) *relay.AttemptError {
 
 	return h.client.Do(&wire.Request{
 		Target:      h.target,
+		Scope:       destination.ScopeOf(h.webhook),
 		Whitelist:   h.whitelist,
 		Credentials: h.credentials,
 		Timeout:     time.Until(deadline),

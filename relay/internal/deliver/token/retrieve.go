@@ -58,6 +58,7 @@ func (s *Source) formRequest(form url.Values, lines string) *wire.Request {
 
 	return &wire.Request{
 		Target:      s.endpoint,
+		Scope:       s.settings.scope,
 		Credentials: s.tls,
 		HeaderLines: []byte(header),
 		Body:        []byte(form.Encode()),

@@ -40,6 +40,7 @@ type Secrets struct{ Client, PrivateKey, RefreshToken string }
 type settings struct {
 	Secrets
 	tenant                       uint32
+	scope                        destination.Scope
 	url, grant, id, scopes       string
 	parameters, ca, certificates string
 	algorithm, keyID, claims     string // of the JWT
@@ -85,6 +86,7 @@ func (c *Cache) Source(
 	key := settings{
 		Secrets:      secrets,
 		tenant:       w.Store,
+		scope:        destination.ScopeOf(w),
 		url:          w.Auth.TokenURL,
 		grant:        w.Auth.Grant,
 		id:           w.Auth.User,
@@ -171,6 +173,7 @@ type client struct {
 func (s *Source) Connect(timeout time.Duration) *relay.AttemptError {
 	req := wire.Request{
 		Target:      s.endpoint,
+		Scope:       s.settings.scope,
 		Credentials: s.tls,
 		Timeout:     timeout,
 		ConnectOnly: true,

@@ -16,10 +16,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/destination"
 )
 
-// Resolver looks up the addresses of a host. *net.Resolver implements it.
-type Resolver interface {
-	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
-}
+// Resolver looks up the addresses of a host.
+type Resolver = destination.Resolver
 
 // Options configures a Client. The zero value works.
 type Options struct {
@@ -179,10 +177,11 @@ func (c *Client) putOrClose(key hostKey, x *exchange) {
 // still has that address.
 func (c *Client) reuse(key hostKey, x *exchange) *conn {
 	whitelist := x.req.Whitelist
+	policy := c.policy.For(x.req.Scope)
 	for {
 		kept := c.idle.take(key, func(addr netip.Addr) bool {
 			byName := !addr.IsValid() // the egress proxy knows the address
-			return byName && len(whitelist) == 0 || c.policy.Check(addr, whitelist) == nil
+			return byName && len(whitelist) == 0 || policy.Check(addr, whitelist) == nil
 		})
 		if kept == nil {
 			return nil

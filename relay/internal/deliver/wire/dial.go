@@ -111,11 +111,11 @@ func (c *Client) resolve(x *exchange) (hostAddrs, *relay.AttemptError) {
 // allowed returns the addresses to which the request may be sent. IPv4 addresses in IPv6 notation are checked as IPv4,
 // because they are dialled as such.
 func (c *Client) allowed(addrs []netip.Addr, req *Request) ([]netip.Addr, *relay.AttemptError) {
-	refused := errNotPublic
+	refused := errNotPublic(req.Scope)
 	ok := make([]netip.Addr, 0, len(addrs))
 	for _, addr := range addrs {
 		addr = addr.Unmap()
-		if err := c.policy.Check(addr, req.Whitelist); err != nil {
+		if err := c.policy.For(req.Scope).Check(addr, req.Whitelist); err != nil {
 			refused = c.refusal(addr, req, err)
 			continue
 		}
@@ -131,11 +131,13 @@ func (c *Client) allowed(addrs []netip.Addr, req *Request) ([]netip.Addr, *relay
 // Otherwise webhooks could be used to map the operator's network.
 func (c *Client) refusal(addr netip.Addr, req *Request, why error) *relay.AttemptError {
 	refused, ok := errors.AsType[*destination.RefusedError](why)
-	if ok && (req.Target.IP.IsValid() || c.policy.Check(addr, nil) == nil) {
+	if ok && (req.Target.IP.IsValid() || c.policy.For(req.Scope).Check(addr, nil) == nil) {
 		return Shorten(refused.AttemptError())
 	}
-	return errNotPublic
+	return errNotPublic(req.Scope)
 }
 
-var errNotPublic = NewError(relay.AttemptDestinationRefused,
-	"the host's address is not public: an operator may allow it with --allow-destinations")
+func errNotPublic(s destination.Scope) *relay.AttemptError {
+	return NewError(relay.AttemptDestinationRefused,
+		"the host's address is not public: an operator may allow it with "+s.Flag())
+}

@@ -8,7 +8,7 @@ import (
 )
 
 // Dial opens a connection for a protocol other than HTTP, with the same lookup, checks, proxy and TLS as for a request.
-// It uses the request's Target, Whitelist, Credentials and Timeout. Client.Close ends the connection too.
+// It uses the request's Target, Scope, Whitelist, Credentials and Timeout. Client.Close ends the connection too.
 func (c *Client) Dial(req *Request) (net.Conn, *relay.AttemptError) {
 	x := &exchange{req: req, resp: new(Response), deadline: time.Now().Add(req.Timeout), stream: true}
 	fresh, err := c.dial(x)

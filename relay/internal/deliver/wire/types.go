@@ -43,6 +43,8 @@ type Request struct {
 	// ConnectOnly makes Do open a new connection, including TLS, and close it without a request. For an exception,
 	// see checkForwarding.
 	ConnectOnly bool
+	// Scope selects the private addresses that the policy allows.
+	Scope destination.Scope
 	// Whitelist restricts the allowed addresses further. Empty means all that the policy allows.
 	Whitelist []netip.Prefix
 	// Credentials contains the CAs and the client certificate for this request. If it is nil, the client's RootCAs and

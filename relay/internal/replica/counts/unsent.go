@@ -20,7 +20,7 @@ func (c *Counts) IsUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (boo
 		return false, nil
 	}
 
-	if w.EverFiltered() {
+	if webhooks.Effective(w).EverFiltered() {
 		var err error
 		e, err = partitionstate.LoadEvent(r, e.Sequence)
 		if e == nil || err != nil || e.Data == nil || webhooks.FiltersOut(w.Ordinal, e.Type, e.Data) {

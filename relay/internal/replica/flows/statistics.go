@@ -33,7 +33,7 @@ var countsQuery = query.Define("flows.counts", func(s query.Source, args countsA
 	for _, o := range args.Owners {
 		weight := weightOfWanted
 		if args.Certain {
-			if w := s.Registry().Webhook(o.Webhook); w != nil && len(w.Plugins) > 0 {
+			if w := s.Registry().Webhook(o.Webhook); w != nil && len(s.Registry().Effective(w).Plugins) > 0 {
 				weight = weightOfSent
 			}
 		}

@@ -74,7 +74,7 @@ func (p *part) add(c partitionstate.Candidate) {
 // needsData reports whether the data of an event decides if it is resent. Near a change of the webhook, only the data
 // tells whether an earlier filter refused it.
 func (p *part) needsData(w *relay.Webhook) bool {
-	return w.Filter != "" || p.job.WhileOff && w.EverFiltered()
+	return p.registry.Effective(w).Filter != "" || p.job.WhileOff && w.EverFiltered()
 }
 
 // resends reports whether the job includes an event that matches the webhook, apart from its filter.
@@ -151,7 +151,8 @@ func (p *part) keptFromCustomer(w *relay.Webhook, e *relay.Event) bool {
 
 	reason, then := p.registry.Explain(e).WhyNotSent(w)
 	unknown := then.Since == 0
-	return unknown || reason == registry.OtherChannel || then.Filter != "" && then.Filter != w.Filter
+	otherFilter := then.Filter != "" && then.Filter != w.Filter || p.registry.HadOtherRulesFilter(w, e.AcceptedAt)
+	return unknown || otherFilter || reason == registry.OtherChannel
 }
 
 // selects reports whether a job for the time in which the webhook was switched off finds this reason for an event.

@@ -97,7 +97,12 @@ func (r *Rotator) outdated() (all []owner, err error) {
 // encrypt encrypts the secrets of an owner again. It reports false if the owner was deleted.
 func (r *Rotator) encrypt(ctx context.Context, o owner) (changed bool, err error) {
 	for try := 1; ; try++ {
-		if w := r.Registry.Find(o.tenant, o.id); w != nil {
+		w := r.Registry.Find(o.tenant, o.id)
+		if o.id == relay.CustomerRulesID {
+			w = r.Registry.CustomerRules(o.tenant)
+		}
+
+		if w != nil {
 			err = r.Changes.Reseal(ctx, w)
 		} else if e := r.Metadata.Inbound.ByID(o.id); e != nil {
 			err = r.Changes.ResealInbound(ctx, e.Inbound)

@@ -46,6 +46,21 @@ func (c *Changes) PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webh
 // PutWebhookWithin is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0
 // means none.
 func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error) {
+	command, err := c.webhookCommand(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+
+	command.CustomerLimit = limit
+	result, err := c.group.Propose(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	return c.group.inMemory(result.Webhook), nil
+}
+
+// webhookCommand returns the command that stores a webhook.
+func (c *Changes) webhookCommand(ctx context.Context, w *relay.Webhook) (*metastate.PutWebhook, error) {
 	// Raising the format can change the settings of stored webhooks. It must not overrule what a user chooses now.
 	if err := c.group.ActivateFormat(ctx); err != nil {
 		return nil, err
@@ -74,11 +89,7 @@ func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit 
 	}
 	w.Requests = requests
 	w.RecordSubscription(was, stamp)
-	result, err := c.group.Propose(ctx, &metastate.PutWebhook{Stamp: stamp, Webhook: w, CustomerLimit: limit})
-	if err != nil {
-		return nil, err
-	}
-	return c.group.inMemory(result.Webhook), nil
+	return &metastate.PutWebhook{Stamp: stamp, Webhook: w}, nil
 }
 
 // DeleteWebhook deletes a tenant's webhook.
@@ -120,9 +131,18 @@ func (c *Changes) CreateTenant(ctx context.Context, s relay.Tenant) (*relay.Tena
 	return result.Tenant, nil
 }
 
-// PutSettings changes a tenant's settings.
-func (c *Changes) PutSettings(ctx context.Context, tenant uint32, s relay.Settings) (*relay.Settings, error) {
-	result, err := c.group.Propose(ctx, &metastate.PutSettings{Tenant: tenant, Settings: s})
+// PutSettings changes a tenant's settings. Unless rules is nil, it changes the rules for customers in the same step.
+func (c *Changes) PutSettings(
+	ctx context.Context, tenant uint32, s relay.Settings, rules *relay.Webhook,
+) (_ *relay.Settings, err error) {
+	command := &metastate.PutSettings{Tenant: tenant, Settings: s}
+	if rules != nil {
+		if command.Rules, err = c.webhookCommand(ctx, rules); err != nil {
+			return nil, err
+		}
+	}
+
+	result, err := c.group.Propose(ctx, command)
 	if err != nil {
 		return nil, err
 	}

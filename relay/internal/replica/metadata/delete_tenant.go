@@ -35,6 +35,11 @@ func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
 			return err
 		}
 	}
+	if rules := registry.CustomerRules(tenant); rules != nil {
+		if err := c.deleteWebhooks(plain, []*relay.Webhook{rules}); err != nil {
+			return err
+		}
+	}
 	for {
 		plugins := registry.Plugins(tenant, "", 1)
 		if len(plugins) == 0 {

@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -18,7 +17,7 @@ func (e *Events) Resend(
 	c := partitionstate.Resend{
 		Stamp:      e.stamp(),
 		Webhook:    w.Ordinal,
-		Revision:   cmp.Or(e.opt.Registry.ReplayRevision(w.Ordinal, opt.AsAccepted), e.opt.Registry.Revision(w.Ordinal)),
+		Revision:   e.opt.Registry.ReplayRevision(w.Ordinal, opt.AsAccepted),
 		AsAccepted: opt.AsAccepted,
 		Sequences:  []uint64{sequence},
 		SkipFilter: opt.SkipFilter,
@@ -50,27 +49,6 @@ func (e *Events) TryOneNow(ctx context.Context, webhook uint32, partition int, s
 	c := partitionstate.TryNow{Stamp: e.stamp(), Webhook: webhook, Sequences: []uint64{sequence}}
 	_, err := p.ProposeAtLeader(ctx, c.Encode())
 	return err
-}
-
-// SelectChain makes an unfinished delivery use the webhook's current plugins. See partitionstate.SelectChain.
-// It returns false if a node of the cluster is too old for that.
-func (e *Events) SelectChain(ctx context.Context, webhook uint32, partition int, sequence uint64) (bool, error) {
-	p := e.partitions.At(partition)
-	if p == nil {
-		return false, relay.NotFound("no such event; it is past its retention")
-	}
-	if !p.meta.FormatActive(state.Format9) {
-		return false, nil
-	}
-
-	c := partitionstate.SelectChain{
-		Stamp:    e.stamp(),
-		Sequence: sequence,
-		Webhook:  webhook,
-		Revision: e.opt.Registry.Revision(webhook),
-	}
-	_, err := p.ProposeAtLeader(ctx, c.Encode())
-	return true, err
 }
 
 // replayChunk limits the failures in one log entry.

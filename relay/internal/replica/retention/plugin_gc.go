@@ -96,8 +96,8 @@ func (k *Keeper) findUnreferenced(
 	for targets := range needed.Values {
 		for t := range targets {
 			index.markReferenced(t.Webhook, t.Revision)
-			if w := k.Registry.Webhook(t.Webhook); w != nil && t.Revision < w.MinRevision {
-				index.markReferenced(t.Webhook, w.MinRevision)
+			if rules := k.Registry.RulesFor(k.Registry.Webhook(t.Webhook)); rules != nil {
+				index.markReferenced(rules.Ordinal, t.Revision)
 			}
 		}
 	}

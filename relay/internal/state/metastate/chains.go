@@ -155,7 +155,11 @@ func putQuarantine(w state.Batch, index uint64, c *PutQuarantine) (*Result, erro
 	if slices.ContainsFunc(webhook.Quarantined, c.same) {
 		return &Result{Webhook: webhook}, nil
 	}
-	for _, use := range webhook.Plugins {
+	plugins, err := allPluginsOf(w, webhook)
+	if err != nil {
+		return nil, err
+	}
+	for _, use := range plugins {
 		p, err := resolvePlugin(w, webhook.Store, use.Name)
 		if err != nil {
 			return nil, err

@@ -258,7 +258,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 		}
 	}
 
-	// A move to the current plugins gets its own revision, which is above those of all earlier replays.
+	// Only 0.6.0 and older raise MinRevision. All replicas must count its revision.
 	if webhook.MinRevision > stored.MinRevision {
 		webhook.MinRevision, err = nextRevision(w)
 		if err != nil {

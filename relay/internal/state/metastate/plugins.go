@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
@@ -199,6 +200,10 @@ func deletePlugin(w state.Batch, c *DeletePlugin) (*Result, error) {
 		users, err := usersOf(w, p, i == newest)
 		if err != nil {
 			return nil, err
+		}
+		if slices.Contains(users, relay.CustomerRulesID) {
+			return nil, relay.Conflict(p.Ref() + " is in use for all customers; remove it from customers.plugins in " +
+				"the tenant's settings first")
 		}
 		if len(users) > 0 {
 			return nil, relay.Conflict(fmt.Sprintf("%s is in use by webhooks %s; remove it from their plugins first",

@@ -11,6 +11,8 @@ import (
 type PutSettings struct {
 	Tenant   uint32         `json:"store"`
 	Settings relay.Settings `json:"settings"`
+	// Rules changes the row relay.CustomerRulesID too. nil: it stays as it is.
+	Rules *PutWebhook `json:"customers,omitempty" since:"12"`
 }
 
 // Encode writes the command.
@@ -30,8 +32,17 @@ func putSettings(w state.Batch, index uint64, c *PutSettings) (*Result, error) {
 	if stored.Settings != nil && stored.Settings.Version != c.Settings.Version {
 		return nil, outdated("someone else changed the settings at the same time; read them again, then repeat your change")
 	}
+
+	result := &Result{}
+	if c.Rules != nil {
+		if result, err = putCustomerRules(w, index, c.Rules); err != nil {
+			return nil, err
+		}
+	}
+
 	c.Settings.Version, stored.Settings = index, &c.Settings
-	return &Result{Tenant: stored}, setJSON(w, keyTenant(c.Tenant), stored)
+	result.Tenant = stored
+	return result, setJSON(w, keyTenant(c.Tenant), stored)
 }
 
 // DeleteTenant deletes a tenant that has no webhooks any more.

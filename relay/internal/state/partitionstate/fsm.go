@@ -47,9 +47,9 @@ type Result struct {
 	FirstReplayed uint64 // the earliest event of which a delivery was queued again
 	Checkpoint    uint64 // the id of a Checkpoint
 
-	ErasedEvents  []*relay.Event // by Erase and EraseEvents
-	SelectedChain *SelectChain   // if its delivery is unfinished
-	TryNow        *TryNow        // for the dispatcher
+	ErasedEvents []*relay.Event // by Erase and EraseEvents
+
+	TryNow *TryNow // for the dispatcher
 }
 
 func (r *Result) countReplayed(sequence uint64) {

@@ -7,7 +7,7 @@ import (
 )
 
 // SelectChain sets the plugin revision of an unfinished delivery, which keeps its place and its attempts. If the
-// delivery has no row, nothing is stored. The dispatcher then writes a row soon, and the command must be repeated.
+// delivery has no row, nothing is stored. Only 0.6.0 and older propose it, and their logs may still have it.
 type SelectChain struct {
 	Stamp    int64
 	Sequence uint64
@@ -37,7 +37,6 @@ func (a *applier) selectChain(c *SelectChain) {
 	if delivery.State.Terminal() {
 		return
 	}
-	a.result.SelectedChain = c
 
 	row, ok := a.deliveryRow(c.Sequence, c.Webhook)
 	if !ok {

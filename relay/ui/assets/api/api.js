@@ -98,7 +98,7 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
     headers['Edgerelay-Store'] = selectedTenant();
   if (ifMatch) headers['If-Match'] = ifMatch;
-  if (askFirst) headers['Edgerelay-Ask-First'] = 'true';
+  if (askFirst !== undefined) headers['Edgerelay-Ask-First'] = String(askFirst);
   // A proxy may need Authorization for itself. But during an upgrade, older nodes read only that header.
   if (session.key) headers['Edgerelay-Portal-Key'] = session.key;
   if (session.key && isRetry) headers.Authorization = 'Bearer ' + session.key;

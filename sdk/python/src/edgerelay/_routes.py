@@ -37,9 +37,9 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings",
 "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest",
 "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog",
-"TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "UseCurrentPluginsRequest",
-"Utilization", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting",
-"WaitingDeliveries", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "Utilization", "Verification",
+"VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning", "Webhook",
+"WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -48,7 +48,7 @@ endpoint.
 """
 
 Role = Literal["admin", "manage", "support", "publish", "read", "monitor", "send"]
-"""What the key may do; see Authorization."""
+"""What the key may do; see Authorization. In a request, `publish` is another name of `send`."""
 
 StateName = Literal["active", "switched_off", "plugin_stopped", "login_needed", "paused", "all_paused", "on_hold",
 "retry_after", "plugin_failing", "failing", "key_blocked", "filter_failing", "no_leader", "retrying", "limited",
@@ -415,7 +415,7 @@ class CreateKeyRequest(TypedDict):
     name: str
     """Who or what uses the key."""
     role: Role
-    """What the key may do; see Authorization."""
+    """What the key may do; see Authorization. In a request, `publish` is another name of `send`."""
     tenant: NotRequired[str | None]
     """The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
     tenant.
@@ -494,9 +494,7 @@ class Delivery(TypedDict):
     error: NotRequired[str | None]
     """The error of the last attempt, as in the list of attempts."""
     response_excerpt: NotRequired[str | None]
-    """The start of the last response, if it is text and was stored. Null for a key with the role `publish`, which gets
-    only the code of `error`.
-    """
+    """The start of the last response, if it is text and was stored."""
     waiting: NotRequired[Waiting | None]
     """Why the delivery isn't finished; null if it is."""
     plugins: NotRequired[list[PluginRun]]
@@ -609,8 +607,8 @@ class EraseEventsRequest(TypedDict):
     customer's own events. By default, all references count.
     """
     anywhere: NotRequired[bool]
-    """Also covers events that have the whole value in any other field. An e-mail address is found inside texts too. It
-    reads all stored events of the tenant. Not with `field`.
+    """Also covers events that have the whole value in any other field. An e-mail address needs no `anywhere`, and is
+    found inside texts too. It reads all stored events of the tenant. Not with `field`.
     """
     dry_run: NotRequired[bool]
     """Only counts the events."""
@@ -677,7 +675,7 @@ class Event(TypedDict):
     """Webhooks that didn't receive the event because their filter failed on it. Not in lists."""
     not_sent: NotRequired[list[NotSent]]
     """Webhooks without a delivery that are subscribed to the event's type, or were when it arrived. At most 20 for each
-    reason. Deleted webhooks are left out. Not in lists, and not for a key with the role `publish`.
+    reason. Deleted webhooks are left out. Not in lists.
     """
     not_sent_more: NotRequired[dict[str, int]]
     """By reason, the number of webhooks that `not_sent` leaves out. In a tenant with more than 200 webhooks, `customer`
@@ -866,20 +864,16 @@ class Inbound(TypedDict):
     """
     ordering_key: str | None
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-    Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+    Shopify, WooCommerce, Stripe and GitHub.
     """
     event_time: str | None
     """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-    missing, null, invalid, before 1990 or over five minutes ahead.
+    seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+    and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over
+    five minutes ahead.
     """
     plugin: InboundPlugin | None
     """Turns each verified request into events and a response."""
-    compatibility: Literal["0.4", "0.5", None]
-    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
-    and null removes it. A configuration that leaves it out doesn't change it.
-    """
     previous_secret_expires_at: str | None
     """Null if only one secret is valid."""
     last_request: InboundRequest | None
@@ -916,20 +910,16 @@ class InboundInput(TypedDict):
     """
     ordering_key: NotRequired[str | None]
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-    Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+    Shopify, WooCommerce, Stripe and GitHub.
     """
     event_time: NotRequired[str | None]
     """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-    missing, null, invalid, before 1990 or over five minutes ahead.
+    seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+    and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over
+    five minutes ahead.
     """
     plugin: NotRequired[InboundPlugin | None]
     """Turns each verified request into events and a response."""
-    compatibility: NotRequired[Literal["0.4", "0.5", None]]
-    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
-    and null removes it. A configuration that leaves it out doesn't change it.
-    """
     on_failed_trial: NotRequired[Literal["save", "reject", None]]
     """A new plugin or config is tried on each topic that the endpoint has received. If it fails on a request that the
     endpoint accepts now, `save`, the default, gives a warning. `reject` saves nothing, and the response is 409 with the
@@ -957,8 +947,9 @@ class InboundPlugin(TypedDict):
     config.
     """
     on_error: NotRequired[Literal["refuse", "keep", None]]
-    """What happens to a request on which the plugin fails. `refuse`, the default, answers 503 and stores nothing.
-    `keep` answers 200, and stores the request encrypted until it is retried or erased.
+    """What happens to a request on which the plugin fails. `keep`, the default, answers 200, and stores the request
+    encrypted until it is retried or erased. `refuse` answers 503 and stores nothing, for data that must reach no disk.
+    An update that leaves it out keeps the stored value.
     """
 
 
@@ -1154,7 +1145,7 @@ class Key(TypedDict):
     id: str
     name: str
     role: Role
-    """What the key may do; see Authorization."""
+    """What the key may do; see Authorization. In a request, `publish` is another name of `send`."""
     store: str | None
     """Null for an admin key."""
     prefix: str
@@ -1170,7 +1161,7 @@ class KeyWithKey(TypedDict):
     id: str
     name: str
     role: Role
-    """What the key may do; see Authorization."""
+    """What the key may do; see Authorization. In a request, `publish` is another name of `send`."""
     store: str | None
     """Null for an admin key."""
     prefix: str
@@ -1538,7 +1529,9 @@ class NewWebhook(TypedDict):
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
     `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
     `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+    `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+    has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
     method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
     """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
@@ -1743,8 +1736,8 @@ class NotSent(TypedDict):
 
     webhook_id: str
     webhook_name: str
-    reason: Literal["switched_off", "filter_failed", "filter", "channel", "event_type", "hidden_type", "created_later",
-    "customer", "unknown"]
+    reason: Literal["switched_off", "filter_failed", "filter", "customer_filter", "channel", "event_type",
+    "hidden_type", "created_later", "customer", "unknown"]
     """`unknown`: the stored settings don't tell, for example because only those of the last 20 changes are kept."""
     message: str
     """The reason in a sentence."""
@@ -1933,20 +1926,16 @@ class PlannedInbound(TypedDict):
     """
     ordering_key: NotRequired[str | None]
     """A CEL expression for the event's ordering key. By default it is the id of the order, product or other object for
-    Shopify, WooCommerce, Stripe and GitHub, unless `compatibility` is `0.4`.
+    Shopify, WooCommerce, Stripe and GitHub.
     """
     event_time: NotRequired[str | None]
     """A CEL expression for the event's `created_at`: a timestamp, a date with a time (UTC if it has no zone), or Unix
-    seconds or milliseconds. Without `compatibility`, the default is `X-Shopify-Triggered-At` for Shopify,
-    `date_modified_gmt` for WooCommerce and `created` for Stripe. The event gets the node's time if the value is
-    missing, null, invalid, before 1990 or over five minutes ahead.
+    seconds or milliseconds. The default is `X-Shopify-Triggered-At` for Shopify, `date_modified_gmt` for WooCommerce
+    and `created` for Stripe. The event gets the node's time if the value is missing, null, invalid, before 1990 or over
+    five minutes ahead.
     """
     plugin: NotRequired[InboundPlugin | None]
     """Turns each verified request into events and a response."""
-    compatibility: NotRequired[Literal["0.4", "0.5", None]]
-    """The older release whose ordering keys, event times and multipart bodies the endpoint keeps. An upgrade sets it,
-    and null removes it. A configuration that leaves it out doesn't change it.
-    """
 
 
 class PlannedPlugin(TypedDict):
@@ -2473,9 +2462,7 @@ class ResendEventsRequest(TypedDict):
     `while_switched_off`.
     """
     waiting: NotRequired[bool]
-    """Also attempt the waiting deliveries of the time range now, without using up an attempt. If the key may change
-    webhooks, all waiting deliveries of the webhook switch to its current plugins, with the warning `older_plugins`.
-    """
+    """Also attempt the waiting deliveries of the time range now, without using up an attempt."""
     while_switched_off: NotRequired[bool]
     """Only the events that were skipped because the webhook was switched off. `since` is optional then."""
     event: NotRequired[str]
@@ -2726,7 +2713,7 @@ class Store(TypedDict):
 
 class StoreSettings(TypedDict):
     customers: NotRequired[StoreSettingsCustomers]
-    """Limits for each of your customers."""
+    """What applies to each of your customers."""
     max_retries: NotRequired[int | None]
     """Maximum number of attempts of new webhooks that are created without a schedule. Null: see `retry`."""
     retry: NotRequired[RetryInput | None]
@@ -2756,6 +2743,10 @@ class StoreSettingsCustomers(TypedDict):
     """How many webhooks a customer can have."""
     rate_limit: NotRequired[RateLimit | None]
     """The highest `rate_limit` of a customer's webhook, and its default. It also limits the customer's test events."""
+    plugins: NotRequired[list[PluginUseInput] | None]
+    """Plugins that run for all webhooks of customers, before a webhook's own. Customers can't see or remove them."""
+    filter: NotRequired[str | None | Literal[""]]
+    """Customers' webhooks get only the events for which this expression is true, and that pass their own filter."""
 
 
 class StoreSettingsPortal(TypedDict):
@@ -3016,11 +3007,6 @@ class UnsentEvents(TypedDict):
     """The reasons in words."""
 
 
-class UseCurrentPluginsRequest(TypedDict):
-    dry_run: NotRequired[bool]
-    """Change nothing, and only describe the waiting deliveries."""
-
-
 class Utilization(TypedDict):
     used: float
     """The amount that the node's process uses."""
@@ -3091,25 +3077,18 @@ class Waiting(TypedDict):
     """Null if it is not known."""
 
 
-class WaitingDeliveries(TypedDict):
-    pending: int
-    """The number of the webhook's unfinished deliveries."""
-    older_plugins: bool
-    """Whether some of them may use older plugins, because their events were accepted before the plugins changed."""
-
-
 class Warning(TypedDict):
     code: Literal["destination_refused", "insecure_url", "format_refused", "ip_unreachable", "number_not_exact",
-    "retry_exceeds_retention", "rate_unreachable", "ordering_key_missing", "out_of_order", "credentials_moved",
-    "notices_with_events", "type_in_use", "type_visible", "pattern_not_checked", "sample_removed",
-    "schema_refuses_events", "schema_not_previewed", "type_unknown", "type_removed", "api_closed", "webhook_held",
-    "delivery_waits", "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body",
-    "plugin_unpinned", "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed",
-    "plugin_on_error_removed", "older_plugins", "filter_fails", "secret_replaced", "secret_kept", "refresh_token_kept",
-    "refresh_token_in_use", "tls_unused", "certificate_expires", "partition_unavailable", "channels_hidden",
-    "rules_not_previewed", "batch_not_previewed", "nested_array", "same_for_all_items", "latest_only_with_plugins",
-    "latest_only_not_subscribed", "latest_only_not_previewed", "not_pruned", "url_in_use", "references_missing",
-    "reference_not_in_sample", "erasure_incomplete", "secret_missing", "event_id_missing", "no_recent_event_matches"]
+    "retry_exceeds_retention", "rate_unreachable", "ordering_key_missing", "out_of_order", "notices_with_events",
+    "type_in_use", "type_visible", "pattern_not_checked", "sample_removed", "schema_refuses_events",
+    "schema_not_previewed", "type_unknown", "type_removed", "api_closed", "webhook_held", "delivery_waits",
+    "past_retention", "before_webhook", "webhook_changed", "failed_at_sender", "large_body", "plugin_unpinned",
+    "plugin_trial_failed", "plugin_trial_incomplete", "plugin_config_removed", "plugin_removed", "filter_fails",
+    "secret_replaced", "secret_kept", "refresh_token_kept", "refresh_token_in_use", "tls_unused", "certificate_expires",
+    "partition_unavailable", "channels_hidden", "rules_not_previewed", "batch_not_previewed", "nested_array",
+    "same_for_all_items", "latest_only_with_plugins", "latest_only_not_subscribed", "latest_only_not_previewed",
+    "not_pruned", "url_in_use", "references_missing", "reference_not_in_sample", "erasure_incomplete", "secret_missing",
+    "event_id_missing", "no_recent_event_matches"]
     """For programs; never changes."""
     message: str
     field: NotRequired[str]
@@ -3123,7 +3102,9 @@ class Webhook(TypedDict):
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
     `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
     `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+    `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+    has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
     method: Literal["POST", "PUT", "PATCH", "DELETE"]
     """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
@@ -3277,7 +3258,9 @@ class WebhookChange(TypedDict):
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
     `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
     `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+    `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+    has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
     method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
     """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
@@ -3436,7 +3419,9 @@ class WebhookWithSecret(TypedDict):
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
     `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
     `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
-    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them.
+    percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
+    `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
+    has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
     method: Literal["POST", "PUT", "PATCH", "DELETE"]
     """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
@@ -3744,8 +3729,7 @@ class Routes(Runner):
         themselves stay the same, and the cluster keeps working. Responds when everything is encrypted again. If the
         request is interrupted, repeat it.
         The nodes keep the old key to decrypt sessions, cursors and responses to requests with an `Idempotency-Key`. The
-        next rotation removes it, or this request with `finish`. Copy `secret.key` from a node's data directory again
-        after each rotation: new backups need it.
+        next rotation removes it, or this request with `finish`.
         Returns 409 if a node is down, if another rotation is running, or if the old key is still needed.
         """
         return cast("SecretKeys", self._run(self._one("POST", "/api/cluster/rotate-secret-key", body=body)))
@@ -3999,11 +3983,10 @@ class Routes(Runner):
         409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed
         since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
         With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now,
-        without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. In both
-        cases it uses the current plugins from now on, unless `as_accepted` is true. Other waiting deliveries are left
-        alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this
-        returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has
-        the warning `webhook_held`.
+        without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. Other
+        waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be
+        resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is
+        active, and the response has the warning `webhook_held`.
 
         Use either `event_id`, `since`, or `missing` with `while_switched_off`.
         """
@@ -4048,15 +4031,6 @@ class Routes(Runner):
         """
         return cast("Delivery", self._run(self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body)))
 
-    def use_current_plugins(self, id: str, /, **body: Unpack[UseCurrentPluginsRequest]) -> WaitingDeliveries:
-        """Move waiting deliveries to the current plugins.
-
-        All waiting deliveries of the webhook use its current plugins, versions and configs from their next attempt on.
-        They keep their order, their attempts and the times of their retries. A plugin that was removed from the webhook
-        no longer runs for them. Safe to repeat.
-        """
-        return cast("WaitingDeliveries", self._run(self._one("POST", path("/api/webhooks/{id}/use-current-plugins", id), body=body)))
-
     def list_events(self, **query: Unpack[ListEventsQuery]) -> Iterator[Event]:
         """List events.
 
@@ -4071,8 +4045,7 @@ class Routes(Runner):
     def get_event(self, id: str, /, **query: Unpack[GetEventQuery]) -> Event:
         """Get an event.
 
-        Returns the event with its deliveries to all webhooks, and why other webhooks did not get it. A key with the
-        role `publish` can read any event of its tenant here, with the data. A key with the role `send` can't.
+        Returns the event with its deliveries to all webhooks, and why other webhooks did not get it.
         """
         return cast("Event", self._run(self._one("GET", path("/api/events/{id}", id), query=query)))
 
@@ -4094,8 +4067,9 @@ class Routes(Runner):
         """Erase all events with a reference.
 
         Erases the data of every event that has the value in one of its type's `references`, as `DELETE
-        /api/events/{id}/data` does for one. That includes events from before the type had these references. With
-        `dry_run`, the events are only counted.
+        /api/events/{id}/data` does for one. That includes events from before the type had these references. An e-mail
+        address is looked for in all fields, unless `field` is set. With `dry_run`, the events are only counted. Before
+        you erase another value, count with `anywhere` too, to see how many events have it elsewhere.
         A request works for about 10 seconds, which is usually enough. Until `next_cursor` is null, send the request
         again with that `cursor`, and add up the counts. After a 503 or a lost response, repeat the request until it
         succeeds, even if no events are left, because their data may still be on a disk.
@@ -4657,9 +4631,6 @@ class AsyncRoutes(AsyncRunner):
 
     async def give_up_delivery(self, id: str, /, **body: Unpack[GiveUpDeliveryRequest]) -> Delivery:
         return cast("Delivery", await self._run(self._one("POST", path("/api/webhooks/{id}/give-up", id), body=body)))
-
-    async def use_current_plugins(self, id: str, /, **body: Unpack[UseCurrentPluginsRequest]) -> WaitingDeliveries:
-        return cast("WaitingDeliveries", await self._run(self._one("POST", path("/api/webhooks/{id}/use-current-plugins", id), body=body)))
 
     def list_events(self, **query: Unpack[ListEventsQuery]) -> AsyncGenerator[Event, None]:
         return self._each(self._pages("/api/events", query=query))

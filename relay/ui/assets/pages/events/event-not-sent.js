@@ -8,6 +8,7 @@ const reasons = {
   switched_off: 'switched off',
   filter_failed: 'whose filter failed',
   filter: 'whose filter skipped it',
+  customer_filter: 'for which the filter for customers skipped it',
   channel: 'on other channels',
   event_type: 'that subscribed later',
   hidden_type: 'from which the type is hidden',

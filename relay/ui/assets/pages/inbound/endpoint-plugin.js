@@ -27,7 +27,8 @@ const onErrors = [
 
 const onErrorHints = {
   keep: 'The sender gets 200. The whole request is stored encrypted, and reaches no webhook until you retry it.',
-  refuse: 'Only for data that must reach no disk, even encrypted. The request is lost unless its sender repeats it.',
+  refuse:
+    'Only for data that must reach no disk, even encrypted. The request is lost unless its sender repeats it.',
 };
 
 /** @param {{value: string, onChange: (value: string) => void, error?: string}} props */

@@ -30,7 +30,6 @@ import {Table} from '../../lists/table.js';
 
 const roles = [
   ['send', 'Send – publish events, nothing else'],
-  ['publish', 'Publish – also read events by id'],
   ['read', 'Read – view everything, change nothing'],
   ['support', 'Support – view everything, and resend'],
   ['manage', 'Manage – also change webhooks and plugins'],
@@ -161,7 +160,5 @@ const NewKey = ({apiKey, isFirst, onClose}) => html`
     ${
       isFirst &&
       html`<p class="note warn">From now on, everyone needs a key. You are signed in with this one. Without it,
-        you can’t sign in again.</p>
-        <p class="note warn">Webhooks no longer reach receivers on this machine, unless the node runs with
-        ${' '}<code>--allow-destinations 127.0.0.0/8</code>.</p>`
+        you can’t sign in again.</p>`
     }</>`;

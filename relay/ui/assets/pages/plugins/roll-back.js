@@ -87,8 +87,6 @@ export function AfterChange({change: {data: saved, warnings, firstBad, replaced}
   const retry = () => html`<p class="note" role="status">
     Failed requests may be kept for a retry at ${inbounds.map(link)}.</p>`;
 
-  // The offer says the same as this warning.
-  const shown = warnings?.filter(({code}) => code !== 'older_plugins' || saved.used_by.length === 0);
-  return html`<${Warnings} all=${shown}/>${pinned.length > 0 && kept()}${inbounds.length > 0 && retry()}
+  return html`<${Warnings} all=${warnings}/>${pinned.length > 0 && kept()}${inbounds.length > 0 && retry()}
     <${CorrectionOffer} key=${saved.version} webhooks=${webhooks} firstBad=${firstBad}/>`;
 }

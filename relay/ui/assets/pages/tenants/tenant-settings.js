@@ -1,7 +1,16 @@
-// The settings of the tenant: its portal, its customers' limits, its default retries, and the headers of its requests.
-import {html, apiRequest, useApi, currentTenant, hasRole} from '../../kit.js';
+// The settings of the tenant: its portal, its rules for customers, its default retries, and the headers of its requests.
+import {html, useApi, currentTenant, hasRole} from '../../kit.js';
 import {Panel, Loaded, Field, Checkbox, toast} from '../../components/parts.js';
-import {LinesField, NumberField, RetrySchedule, splitLines} from '../webhook-settings/settings-fields.js';
+import {confirmedRequest} from '../../components/ask-first.js';
+import {
+  LinesField,
+  NumberField,
+  RetrySchedule,
+  splitLines,
+  parsePlugins,
+  pluginsForm,
+} from '../webhook-settings/settings-fields.js';
+import {PluginChain} from '../webhook-settings/settings-plugins.js';
 import {useEditForm, sourceOf} from '../../components/edit-form.js';
 import {AdditionalSignature, signatureForm, parseSignature} from '../webhook-settings/settings-signature.js';
 import {SaveBar} from '../webhook-settings/settings-form.js';
@@ -15,6 +24,8 @@ const formOf = ({portal, customers, max_retries, retry, user_agent, header_prefi
   'customers.max_webhooks': customers.max_webhooks,
   'customers.rate_limit.per_second': customers.rate_limit?.per_second ?? '',
   'customers.rate_limit.burst': customers.rate_limit?.burst ?? '',
+  'customers.filter': customers.filter ?? '',
+  'customers.plugins': pluginsForm(customers.plugins),
   ...{max_retries, retry, user_agent, header_prefix},
   signature: signatureForm(signature),
 });
@@ -32,6 +43,7 @@ function parseForm(values) {
     'portal.origins': splitLines(values['portal.origins']),
     'customers.max_webhooks': +values['customers.max_webhooks'],
     'customers.rate_limit': rate === '' ? null : {per_second: +rate, ...(burst !== '' && {burst: +burst})},
+    'customers.plugins': parsePlugins(values['customers.plugins'], 'customers.plugins'),
     signature: parseSignature(values.signature),
     max_retries: retry && +values.max_retries,
     retry: retry && Object.fromEntries(Object.entries(retry).map(([name, value]) => [name, +value])),
@@ -73,6 +85,13 @@ const CustomerLimits = ({form}) => html`<${Panel} title="Limits for customers"><
     hint="Requests allowed at once before the rate limit applies."/>
 </div></>`;
 
+const CustomerFilter = ({form}) => html`<${Panel} title="Filter for all customers">
+  <${TextField} form=${form} name="customers.filter" label="Filter" placeholder="data.status != 'draft'"
+    hint="Customers’ webhooks get only the events for which this expression is true."/></>`;
+
+const CustomerPlugins = ({form}) =>
+  html`<${PluginChain} w=${{}} form=${form} name="customers.plugins" title="Plugins for all customers"/>`;
+
 function DefaultRetries({form}) {
   const current = useApi('/api/retry-presets').data?.[0];
   const toggle = isOwn =>
@@ -96,11 +115,19 @@ const Signature = ({form}) => html`<${Panel} title="Signature"><div class="stack
   <${AdditionalSignature} form=${form} ofTenant/>
 </div></>`;
 
-const sections = [Portal, CustomerLimits, DefaultRetries, Requests, Signature];
+const sections = [
+  Portal,
+  CustomerLimits,
+  CustomerFilter,
+  CustomerPlugins,
+  DefaultRetries,
+  Requests,
+  Signature,
+];
 
 function SettingsForm({settings, onSave}) {
   const save = async (values, stored, options) => {
-    onSave((await apiRequest('PATCH', '/api/settings', changesOf(stored, values), options)).data);
+    onSave((await confirmedRequest('PATCH', '/api/settings', changesOf(stored, values), options)).data);
     toast('Saved');
   };
   const form = useEditForm(sourceOf('/api/settings', settings, formOf), save, {

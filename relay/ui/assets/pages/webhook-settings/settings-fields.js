@@ -58,7 +58,7 @@ export const formOf = w => ({
   headers: headerLines(w.headers),
   tls: tlsForm(w.tls),
   auth: authForm(w.auth),
-  plugins: w.plugins.map(p => ({...p, config: p.config ? JSON.stringify(p.config, null, 2) : ''})),
+  plugins: pluginsForm(w.plugins),
 });
 
 const emptyValues = {text: '', lines: [], checkbox: false};
@@ -83,13 +83,19 @@ const invalid = (field, message) => {
   throw {field, message};
 };
 
-function parseConfig(text, number) {
+function parseConfig(text, field, number) {
   try {
     return text.trim() ? parseJSON(text) : null;
   } catch {
-    invalid('plugins', `The config of plugin ${number} isn’t valid JSON.`);
+    invalid(field, `The config of plugin ${number} isn’t valid JSON.`);
   }
 }
+
+export const pluginsForm = plugins =>
+  plugins.map(p => ({...p, config: p.config ? JSON.stringify(p.config, null, 2) : ''}));
+
+export const parsePlugins = (plugins, field) =>
+  plugins.map((p, i) => ({...p, config: parseConfig(p.config, field, i + 1)}));
 
 // parseBatch leaves out empty fields, so that they get their defaults.
 function parseBatch(batch) {
@@ -100,7 +106,7 @@ function parseBatch(batch) {
 }
 
 // parseForm returns the form's values as the API expects them, or throws an error with a field.
-function parseForm(form) {
+export function parseForm(form) {
   const {per_second, burst, v1a, ...rest} = form;
   return {
     ...rest,
@@ -114,7 +120,7 @@ function parseForm(form) {
     signature: parseSignature(form.signature),
     tls: parseTLS(form.tls),
     auth: parseAuth(form.auth),
-    plugins: form.plugins.map((p, i) => ({...p, config: parseConfig(p.config, i + 1)})),
+    plugins: parsePlugins(form.plugins, 'plugins'),
   };
 }
 

@@ -2,9 +2,9 @@
 // stay when the page is left.
 import {html, useState, useEffect, apiRequest, hasRole} from '../../kit.js';
 import {ActionButton, ErrorNote, Modal, Warnings, SubmitButton, toast} from '../../components/parts.js';
-import {confirmedRequest} from '../../components/ask-first.js';
+import {confirmedRequest, requireConsent} from '../../components/ask-first.js';
 import {useEditForm, sourceOf} from '../../components/edit-form.js';
-import {formOf, changedFields} from './settings-fields.js';
+import {formOf, changedFields, parseForm} from './settings-fields.js';
 import {kindOf} from './settings-table.js';
 import {Panels, shownSections} from './sections.js';
 import {Preview} from '../../components/preview.js';
@@ -16,6 +16,23 @@ import {CorrectionOffer} from '../resend/resend-offers.js';
 // These settings decide which events a webhook gets.
 const selectingFields = ['events', 'channels', 'filter', 'plugins'];
 
+// The form shows these settings in full, so they can't be entered again. Their texts name them in a question.
+const shownCredentials = {headers: 'saved headers', plugins: 'configs of the plugins'};
+
+// saveChanges stores changes. If a new host would get credentials that the form shows, it asks, and sends them along.
+async function saveChanges(path, changes, all, options) {
+  try {
+    return await confirmedRequest('PATCH', path, changes, options);
+  } catch (error) {
+    const {field} = error;
+    const keepsCredentials = 'url' in changes && field in shownCredentials && !(field in changes);
+    if (!keepsCredentials || !hasRole('manage')) throw error;
+
+    await requireConsent({message: `The ${shownCredentials[field]} will be used at the new host.`});
+    return saveChanges(path, {...changes, [field]: all[field]}, all, options);
+  }
+}
+
 /**
  * SettingsForm shows one section at a time.
  * @param {{w: any, onChange: () => void, onSave: (w: any) => void}} props
@@ -25,7 +42,7 @@ export function SettingsForm({w, onChange, onSave}) {
   const path = '/api/webhooks/' + w.id;
   const save = async (values, stored, options) => {
     const changes = changedFields(stored, values);
-    const saved = await confirmedRequest('PATCH', path, changes, options);
+    const saved = await saveChanges(path, changes, parseForm(values), options);
 
     const offersResend = selectingFields.some(name => name in changes);
     setNotes((offersResend || saved.warnings?.length > 0) && {offersResend, warnings: saved.warnings});

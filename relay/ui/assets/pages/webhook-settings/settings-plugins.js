@@ -26,13 +26,13 @@ function PluginChoice({number, reference, uploaded, onChange}) {
     options=${[...references].map(one => [one, one.includes('@') ? one : one + ' (latest)'])}/>`;
 }
 
-export function PluginChain({w, form}) {
+export function PluginChain({w, form, name: field = 'plugins', title = 'Plugins'}) {
   const {data: uploaded = [], reload} = useApi('/api/plugins', {allPages: true});
   const [isChoosing, setIsChoosing] = useState(false);
   const [warnings, setWarnings] = useState();
-  const {plugins} = form.values;
+  const plugins = form.values[field];
 
-  const set = plugins => form.change({plugins});
+  const set = plugins => form.change({[field]: plugins});
   const update = (i, values) => set(plugins.map((p, j) => (j === i ? {...p, ...values} : p)));
   const add = name => set([...plugins, {name, config: '', on_error: 'retry'}]);
   const addScript = (name, warnings) => {
@@ -62,14 +62,14 @@ export function PluginChain({w, form}) {
     ${canEdit(p) && html`<p><${Link} href=${'/webhooks/editor/' + p.name + inEditor}>Edit and test the script</></p>`}
   </div>`;
 
-  return html`<${Panel} title="Plugins"><div class="stack">
+  return html`<${Panel} title=${title}><div class="stack">
     ${
       plugins.length === 0 &&
       html`<p class="soft">No plugins. A plugin can remove personal data, or turn events into XML or other formats.</p>`
     }
     ${plugins.map(row)}
     <${Warnings} all=${warnings}/>
-    ${form.errorOf('plugins') && html`<span class="fault" role="alert">${form.errorOf('plugins')}</span>`}
+    ${form.errorOf(field) && html`<span class="fault" role="alert">${form.errorOf(field)}</span>`}
     <div class="row">
       ${uploaded.length > 0 && html`<button type="button" onClick=${() => add(uploaded[0].name)}>Add plugin</button>`}
       <button type="button" onClick=${() => setIsChoosing(true)}>Add from a template …</button>

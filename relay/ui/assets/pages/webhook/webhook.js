@@ -1,9 +1,7 @@
 // @ts-check
 // The page of a webhook in the admin UI.
-import {html, useApi, useInterval, hasRole, query} from '../../kit.js';
+import {html, useApi, useInterval, query} from '../../kit.js';
 import {WebhookPage} from './webhook-page.js';
-import {OlderPlugins} from './older-plugins.js';
-import {needsResend} from './webhook-status.js';
 import {Overview} from './overview.js';
 import {Attempts} from '../attempts/attempts.js';
 import {loadedPage} from '../../frame/page-loader.js';
@@ -30,9 +28,6 @@ export function Webhook({id, tab}) {
   useInterval(5000, problems.reload);
   useInterval(5000, outages.reload);
 
-  // A resend switches the plugins too.
-  const offersPlugins = webhook.data?.pending > 0 && hasRole('manage') && !needsResend(webhook.data);
   return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${reload}
-    problem=${problems.data?.[0]} outage=${outages.data?.[0]}>
-    ${offersPlugins && html`<${OlderPlugins} w=${webhook.data}/>`}</>`;
+    problem=${problems.data?.[0]} outage=${outages.data?.[0]}/>`;
 }

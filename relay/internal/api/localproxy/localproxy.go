@@ -1,0 +1,90 @@
+// Package localproxy finds out whether a connection comes from a reverse proxy on this machine.
+//
+// Some proxies add no header by default, so that a stranger's request looks like that of a local program. Only the
+// operating system knows the difference. The package works on Linux, and finds no proxy elsewhere.
+package localproxy
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+
+	"github.com/prometheus/procfs"
+)
+
+// silentProxies has the programs that can forward a request without a trace in it.
+var silentProxies = []string{"nginx", "angie", "haproxy", "socat"}
+
+// Detector is safe for concurrent use. The zero value is ready.
+type Detector struct {
+	mu    sync.Mutex
+	names map[int]string // of the processes at the last call, by id; reading all of them takes milliseconds
+}
+
+// Find returns the name of the proxy that has opened an accepted connection, or "".
+func (d *Detector) Find(c net.Conn) string {
+	peer, isTCP := c.RemoteAddr().(*net.TCPAddr)
+	local, _ := c.LocalAddr().(*net.TCPAddr)
+	fs, err := procfs.NewDefaultFS()
+	if !isTCP || err != nil {
+		return ""
+	}
+
+	proxies := d.proxies(fs)
+	if len(proxies) == 0 {
+		return ""
+	}
+
+	v4, _ := fs.NetTCP() // a table is missing if its protocol is switched off
+	v6, _ := fs.NetTCP6()
+	for _, socket := range slices.Concat(v4, v6) {
+		isPeer := socket.LocalAddr.Equal(peer.IP) && int(socket.LocalPort) == peer.Port && int(socket.RemPort) == local.Port
+		if !isPeer {
+			continue
+		}
+
+		for process, name := range proxies {
+			if owns(process, socket.Inode, socket.UID) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// proxies returns the running proxies with their names.
+func (d *Detector) proxies(fs procfs.FS) map[procfs.Proc]string {
+	all, _ := fs.AllProcs()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	found := map[procfs.Proc]string{}
+	names := make(map[int]string, len(all))
+	for _, p := range all {
+		name, known := d.names[p.PID]
+		if !known {
+			name, _ = p.Comm() // the process may have ended
+		}
+
+		names[p.PID] = name
+		if slices.Contains(silentProxies, name) {
+			found[p] = name
+		}
+	}
+	d.names = names
+	return found
+}
+
+// owns reports whether a process has a socket. The files of another user's process can't be read, so then all sockets
+// of that user count. Root is an exception, because proxies leave their connections to workers without privileges.
+func owns(p procfs.Proc, inode, uid uint64) bool {
+	files, err := p.FileDescriptorTargets()
+	if err == nil && slices.ContainsFunc(files, func(target string) bool { return target != "" }) {
+		return slices.Contains(files, fmt.Sprintf("socket:[%d]", inode))
+	}
+
+	status, err := p.NewStatus()
+	return err == nil && uid != 0 && status.UIDs[1] == uid
+}
