@@ -52,6 +52,7 @@ func callImport(in *instance, f *hostFunc, l *relay.ResolvedPlugin, stack []uint
 	c.fuel.Set(1 << 40)
 	c.in, c.link, c.headers = event("evt_1", "{}"), l, &headers{}
 	c.body = c.in.Body
+	c.run = &run{}
 	defer func() {
 		if p := recover(); p != nil {
 			ended = p.(*guestError) // any other panic is an error in the host

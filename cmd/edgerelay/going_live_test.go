@@ -59,9 +59,8 @@ func newWalkthrough(t *testing.T) *walkthrough {
 		"10.0.0.1:7070", free[3], "10.0.0.2:7070", free[4], "10.0.0.3:7070", free[5],
 		"webhooks.example.com:8080", free[0], "login.example.com", free[6],
 		"--url https://hooks.slack.com", "--ca "+slackCA+" --url "+slack.URL,
-		"allow-destinations: []", "allow-destinations: [127.0.0.1]",
-		"--going-live --secret-key", "--going-live --skip sign-in --secret-key",
-		"scp 10.0.0.1:", "cp 1/")
+		"public-url: https://", "allow-destinations: [127.0.0.1]\npublic-url: https://",
+		"doctor --going-live", "doctor --going-live --skip sign-in")
 
 	dir := t.TempDir()
 	program, err := os.Executable()

@@ -10,7 +10,7 @@ import {
 } from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
-test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8', 'allow-customer-destinations': '127.0.0.0/8'}});
 
 async function look(page, name) {
   await expectAccessibleInBothThemes(page);

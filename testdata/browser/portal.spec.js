@@ -47,7 +47,7 @@ async function serveLogo(page, guard) {
   );
 }
 
-test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8', 'allow-customer-destinations': '127.0.0.0/8'}});
 
 test.beforeEach(async ({page, node, guard}) => {
   company = await startServer();

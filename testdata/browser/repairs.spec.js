@@ -3,7 +3,7 @@ import {expectAccessible} from './fixtures/axe.js';
 import {closeDialog, confirmResend, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
-test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
+test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8', 'allow-customer-destinations': '127.0.0.0/8'}});
 
 async function expectToFit(page, name) {
   for (const size of [phone, {width: 1440, height: 900}]) {

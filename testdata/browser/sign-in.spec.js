@@ -30,7 +30,7 @@ const test = base.extend({
       'http-addr': proxyPath ? '127.0.0.1:0' : new URL(url).host,
       'public-url': url,
       'admin-key-file': testInfo.outputPath('admin.key'),
-      'allow-destinations': '127.0.0.1',
+      'allow-destinations': '127.0.0.1', 'allow-customer-destinations': '127.0.0.1',
       'oidc-issuer': provider.issuer + '/',
       'oidc-client-id': 'edgerelay',
       'oidc-client-secret-file': testInfo.outputPath('oidc.secret'),

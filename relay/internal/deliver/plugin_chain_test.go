@@ -348,9 +348,8 @@ func TestReusedResultKeepsLaneQuick(t *testing.T) {
 	deliver()
 }
 
-// Every attempt uses the chain from the event's acceptance, also after the chain has changed. Replays and resends use
-// the current chain unless asked otherwise.
-func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
+// Every attempt uses the current chain, unless a replay or resend asks for that of the event's acceptance.
+func TestAttemptUsesTheCurrentChain(t *testing.T) {
 	s := newTestNode(t)
 	for _, name := range []string{"old", "new"} {
 		s.plugins[name] = func(*relay.ChainInput, []byte) relay.ChainResult {
@@ -358,10 +357,12 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 		}
 	}
 	came := make(chan string, 10)
+	changed := make(chan struct{})
 	var status atomic.Int64
 	status.Store(500)
 	rc := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, body []byte, _ int) {
 		came <- string(body)
+		<-changed
 		w.WriteHeader(int(status.Load()))
 	})
 	webhook := s.subscribe(rc.URL, func(webhook *relay.Webhook) { webhook.MaxRetries = 2 })
@@ -369,8 +370,9 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 	id := s.publish(1, webhook)[0]
 	first := <-came
 	now := s.attach(webhook, "new")
+	close(changed)
 	s.awaitState(id, relay.Dead)
-	if second := <-came; first != `"old"` || second != `"old"` {
+	if second := <-came; first != `"old"` || second != `"new"` {
 		t.Errorf("received %s, then %s", first, second)
 	}
 	failure := []string{relay.FailureID(1, "", id, webhook.Ordinal)}
@@ -403,7 +405,7 @@ func TestDeliveryUsesChainOfItsRevision(t *testing.T) {
 	}
 	s.awaitState(id, relay.Succeeded)
 	attempts, details := s.log(webhook)
-	want := []uint32{old, old, now, now, old, old, now, now, old, old, now}
+	want := []uint32{old, now, now, now, old, old, now, now, old, old, now}
 	for i, v := range details {
 		if v.Revision != want[i] || !attempts[i].HasDetails {
 			t.Errorf("attempt %d used revision %d, want %d", i, v.Revision, want[i])

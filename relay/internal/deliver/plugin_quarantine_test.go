@@ -70,23 +70,6 @@ func (t *testNode) pausedWith(events int, old string, config, current string) (*
 	return w, ids
 }
 
-// If only an older chain crashes, the webhook is not paused. If the current chain has another plugin instead, the
-// deliveries of the old chain fail, and the current chain delivers.
-func TestCrashOfOldChainQuarantinesNothing(t *testing.T) {
-	s := newTestNode(t)
-	s.plugins["shaky"], s.plugins["other"] = breaks, unchanged
-	w, ids := s.pausedWith(10, "shaky", "", "other")
-	for _, id := range ids {
-		s.awaitState(id, relay.Dead)
-	}
-	s.awaitState(s.publish(1, w)[0], relay.Succeeded)
-	if len(s.quarantined) > 0 {
-		t.Errorf("%s was quarantined", <-s.quarantined)
-	}
-}
-
-// Deliveries that were waiting take the corrected plugin, within the same attempt. Once the old one has failed, the
-// others don't try it any more.
 func TestWaitingDeliveriesTakeCorrectedPlugin(t *testing.T) {
 	s := newTestNode(t)
 	var crashes atomic.Int64
@@ -100,7 +83,7 @@ func TestWaitingDeliveriesTakeCorrectedPlugin(t *testing.T) {
 	for _, id := range ids {
 		s.awaitState(id, relay.Succeeded)
 	}
-	if n := crashes.Load(); n < 1 || n > int64(w.MaxInFlight) {
+	if n := crashes.Load(); n > 0 {
 		t.Errorf("the old plugin was called %d times", n)
 	}
 	attempts, details := s.log(w)

@@ -38,7 +38,7 @@ type shop struct {
 
 func (s *shop) admin(status int, method, path, body string) *servertest.Response {
 	s.t.Helper()
-	return s.node.Must(s.t, status, method, path, body, asOperator, s.tenant)
+	return s.node.Must(s.t, status, method, path, body, asOperator, s.tenant, servertest.Confirmed)
 }
 
 func (s *shop) change(settings string) { s.admin(200, "PATCH", s.path, settings) }

@@ -39,7 +39,7 @@ func wantConcerns(t *testing.T, n *servertest.Node, want string, headers ...stri
 
 func TestCustomersRaiseAnAlarmOnlyIfManyFailTogether(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		dead := servertest.Respond(t, 500, "")
 		for i := range 24 {
 			n.Subscribe(t, dead, fmt.Sprintf(`,"customer":"c%d"`, i))

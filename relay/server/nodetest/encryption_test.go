@@ -125,7 +125,7 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 		for _, path := range paths[:2] {
 			servertest.Eventually(t, "a failure", func() bool { return len(n.Must(t, 200, "GET", path+"/replay", "", admin).IDs(t)) == 1 })
 		}
-		n.Must(t, 200, "PATCH", paths[0], `{"plugins":[]}`, admin)
+		n.Must(t, 200, "PATCH", paths[0], `{"plugins":[]}`, admin, servertest.Confirmed)
 		backup := n.BackupContent(t, "ord_789", admin)
 		n.Must(t, 200, "DELETE", paths[1], "", admin)
 

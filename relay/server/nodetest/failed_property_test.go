@@ -68,7 +68,7 @@ func (w *faultyWebhook) ServeHTTP(response http.ResponseWriter, r *http.Request)
 
 func (w *faultyWebhook) set(t *testing.T, api servertest.API, f drawnFault) {
 	w.drawn = append(w.drawn, fmt.Sprint(f))
-	api.Must(t, 200, "PATCH", "/api/webhooks/"+w.id, f.settings)
+	api.Must(t, 200, "PATCH", "/api/webhooks/"+w.id, f.settings, servertest.Confirmed)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -73,7 +73,7 @@ func TestFloodOfErrorsAtTheSenderIsNotBlamedOnTheReceiver(t *testing.T) {
 	}
 }
 
-func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
+func TestFailureOfAFilterQuotesNoValueAndIsErased(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		r := newUnsentRig(t, servertest.Start(t), `,"filter":"data.limits[data.shopper] > 1"`)
 		r.Must(t, 202, "POST", "/api/events",
@@ -82,8 +82,8 @@ func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 
 		path := "/api/webhooks/" + r.webhooks[0]
 		quotes := func(page string) bool { return strings.Contains(r.Must(t, 200, "GET", page, "").Raw, "ada") }
-		if !quotes(path+"/logs") || !quotes(path+"/replay") {
-			t.Fatal("the error doesn't quote the event")
+		if failure := r.Must(t, 200, "GET", path+"/replay", "").Raw; strings.Count(failure, "ada") != 1 {
+			t.Errorf("want the value in the payload, and not in the error: %s", failure)
 		}
 
 		dryRun := r.Must(t, 200, "POST", "/api/events/erase", `{"ref":"4711","dry_run":true}`).Raw
@@ -93,7 +93,7 @@ func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 
 		r.Must(t, 200, "DELETE", "/api/events/e/data", "")
 		if quotes(path+"/logs") || quotes(path+"/replay") || quotes("/api/events/e") {
-			t.Error("the quote is still shown")
+			t.Error("the value is still shown")
 		}
 		wantAttention(t, r.Node, relay.Attention{Webhooks: 1}) // the filter has let no event pass
 	})
@@ -101,7 +101,7 @@ func TestErasureShowsAndRemovesTheFailureOfAFilter(t *testing.T) {
 
 func TestOnlyTheTenantGetsAnEventPastAFailingFilter(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		flags := []string{"--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8"}
+		flags := append([]string{"--admin-key-file", servertest.AdminKeyFile(t)}, servertest.AllowLoopback...)
 		n := servertest.Start(t, flags...)
 		rc := servertest.Receive(t, servertest.OK)
 		webhook := fmt.Sprintf(`{"name":"w","url":%q,"events":["order.*"],"customer":"c","filter":"data.public"}`, rc.URL)
@@ -171,7 +171,7 @@ func checkFloodUsesNoRateLimit(t *testing.T, api servertest.API, settings string
 		t.Fatalf("%d events wait for the rate limit, although they need no request", stats.Pending)
 	}
 
-	api.Must(t, 200, "PATCH", path, `{"filter":"true","plugins":[]}`)
+	api.Must(t, 200, "PATCH", path, `{"filter":"true","plugins":[]}`, servertest.Confirmed)
 	start := time.Now()
 	api.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(11, ownKey))
 	rc.Wait(t, 11)

@@ -88,10 +88,8 @@ func TestOwnAuthorityAndCertificate(t *testing.T) {
 		n = n.Restart()
 		succeeds()
 
-		moved := n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"http://127.0.0.1:1/"}`)
-		if w := moved.Body.Warnings; len(w) != 2 || w[0].Code != "tls_unused" || w[1].Code != "credentials_moved" {
-			t.Errorf("warns %v", w)
-		}
+		moved := n.Must(t, 400, "PATCH", "/api/webhooks/"+id, `{"url":"https://127.0.0.1:1/"}`)
+		same(t, "the field that must be given again", moved.Body.Error.Field, "tls.key")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"url":"`+rc.URL+`","tls":null}`)
 		fails(id, untrusted)
 		n.Stop()

@@ -203,13 +203,12 @@ func TestWebhookJoinsItsLoginOnceTheTokenURLIsCorrected(t *testing.T) {
 func TestCorrectedTokenURLEndsTheWaitOfAllWebhooks(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		p := servertest.StartProvider(t)
-		sandbox := servertest.StartProvider(t)
 		n := servertest.Start(t)
 		auth := p.LogIn()
 		unchanged := subscribeAndTest(t, n, p, auth)
 		changed := subscribeOnce(t, n, p.URL, auth)
 
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+changed, `{"auth":`+strings.Replace(auth, p.URL, sandbox.URL, 1)+`}`)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+changed, `{"auth":`+strings.Replace(auth, "/token", "/sandbox/token", 1)+`}`)
 		n.Try(t, changed)
 		same(t, "needs a login", needsLogin(t, n, unchanged), true)
 		n.PublishOrder(t)

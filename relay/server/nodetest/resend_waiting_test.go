@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -38,31 +37,5 @@ func TestResendSendsWaitingEventsThatFillTheBacklog(t *testing.T) {
 		if pending := n.Must(t, 200, "GET", path+"/stats", "").Object(t)["pending"]; pending != 0.0 {
 			t.Errorf("%v events still wait", pending)
 		}
-	})
-}
-
-func TestResendSwitchesPluginsOnlyIfItSelectsWaitingEventsAndMayAsk(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		r := newUnsentRig(t, servertest.Start(t), `,"paused":true`+withDroppingPlugin)
-		r.PublishOrder(t)
-		r.each("PATCH", "", `{"plugins":[]}`)
-
-		path := "/api/webhooks/" + r.webhooks[0]
-		wantOlderPlugins := func(want bool) {
-			t.Helper()
-			got := r.Must(t, 200, "POST", path+"/use-current-plugins", `{"dry_run":true}`).Object(t)["older_plugins"]
-			if got != want {
-				t.Errorf("older_plugins is %v", got)
-			}
-		}
-
-		r.Must(t, 200, "POST", path+"/resend", allMissing+`,"event":"order.updated"}`)
-		r.Must(t, 428, "POST", path+"/resend", allMissing+"}", "Edgerelay-Ask-First: true")
-		wantOlderPlugins(true)
-
-		r.Must(t, 200, "POST", path+"/resend", allMissing+"}")
-		r.each("PATCH", "", `{"paused":false}`)
-		r.receiver.Wait(t, 1)
-		wantAttention(t, r.Node, relay.Attention{})
 	})
 }

@@ -52,7 +52,7 @@ func (r *unsentRig) each(method, path, body string) {
 	r.t.Helper()
 	<-time.After(time.Second)
 	for _, id := range r.webhooks {
-		r.Must(r.t, 200, method, "/api/webhooks/"+id+path, body)
+		r.Must(r.t, 200, method, "/api/webhooks/"+id+path, body, servertest.Confirmed)
 	}
 }
 

@@ -37,6 +37,9 @@ func StartProvider(t testing.TB) *Provider {
 	p := &Provider{stats: ProviderStats{Deliveries: map[string]bool{}}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) { <-time.After(p.serveToken(w, r)) })
+	mux.HandleFunc("/sandbox/token", func(w http.ResponseWriter, _ *http.Request) { // it knows no refresh token
+		http.Error(w, `{"error":"invalid_grant"}`, http.StatusBadRequest)
+	})
 	mux.HandleFunc("/", p.serveAPI)
 	p.URL = NewServer(t, mux).URL
 	return p

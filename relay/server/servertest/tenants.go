@@ -14,6 +14,9 @@ const AdminKey = "0123456789abcdef-key"
 // AllowLoopback has the flags with which a node that has keys delivers to the receivers of a test.
 var AllowLoopback = []string{"--allow-destinations", "127.0.0.0/8", "--allow-customer-destinations", "127.0.0.0/8"}
 
+// Confirmed is the header with which a request accepts its risks.
+const Confirmed = "Edgerelay-Ask-First: false"
+
 // Key is a new API key.
 type Key struct{ ID, Key, Prefix string }
 

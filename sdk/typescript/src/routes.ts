@@ -4786,7 +4786,8 @@ export class Routes extends Caller {
   /**
    * Delete a webhook.
    *
-   * Cancels its waiting deliveries. Its failed deliveries are deleted a day later.
+   * Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409 if
+   * the tenant has given the webhook plugins or a filter.
    */
   deleteWebhook(id: string, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/webhooks/${id}`, {}, options);

@@ -80,8 +80,9 @@ func TestRiskyRequestIsRepeatedOnlyWithConsent(t *testing.T) {
 		terminal := terminalWithInput(t, typed)
 		s := &Session{Terminal: &Terminal{Out: terminal, Err: terminal}}
 
-		result, err := Confirmed(t.Context(), s, &Consent{}, func(ctx context.Context) (*string, error) {
-			if asksFirst := ctx != t.Context(); asksFirst {
+		requests := 0
+		result, err := Confirmed(t.Context(), s, &Consent{}, func(context.Context) (*string, error) {
+			if requests++; requests == 1 {
 				return nil, &client.Error{Code: client.CodeUnconfirmed, Message: "a risk"}
 			}
 			return new("done"), nil

@@ -1,7 +1,6 @@
 package commandtest_test
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,9 +14,9 @@ import (
 type doctorRow struct{ Check, Status, Message string }
 
 // goingLive returns the items of the checklist for a node that doesn't pass.
-func goingLive(t *testing.T, n *servertest.Node, flags ...string) (rows []doctorRow) {
+func goingLive(t *testing.T, n *servertest.Node) (rows []doctorRow) {
 	t.Helper()
-	args := append([]string{"doctor", "--going-live", "-o", "json", "--api-key", servertest.AdminKey}, flags...)
+	args := []string{"doctor", "--going-live", "-o", "json", "--api-key", servertest.AdminKey}
 	clitest.Run(t, n.URL, args...).Want(t, 1).JSON(t, &rows)
 
 	first := slices.IndexFunc(rows, func(r doctorRow) bool { return r.Check == "three-nodes" })
@@ -38,7 +37,7 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t))
 		for _, row := range goingLive(t, n) {
 			checks = append(checks, row.Check)
-			if (row.Status == "ok") != slices.Contains([]string{"retries", "private-addresses", "no-warnings"}, row.Check) {
+			if (row.Status == "ok") != (row.Check == "no-warnings") {
 				t.Errorf("with the defaults: %v", row)
 			}
 		}
@@ -49,7 +48,7 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 		const key = "--api-key=" + servertest.AdminKey
 		clitest.Run(t, n.URL, "doctor", key).Want(t, 0, "--going-live")
 		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--skip", strings.Join(checks, ",")).Want(t, 0, "skipped")
-		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--skip", "sso").Want(t, 2, "sign-in")
+		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--skip", "sso").Want(t, 1, `no item "sso"`)
 		clitest.Run(t, n.URL, "doctor", key, "--going-live", "--tenant", "default").Want(t, 2, "all tenants")
 
 		clitest.Run(t, n.URL, "cluster", "pause", key).Want(t, 0)
@@ -63,34 +62,20 @@ func TestChecklistHasTheItemsOfTheManual(t *testing.T) {
 func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, mine, theirs := servertest.StartWithTenants(t)
-		admin := servertest.Key{Key: servertest.AdminKey}.Header()
 		create := func(tenant, fields string) (w servertest.Created) {
 			n.Must(t, 201, "POST", "/api/webhooks", `{"name":"ERP",`+fields+`}`, tenant).Into(t, &w)
 			return w
 		}
-		expect := func(item, status, text string, flags ...string) {
+		expect := func(item, status, text string) {
 			t.Helper()
-			rows := goingLive(t, n, flags...)
+			rows := goingLive(t, n)
 			row := rows[slices.IndexFunc(rows, func(r doctorRow) bool { return r.Check == item })]
 			if row.Status != status || !strings.Contains(row.Message, text) {
 				t.Errorf("got %v, want %s with %q", row, status, text)
 			}
 		}
 
-		old := create(mine, `"url":"http://example.com","events":["*"],"auto_replay":false`)
-		n = n.Restart("--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8",
-			"--require-https")
-		expect("https-receivers", "failed", old.ID)
-		expect("retries", "failed", old.ID+" --auto-replay --tenant mine")
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+old.ID, `{"auto_replay":true,"url":"https://example.com"}`, mine)
-		expect("https-receivers", "ok", "")
-		expect("retries", "ok", "")
-
-		expect("private-addresses", "ok", "")
-		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"green"}`, theirs)
-		expect("private-addresses", "failed", "tenant theirs")
-
-		n = n.Restart("--admin-key-file", servertest.AdminKeyFile(t), "--allow-destinations", "127.0.0.0/8")
+		create(mine, `"url":"https://erp.example","events":["*"]`)
 		test := func(tenant string, w servertest.Created) {
 			n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/test", `{}`, tenant)
 		}
@@ -109,19 +94,34 @@ func TestChecklistLooksBeyondTheSettingsOfNodes(t *testing.T) {
 		expect("outage-alerts", "failed", "webhooks test "+broken.ID)
 		test(mine, create(mine, alerts+`]`))
 		expect("outage-alerts", "ok", "")
+	})
+}
 
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"checkout","role":"publish"}`, admin)
-		expect("send-only-keys", "failed", `"checkout" can also read`)
-
+func TestDoctorChecksACopyOfTheSecretKey(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
 		foreign := filepath.Join(t.TempDir(), "secret.key")
-		if err := os.WriteFile(foreign, []byte(strings.Repeat("\x9f\x01", 16)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		expect("secret-key", "failed", "another cluster", "--secret-key", foreign)
+		clitest.WriteFile(t, foreign, strings.Repeat("\x9f\x01", 16))
+		clitest.Run(t, n.URL, "doctor", "--secret-key", foreign).Want(t, 1, "another cluster")
 
-		if err := os.WriteFile(filepath.Join(filepath.Dir(foreign), "cluster.json"), nil, 0o600); err != nil {
-			t.Fatal(err)
+		clitest.WriteFile(t, filepath.Join(filepath.Dir(foreign), "cluster.json"), "")
+		clitest.Run(t, n.URL, "doctor", "--secret-key", foreign).Want(t, 1, "would be lost")
+	})
+}
+
+func TestDoctorNamesStoredWebhooksWithoutTLS(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const finding = "not encrypted"
+		n := servertest.Start(t, "--allow-unencrypted")
+		public := n.Subscribe(t, "http://8.8.8.8/", `,"paused":true`)
+		n.Subscribe(t, "http://127.0.0.1:1/", "")
+		if out := clitest.Run(t, n.URL, "doctor").Out; strings.Contains(out, finding) {
+			t.Errorf("the operator has allowed it: %s", out)
 		}
-		expect("secret-key", "failed", "would be lost", "--secret-key", foreign)
+
+		n = n.Restart()
+		if out := clitest.Run(t, n.URL, "doctor").Want(t, 0, public.ID).Out; strings.Count(out, finding) != 1 {
+			t.Errorf("want one finding: %s", out)
+		}
 	})
 }

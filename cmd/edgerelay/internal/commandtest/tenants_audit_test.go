@@ -46,7 +46,7 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 			return all
 		}
 		if got, want := entries("?store=mine"), []string{"webhook.rotate_secret mine", "webhook.change mine timeout_seconds: 30 → 9", "webhook.create mine",
-			"key.delete mine name: was checkout; role: was publish; store: was mine", "key.create mine", "key.create mine", "store.create mine"}; !slices.Equal(got, want) {
+			"key.delete mine name: was checkout; role: was send; store: was mine", "key.create mine", "key.create mine", "store.create mine"}; !slices.Equal(got, want) {
 			t.Errorf("mine has %q", got)
 		}
 		if got, want := entries("?store=theirs"), []string{"key.create theirs", "store.create theirs"}; !slices.Equal(got, want) {

@@ -18,7 +18,7 @@ func TestVerbsOnKeys(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "list").Want(t, 1, "Give a key with --api-key")
 		t.Setenv("EDGERELAY_API_KEY", admin.Key)
 		clitest.Run(t, n.URL, "keys", "create", "--name", "ci", "--role", "publish", "--expires-in", "30d", "-o", "json").Want(t, 0).JSON(t, &ci)
-		list := clitest.Run(t, n.URL, "keys", "list").Want(t, 0, "ops", "publish", "never", ci.ID)
+		list := clitest.Run(t, n.URL, "keys", "list").Want(t, 0, "ops", "send", "never", ci.ID)
 		if strings.Contains(list.Out, admin.Key) || strings.Contains(list.Out, ci.Key) {
 			t.Error("a key is listed")
 		}

@@ -59,9 +59,9 @@ func TestRepeatedIDShowsASendKeyNothingOfTheStoredEvent(t *testing.T) {
 			t.Errorf("the role send sees %s", seen)
 		}
 
-		publisher := createKey(t, n, "shop", "publish").Header()
+		publisher := createKey(t, n, "shop", "manage").Header()
 		if seen := n.Must(t, 202, "POST", "/api/events", duplicate, publisher).Raw; !strings.Contains(seen, "1999-12-24") {
-			t.Errorf("the role publish sees %s", seen)
+			t.Errorf("the role manage sees %s", seen)
 		}
 	})
 }

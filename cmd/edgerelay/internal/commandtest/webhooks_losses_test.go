@@ -86,18 +86,33 @@ func TestDeletionsCountWaitingDeliveries(t *testing.T) {
 	})
 }
 
-func TestCommandsWarnOfMovedCredentialsAndOldEvents(t *testing.T) {
+func TestAnotherHostNeedsTheCredentialsAgain(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		const erp = `{"name":"erp","url":"%s","events":["*"],"auto_replay":false,"max_retries":1,"headers":{"Key":"abc"}}`
-		file := filepath.Join(t.TempDir(), "webhooks.yaml")
-		if err := os.WriteFile(file, fmt.Appendf(nil, "webhooks: ["+erp+"]", "http://127.0.0.1:3/"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-
+		const erp = `{"name":"erp","url":"http://127.0.0.1:%d/","events":["*"],"headers":{"Key":"abc"},` +
+			`"plugins":[{"name":"echo","config":{"token":"def"}}],"auth":{"type":"basic","username":"a","password":%q}}`
 		n := servertest.Start(t)
-		n.Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(erp, "http://127.0.0.1:1/"))
-		clitest.Run(t, n.URL, "webhooks", "update", "erp", "--url=http://127.0.0.1:2/").Want(t, 0, "saved credentials")
-		clitest.Run(t, n.URL, "apply", "-f", file).Want(t, 0, "saved credentials (headers.key)")
+		n.Pushed(t, "echo", "echo")
+		n.Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(erp, 1, "s3cret"))
+
+		const refusal = "saved secrets are not sent to another host"
+		update := []string{"webhooks", "update", "erp", "--url=http://127.0.0.1:2/", "--yes"}
+		clitest.Run(t, n.URL, update...).Want(t, 1, refusal)
+		clitest.Run(t, n.URL, append(update, "--add-header", "Other: 1")...).Want(t, 2, refusal, "--header")
+		clitest.Run(t, n.URL, append(update, "--plugin", "echo")...).Want(t, 2, refusal, "echo=CONFIG")
+
+		file := filepath.Join(t.TempDir(), "webhooks.yaml")
+		clitest.WriteFile(t, file, fmt.Sprintf("webhooks: ["+erp+"]", 3, "***"))
+		clitest.Run(t, n.URL, "apply", "-f", file, "--yes").Want(t, 1, refusal)
+		clitest.WriteFile(t, file, fmt.Sprintf("webhooks: ["+erp+"]", 3, "s3cret"))
+		clitest.RunUnattended(t, n.URL, "apply", "-f", file).Want(t, 0, "127.0.0.1:3")
+	})
+}
+
+func TestReplayWarnsOfOldEvents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Must(t, 201, "POST", "/api/webhooks",
+			`{"name":"erp","url":"http://127.0.0.1:1/","events":["*"],"auto_replay":false,"max_retries":1}`)
 
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","ordering_key":"7","data":{}}`)
 		servertest.Eventually(t, "the failure", func() bool {

@@ -24,13 +24,10 @@ func TestRollbackKeepsTheConfigAndNamesWaitingDeliveries(t *testing.T) {
 				t.Errorf("want %s in %s", want, got)
 			}
 		}
+		clitest.RunUnattended(t, n.URL, "webhooks", "update", w.ID, "--clear", "plugins").Want(t, 1, "hide data", "--yes")
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", "p@1").
-			Want(t, 0, "removes the plugin other", "edgerelay webhooks use-current-plugins "+w.ID)
+			Want(t, 0, "removes the plugin other", "would be sent without the plugin other")
 		wantChain(`[{"name":"p@1","config":{"key":1},"on_error":"drop"}]`)
-
-		clitest.Run(t, n.URL, "webhooks", "use-current-plugins", w.ID, "--dry-run").Want(t, 0, "would use")
-		clitest.Run(t, n.URL, "webhooks", "use-current-plugins", w.ID).Want(t, 0, "1 waiting delivery will use")
-		clitest.Run(t, n.URL, "webhooks", "use-current-plugins", w.ID).Want(t, 0, "none with older plugins")
 
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", "p@1", "--plugin", "p@1={}").Want(t, 0)
 		wantChain(`{"name":"p@1","config":{},"on_error":"retry"}]`)

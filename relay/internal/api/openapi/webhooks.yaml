@@ -139,11 +139,12 @@ paths:
       operationId: deleteWebhook
       tags: [Webhooks]
       summary: Delete a webhook
-      description: Cancels its waiting deliveries. Its failed deliveries are deleted a day later.
+      description: Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409 if the tenant has given the webhook plugins or a filter.
       responses:
         "200":
           description: Deleted.
           content: {application/json: {schema: {$ref: '#/components/schemas/Gone'}, example: {success: true, data: {id: 550e8400-e29b-41d4-a716-446655440000}}}}
+        "409": {$ref: '#/components/responses/Conflict'}
   /api/webhooks/{id}/secret/rotate:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
     post:

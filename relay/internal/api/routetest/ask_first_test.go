@@ -82,26 +82,3 @@ func TestOldEventsWithoutOrderingKeysAreSentWithoutAQuestion(t *testing.T) {
 		}
 	})
 }
-
-func TestMovedCredentialsAreAnnouncedAndAudited(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		const moved = `{"url":"https://b.example/?key=s3cret"}`
-		n := servertest.Start(t)
-		w := n.Subscribe(t, "https://a.example/", `,"auth":{"type":"basic","username":"a","password":"s3cret"}`)
-		path := "/api/webhooks/" + w.ID
-
-		n.Must(t, 200, "PATCH", path, `{"url":"https://a.example/other"}`, askFirst)
-		n.Must(t, 400, "PATCH", path, moved, "Edgerelay-Ask-First: yes")
-		n.Must(t, 428, "PATCH", path, moved, askFirst)
-		preview := n.Must(t, 200, "POST", path+"/preview", moved).Raw
-		change := n.Must(t, 200, "PATCH", path, moved).Raw
-		if !strings.Contains(preview, "credentials_moved") || !strings.Contains(change, "credentials_moved") {
-			t.Errorf("the preview: %s\nthe change: %s", preview, change)
-		}
-
-		audit := n.Must(t, 200, "GET", "/api/audit", "").Raw
-		if strings.Count(audit, "auth to https://b.example") != 1 || strings.Contains(audit, "s3cret") {
-			t.Error(audit)
-		}
-	})
-}

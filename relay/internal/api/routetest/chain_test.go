@@ -26,9 +26,6 @@ func TestSameBytesAlways(t *testing.T) {
 		rc.Wait(t, 1)
 		n.Kill()
 		n = n.Restart()
-		rc.Wait(t, 2)
-		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"shape","config":{"do":"output","text":"1"}}]}`)
-		n.Pushed(t, "shape", "set_field")
 		dead := func() (letters []struct{ ID, Status string }) {
 			servertest.Eventually(t, "its death", func() bool {
 				n.Must(t, 200, "GET", path+"/replay", "").Into(t, &letters)
@@ -37,6 +34,8 @@ func TestSameBytesAlways(t *testing.T) {
 			return letters
 		}
 		letter := dead()[0].ID
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"shape","config":{"do":"output","text":"1"}}]}`)
+		n.Pushed(t, "shape", "set_field")
 		accepted := len(rc.Wait(t, 3)) + 3 // a kill may have caused a duplicate
 		n.Must(t, 200, "POST", path+"/replay", `{"failure_id":"`+letter+`","as_accepted":true}`)
 		rc.Wait(t, accepted)

@@ -13,6 +13,7 @@ import (
 type shopWithCost struct {
 	*servertest.Node
 	t            *testing.T
+	flags        []string
 	rc           *servertest.Receiver
 	admin, green string // headers with their keys
 }
@@ -25,6 +26,7 @@ func startShopWithCost(t *testing.T) *shopWithCost {
 	s := &shopWithCost{
 		Node:  servertest.Start(t, flags...),
 		t:     t,
+		flags: flags,
 		rc:    servertest.Receive(t, servertest.OK),
 		admin: servertest.Key{Key: servertest.AdminKey}.Header(),
 	}
@@ -56,9 +58,9 @@ func (s *shopWithCost) publish(id, status string) {
 	s.Must(s.t, 202, "POST", "/api/events", fmt.Sprintf(order, id, status), s.admin)
 }
 
-func (s *shopWithCost) setRules(status int, rules string, headers ...string) string {
+func (s *shopWithCost) setRules(status int, rules string) string {
 	s.t.Helper()
-	return s.Must(s.t, status, "PATCH", "/api/settings", `{"customers":{`+rules+`}}`, append(headers, s.admin)...).Raw
+	return s.Must(s.t, status, "PATCH", "/api/settings", `{"customers":{`+rules+`}}`, s.admin).Raw
 }
 
 // received returns all bodies, after there was time for more requests than wanted.
@@ -91,7 +93,7 @@ func TestRulesApplyToAllWebhooksOfCustomers(t *testing.T) {
 
 		s.setRules(200, hideCost+`,"filter":"data.status != 'draft'"`)
 		later := s.create(s.green, "")
-		s.Node = s.Restart()
+		s.Node = s.Restart(s.flags...)
 		s.publish("draft", "draft")
 		s.publish("paid", "paid")
 		s.Must(t, 200, "PATCH", waiting, `{"paused":false}`, s.green)
@@ -161,7 +163,7 @@ func TestRulesAreProtectedLikeThePluginsOfAWebhook(t *testing.T) {
 		wantNone(t, s.BackupContent(t, "hide", s.admin), "the-salt")
 
 		s.Must(t, 200, "POST", "/api/cluster/rotate-secret-key", "{}", s.admin)
-		s.Node = s.Restart()
+		s.Node = s.Restart(s.flags...)
 		s.Must(t, 200, "PATCH", path, `{"paused":false}`, s.green)
 		wantNone(t, s.received(1), `"cost"`)
 	})

@@ -111,7 +111,7 @@ func TestStoreSettings(t *testing.T) {
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"max_webhooks":3}}`)
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":200}}}`)
 		changed := get()
-		if want := `{"customers":{"max_webhooks":3,"rate_limit":{"per_second":200,"burst":2}},"portal":{"name":null,"logo":null,"color":null,"origins":[]},"max_retries":null,"retry":null,"user_agent":"OmniSales-Webhook/1.0","header_prefix":"X-Webhook-","signature":null,"built_in_event_types":true}`; changed != want {
+		if want := `{"customers":{"max_webhooks":3,"rate_limit":{"per_second":200,"burst":2},"plugins":[],"filter":null},"portal":{"name":null,"logo":null,"color":null,"origins":[]},"max_retries":null,"retry":null,"user_agent":"OmniSales-Webhook/1.0","header_prefix":"X-Webhook-","signature":null,"built_in_event_types":true}`; changed != want {
 			t.Errorf("the settings are %s, want %s", changed, want)
 		}
 		n.Must(t, 200, "PUT", "/api/settings", standard)
@@ -126,7 +126,7 @@ func TestStoreSettings(t *testing.T) {
 // not another customer, and no role of another tenant.
 func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		var root servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
 		rc := servertest.Receive(t, func(*http.Request) int { return 500 })
@@ -393,7 +393,7 @@ func TestLimitOfWebhooksPerCustomer(t *testing.T) {
 func TestRateOfACustomersTests(t *testing.T) {
 	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{"rate_limit":{"per_second":0.001}}}`)
 		test := "/api/webhooks/" + n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"customer":"green"`).ID + "/test"
 		var root servertest.Key
@@ -409,7 +409,7 @@ func TestRateOfACustomersTests(t *testing.T) {
 // unknown one does.
 func TestLongLogRevealsNoEventsOfOthers(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		rc := servertest.Receive(t, servertest.OK)
 		logs := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"customer":"green"`).ID + "/logs?event_id="
 		var root servertest.Key

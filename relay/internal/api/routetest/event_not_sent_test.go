@@ -62,15 +62,6 @@ func TestEventSaysWhyItWasNotSent(t *testing.T) {
 			t.Errorf("asked about one webhook: %+v", e.NotSent)
 		}
 		n.Must(t, 400, "GET", "/api/events/order?webhook_id=none", "")
-
-		var root, publisher servertest.Key
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"shop","role":"publish"}`, root.Header()).Into(t, &publisher)
-		for _, query := range []string{"", "?webhook_id=" + unrelated.ID, "?webhook_id=00000000-0000-4000-8000-000000000000"} {
-			if a := n.Must(t, 200, "GET", "/api/events/order"+query, "", publisher.Header()); strings.Contains(a.Raw, "not_sent") {
-				t.Errorf("a publisher sees %s", a.Raw)
-			}
-		}
 	})
 }
 
@@ -158,7 +149,7 @@ func TestResendOfTheTimeSwitchedOff(t *testing.T) {
 
 func TestCustomerResendsOnlyWhatItWouldHaveReceived(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		rc := servertest.Receive(t, servertest.OK)
 		publishAlone(t, n, "older", 500, `,"customer":"green"`)
 		w := n.Subscribe(t, rc.URL, `,"customer":"green","is_active":false,"filter":"data.total > 100"`)

@@ -218,7 +218,7 @@ func TestCustomersSeeNoDataThatAPluginRemoves(t *testing.T) {
 		if found(admin) != 1 || found(customer) != 0 {
 			t.Errorf("a search for the field finds %d attempts, and %d for the customer", found(admin), found(customer))
 		}
-		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin, servertest.Confirmed)
 		if shows("/replay", customer) || found(customer) != 0 {
 			t.Error("the customer sees the field of an old event once the plugin is gone")
 		}

@@ -103,7 +103,6 @@ func (s *grownShop) reads(t *testing.T) (all []string) {
 		`/api/webhooks/{id}/preview {"filter":"false"}`,
 		`/api/webhooks/{id}/resend {"since":1,"dry_run":true}`,
 		`/api/webhooks/{id}/unsent/resend {"dry_run":true}`,
-		`/api/webhooks/{id}/use-current-plugins {"dry_run":true}`,
 		`/api/failures/replay {"all":true,"dry_run":true}`,
 		`/api/failures/dismiss {"all":true,"dry_run":true}`,
 		`/api/events/erase {"ref":"ord_7","dry_run":true}`,

@@ -19,7 +19,7 @@ func TestKeysAndStores(t *testing.T) {
 		created := n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`)
 		var root servertest.Key
 		created.Into(t, &root)
-		if w := created.Body.Warnings; len(w) != 1 || !strings.Contains(w[0].Message, "--allow-destinations") || !strings.HasPrefix(root.Key, root.Prefix) || len(root.Key) < 40 {
+		if w := created.Body.Warnings; len(w) != 1 || w[0].Code != "api_closed" || !strings.HasPrefix(root.Key, root.Prefix) || len(root.Key) < 40 {
 			t.Errorf("made %s", created.Raw)
 		}
 		n.Must(t, 401, "GET", "/api/webhooks", "")
@@ -48,7 +48,7 @@ func TestKeysAndStores(t *testing.T) {
 			status                   int
 		}{
 			{"manage", "GET", "/api/webhooks/" + w.ID, "", 200}, {"manage", "GET", "/api/keys", "", 403}, {"manage", "POST", "/api/stores", `{"name":"red"}`, 403}, {"manage", "GET", "/api/audit", "", 403},
-			{"publish", "POST", "/api/events", servertest.Order, 202}, {"publish", "GET", "/api/webhooks", "", 403}, {"publish", "GET", "/api/event-types", "", 200}, {"publish", "DELETE", "/api/webhooks/" + w.ID, "", 403},
+			{"publish", "POST", "/api/events", servertest.Order, 202}, {"publish", "GET", "/api/webhooks", "", 403}, {"publish", "GET", "/api/event-types", "", 403}, {"publish", "DELETE", "/api/webhooks/" + w.ID, "", 403},
 			{"read", "GET", "/api/webhooks", "", 200}, {"read", "POST", "/api/events", servertest.Order, 403}, {"read", "PATCH", "/api/webhooks/" + w.ID, `{"name":"x"}`, 403},
 		} {
 			if a := n.Ask(t, c.method, c.path, c.body, keys[c.role].Header()); a.Status != c.status {
@@ -110,7 +110,7 @@ func TestMonitorKey(t *testing.T) {
 // The warning about the first key mentions only what applies.
 func TestFirstKeyWarns(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		if w := n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Body.Warnings; len(w) != 1 || strings.Contains(w[0].Message, "refused") {
 			t.Errorf("warnings %v", w)
 		}

@@ -17,7 +17,7 @@ func replayed(t *testing.T, n *servertest.Node, rc *servertest.Receiver, w serve
 		n.Must(t, 200, "GET", path+"/replay", "").Into(t, &letters)
 		return len(letters) == 1
 	})
-	n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"set"}],"max_retries":2}`)
+	n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"set"}],"max_retries":2}`, servertest.Confirmed)
 	before := len(rc.Wait(t, 0))
 	n.Must(t, 200, "POST", path+"/replay", `{"failure_id":"`+letters[0].ID+`","as_accepted":true}`)
 	servertest.Eventually(t, "its second death", func() bool {

@@ -107,9 +107,6 @@ func TestAsAcceptedIgnoresEarlierChangesOnly(t *testing.T) {
 	}
 }
 
-// confirmed is the header with which a client accepts the risks of a request.
-const confirmed = "Edgerelay-Ask-First: false"
-
 func TestRemovingAPluginFromWaitingEventsNeedsConsent(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, rc := servertest.Start(t), servertest.Receive(t, servertest.OK)
@@ -123,12 +120,13 @@ func TestRemovingAPluginFromWaitingEventsNeedsConsent(t *testing.T) {
 		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"echo"},{"name":"mapping@1"}]}`)
 		for _, chain := range []string{`[]`, `null`, `[{"name":"echo"}]`} {
 			refusal := n.Must(t, 428, "PATCH", path, `{"plugins":`+chain+`}`).Raw
-			if !strings.Contains(refusal, "mapping") || !strings.Contains(refusal, confirmed) {
+			if !strings.Contains(refusal, "mapping") || !strings.Contains(refusal, servertest.Confirmed) {
 				t.Errorf("the refusal of %s names no plugin or no remedy: %s", chain, refusal)
 			}
 		}
 
-		n.Must(t, 200, "PATCH", path, `{"plugins":[],"paused":false}`, confirmed)
+		n.Must(t, 400, "PATCH", path, `{"plugins":[]}`, "Edgerelay-Ask-First: no")
+		n.Must(t, 200, "PATCH", path, `{"plugins":[],"paused":false}`, servertest.Confirmed)
 		wantMapped(t, receivedBodies(t, rc, 1), "")
 	})
 }
@@ -143,9 +141,9 @@ func TestQuarantineEndsWhenThePluginIsRemoved(t *testing.T) {
 			path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"customer":"green"`).ID
 			setPlugins := func(plugins string) {
 				if ofTenant {
-					n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{`+plugins+`}}`, confirmed)
+					n.Must(t, 200, "PATCH", "/api/settings", `{"customers":{`+plugins+`}}`, servertest.Confirmed)
 				} else {
-					n.Must(t, 200, "PATCH", path, `{`+plugins+`}`, confirmed)
+					n.Must(t, 200, "PATCH", path, `{`+plugins+`}`, servertest.Confirmed)
 				}
 			}
 

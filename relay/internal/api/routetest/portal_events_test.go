@@ -13,7 +13,7 @@ import (
 
 func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		pushScript(t, n, "redact", "export default (e, ctx) => e.data.drop ? ctx.drop('no') : {...e, data: {}}")
 		url := servertest.Receive(t, servertest.OK).URL
 		tenants := n.Subscribe(t, url, "").ID
@@ -78,7 +78,7 @@ func TestCustomerListsOnlyWhatItsWebhooksGot(t *testing.T) {
 // order number, and a search for it must be answered like a search for a number that no event has.
 func TestCustomersSearchRevealsNothingThatItWasNotSent(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		pushScript(t, n, "redact", "export default (e, ctx) => e.data.drop ? ctx.drop('no') : {...e, data: {}}")
 		receiver := servertest.Receive(t, servertest.OK).URL
 		n.Subscribe(t, receiver, "")
@@ -164,7 +164,7 @@ func TestCustomersSearchRevealsNothingThatItWasNotSent(t *testing.T) {
 
 func TestCustomerFindsAWholeValueInAnyField(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"customer":"green"`)
 		admin, customer := signIn(t, n)
 		for id, data := range map[string]string{
@@ -188,7 +188,7 @@ func TestCustomerFindsAWholeValueInAnyField(t *testing.T) {
 
 func TestCustomerLearnsWhichBuiltInTypesAreUnused(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		id := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, `,"customer":"green"`).ID
 		n.Must(t, 200, "PUT", "/api/event-types/invoice.paid", `{}`)
 		n.Must(t, 200, "PUT", "/api/event-types/order.shipped", `{"hidden":true}`)

@@ -88,7 +88,7 @@ func TestPortalKeyPassesAProxyThatReplacesAuthorization(t *testing.T) {
 
 func TestCustomerCannotStartWhatTheTenantHasStopped(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		path := "/api/webhooks/" + n.Subscribe(t, servertest.Respond(t, 410, ""), `,"customer":"green"`).ID
 		admin, customer := signIn(t, n)
 		sendBack := func(key string) {

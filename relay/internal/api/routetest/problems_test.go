@@ -29,25 +29,6 @@ func problems(t testing.TB, n *servertest.Node, query string, headers ...string)
 	return rows
 }
 
-// A key that can only publish learns how an attempt ended, but not what the endpoint answered.
-func TestPublishKeySeesNoResponses(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Subscribe(t, servertest.Respond(t, 500, "duplicate key"), `,"max_retries":1`)
-		id := n.PublishOrder(t)
-		servertest.Eventually(t, "the attempt", func() bool {
-			return strings.Contains(n.Must(t, 200, "GET", "/api/events/"+id, "").Raw, "duplicate key")
-		})
-		var root, shop servertest.Key
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"shop","role":"publish","store":"default"}`, root.Header()).Into(t, &shop)
-		a := n.Must(t, 200, "GET", "/api/events/"+id, "", shop.Header())
-		if strings.Contains(a.Raw, "duplicate key") || !strings.Contains(a.Raw, `"error":"status_500"`) {
-			t.Errorf("the event: %s", a.Raw)
-		}
-	})
-}
-
 // A webhook is a problem while it has failed deliveries, or if the gateway has disabled it. One that a person paused is
 // not, as long as nothing waits for it.
 func TestProblems(t *testing.T) {

@@ -59,7 +59,7 @@ func TestResendOfMissingEventsRepairsEveryCause(t *testing.T) {
 				pushScript(t, n, "skips", "export default (e, ctx) => ctx.drop('no')")
 				w := n.Subscribe(t, rc.URL, `,"auto_replay":false`)
 				changeAndPublish := func(change, id string) {
-					n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, change)
+					n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, change, servertest.Confirmed)
 					<-time.After(10 * time.Second)
 					publishWithKey(t, n, id)
 					<-time.After(10 * time.Second)

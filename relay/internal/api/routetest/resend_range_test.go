@@ -192,7 +192,7 @@ func TestCustomersRunningResendStopsWhenAPluginIsRemoved(t *testing.T) {
 
 		admin, customer := signIn(t, n)
 		n.Must(t, 200, "POST", path+"/resend", `{"since":1,"per_second":1}`, customer)
-		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, admin, servertest.Confirmed)
 		<-time.After(30 * time.Second)
 		for _, r := range rc.Wait(t, 13) {
 			if strings.Contains(string(r.Body), "total") {

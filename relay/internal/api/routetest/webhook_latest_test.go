@@ -175,7 +175,7 @@ func TestEventSaysThatItWaitsForNewerOnes(t *testing.T) {
 
 func TestSupersededDeliveryNamesItsReplacement(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		id := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, latestOrders).ID
 		admin, _ := signIn(t, n)
 		publishBurst(t, n, admin, id)
@@ -194,7 +194,7 @@ func TestSupersededDeliveryNamesItsReplacement(t *testing.T) {
 
 func TestStatisticsCountSupersededDeliveriesAsFinished(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		id := n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, latestOrders).ID
 		admin, _ := signIn(t, n)
 		publishBurst(t, n, admin, id)
@@ -220,7 +220,7 @@ func TestStatisticsCountSupersededDeliveriesAsFinished(t *testing.T) {
 
 func TestResendOfASupersededEventAsksFirst(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		rc := servertest.Receive(t, servertest.OK)
 		id := n.Subscribe(t, rc.URL, latestOrders).ID
 		admin, _ := signIn(t, n)
@@ -241,7 +241,7 @@ func TestResendOfASupersededEventAsksFirst(t *testing.T) {
 
 func TestCustomerSeesSupersededDeliveriesOnlyWithoutPlugins(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t, "--allow-destinations", "127.0.0.0/8")
+		n := servertest.Start(t, servertest.AllowLoopback...)
 		pushScript(t, n, "same", "export default e => e")
 		url := servertest.Receive(t, servertest.OK).URL
 		plain := n.Subscribe(t, url, latestOrders+`,"customer":"green"`).ID

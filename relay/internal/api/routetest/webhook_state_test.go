@@ -109,7 +109,7 @@ func TestPluginThatFailsEveryCallIsAProblemUntilItIsRemoved(t *testing.T) {
 			n.PublishOrder(t)
 			waitForState(t, n, id, "plugin_failing", effect)
 			wantFailing(true)
-			n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"plugins":[]}`)
+			n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"plugins":[]}`, servertest.Confirmed)
 			n.PublishOrder(t)
 			waitForState(t, n, id, "active", "")
 		}

@@ -99,6 +99,8 @@ func (in *Input) checkMovedCredentials(was *relay.Webhook) error {
 		return again("url", "the whole URL", "")
 	case moved && len(w.Headers) > 0 && in.keeps("headers"):
 		return again("headers", "the value of each header", ", or remove the headers")
+	case (moved || tokenMoved) && w.Auth != nil && in.keeps("auth") && w.Auth.Login != nil && w.Auth.Login.Rotated:
+		return again("auth", authSecretNames(w.Auth), ", with the refresh token of a new login")
 	case (moved || tokenMoved) && w.Auth != nil && in.keeps("auth"):
 		return again("auth", authSecretNames(w.Auth), ", or remove the authentication")
 	case (moved || tokenMoved) && w.Auth != nil && in.kept["auth.token_url"]:

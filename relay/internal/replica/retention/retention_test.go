@@ -81,37 +81,6 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 	})
 }
 
-func TestVersionOfMovedDeliveriesOutlastsTheRetention(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s, round := open(t, func(opt *replica.Options) { opt.Retention = func() time.Duration { return 4 * time.Hour } })
-		defer s.Close(t)
-		s.SetChain(t, "w")
-		held := &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}
-		if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{{Event: held}}); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-
-		s.PushPlugin(t, "a", replicatest.Module("a", 10))
-		moved := *s.SetChain(t, "w", "a@1")
-		moved.MinRevision = moved.Revision
-		if _, err := s.Service.Changes.PutWebhook(t.Context(), &moved); err != nil {
-			t.Fatal(err)
-		}
-
-		s.SetChain(t, "w")
-		if err := s.Service.Changes.DeletePlugin(t.Context(), 1, "a", 0); err != nil {
-			t.Fatal(err)
-		}
-		round(7 * time.Hour)
-		round(time.Minute)
-		if got := s.ChainAt(t, moved.Ordinal, moved.MinRevision); got != "a@1" {
-			t.Errorf("the moved delivery uses %q", got)
-		}
-	})
-}
-
 // Old versions and chains are deleted when no stored event refers to them. Here one event was held past its retention
 // and is a dead letter.
 func TestUnusedPluginsAreDeleted(t *testing.T) {

@@ -4428,7 +4428,8 @@ class Routes(Runner):
     def delete_webhook(self, id: str, /) -> None:
         """Delete a webhook.
 
-        Cancels its waiting deliveries. Its failed deliveries are deleted a day later.
+        Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409
+        if the tenant has given the webhook plugins or a filter.
         """
         self._run(self._delete(path("/api/webhooks/{id}", id)))
 
