@@ -99,7 +99,8 @@ type Webhook struct {
 	// Plugins is the current chain, and Revision the revision at which it last changed.
 	Plugins     []ChainEntry `json:"plugins,omitempty"`
 	Quarantined []Quarantine `json:"quarantined,omitempty"`
-	// MinRevision is only in the rows that 0.6.0 or older has written. It has used up a revision.
+	// MinRevision is the oldest revision whose chain a resend may ask for. It rises when the host changes, so that the
+	// configs of earlier chains stay with theirs.
 	MinRevision uint32 `json:"min_revision,omitempty" since:"9"`
 
 	CreatedAt int64 `json:"created_at"` // unix seconds

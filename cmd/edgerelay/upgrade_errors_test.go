@@ -61,7 +61,7 @@ func TestUpgrade_ErrorsOfFiltersAndPluginsBecomeFailures(t *testing.T) {
 	wantAttention(`"unsent_events":0`, `"failed_deliveries":1400`)
 
 	for _, id := range webhooks {
-		api.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":null,"plugins":[]}`)
+		api.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":null,"plugins":[]}`, servertest.Confirmed)
 		command(t, old.Nodes[0].URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--wait", "--yes")
 	}
 	wantAttention(`"unsent_events":0`, `"failed_deliveries":0`)

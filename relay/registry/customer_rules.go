@@ -62,6 +62,29 @@ func (r *Registry) HadOtherRulesFilter(w *relay.Webhook, at int64) bool {
 	})
 }
 
+// HasNewerRulesFilter reports whether a webhook's events of a time (unix ms) may not have met the current filter of the
+// rules.
+func (r *Registry) HasNewerRulesFilter(w *relay.Webhook, at int64) bool {
+	rules := r.RulesFor(w)
+	return rules != nil && rules.Filter != "" && at <= rules.SubscribedAt+ChangeMargin
+}
+
+// MayReuseChain reports whether a resend may use the chain that a webhook had at a revision. It may not if the host or
+// the rules for customers have changed since.
+func (r *Registry) MayReuseChain(ordinal, revision uint32) bool {
+	w := r.Webhook(ordinal)
+	if w == nil || revision < w.MinRevision {
+		return false
+	}
+
+	rules := r.RulesFor(w)
+	if rules == nil {
+		return true
+	}
+	_, replaced := r.Replaced(rules.Ordinal, revision)
+	return !replaced
+}
+
 // rulesOf returns the ordinal of the rules that apply to a webhook, or 0.
 func (r *Registry) rulesOf(e entry) uint32 {
 	if !e.ofCustomer {

@@ -132,7 +132,7 @@ func (r *Registry) readTenant(ordinal uint32) *tenantData {
 }
 
 func (r *Registry) add(w *relay.Webhook) {
-	e := entry{tenant: w.Store, revision: w.Revision, ofCustomer: w.Customer != ""}
+	e := entry{tenant: w.Store, revision: max(w.Revision, w.MinRevision), ofCustomer: w.Customer != ""}
 	if len(w.Plugins) > 0 {
 		e.revision = followsNewest
 	}

@@ -13,7 +13,12 @@ const test = base.extend({
   nodeFlags: async ({setup}, use) => {
     const [address] = await freeAddresses(1);
     const url = 'http://' + address + setup.path;
-    await use({'public-url': url, 'trusted-proxies': proxyAddress, 'allow-destinations': '127.0.0.1', 'allow-customer-destinations': '127.0.0.1'});
+    await use({
+      'public-url': url,
+      'trusted-proxies': proxyAddress,
+      'allow-destinations': '127.0.0.1',
+      'allow-customer-destinations': '127.0.0.1',
+    });
   },
   url: async ({setup, node, nodeFlags: {'public-url': url}, guard}, use) => {
     await node.addKey({name: 'Me', role: 'admin'});

@@ -89,8 +89,8 @@ test('old events and moved credentials need consent', async ({
   expectMessage,
 }) => {
   guard.allowErrors('status of 428');
-  const auth = {type: 'basic', username: 'shop', password: 's3cret'};
-  const hook = await node.addWebhook({url: receiver.url, ordered: true, max_retries: 1, auth});
+  const headers = {'X-Token': 's3cret'};
+  const hook = await node.addWebhook({url: receiver.url, ordered: true, max_retries: 1, headers});
   receiver.respond = () => ({status: 422});
   await node.must(202, 'POST', '/api/events', {event: 'order.created', ordering_key: '1', data: {}});
   await node.waitForFailures(hook, 1);
@@ -107,7 +107,7 @@ test('old events and moved credentials need consent', async ({
   await page.goto(`/webhooks/${hook}/settings`);
   await page.getByLabel('URL', {exact: true}).fill('http://127.0.0.1:1/');
   await button('Save changes').click();
-  await expect(question).toContainText('are used at http://127.0.0.1:1');
+  await expect(question).toContainText('headers will be used at http://127.0.0.1:1');
   await expectToFit(page, 'repairs-ask');
   await button('Cancel').click();
   await expect(page.getByText('Nothing was changed.', {exact: true})).toBeVisible();

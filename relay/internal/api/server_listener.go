@@ -111,7 +111,7 @@ type drainConn struct {
 	net.Conn
 	listener *drainListener
 	closed   atomic.Bool
-	// proxy returns the name of the program on this machine that forwards the connection, or "".
+	// proxy describes the program on this machine that forwards the connection, or returns "".
 	proxy    func() string
 	drain    atomic.Bool
 	seat     web.Seat // in the listener's room

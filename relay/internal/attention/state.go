@@ -22,6 +22,7 @@ type Facts struct {
 	health    map[uint32]relay.DeliveryHealth
 	obstacles map[uint32][]relay.Obstacle
 	streaks   map[uint32]relay.Streaks
+	effective func(*relay.Webhook) *relay.Webhook // see registry.Registry.Effective
 }
 
 // GatherFacts returns the facts about some webhooks. It may ask other nodes.
@@ -29,6 +30,7 @@ func (j *Judge) GatherFacts(webhooks relay.WebhookSet) *Facts {
 	f := &Facts{
 		now: j.Now().UnixMilli(), pauses: j.Cluster.Pauses(), Counts: j.Partitions.DeliveryCounts(webhooks),
 		health: j.Receivers.Unhealthy(webhooks), obstacles: j.Receivers.Obstacles(webhooks),
+		effective: j.Registry.Effective,
 	}
 	f.streaks = j.Partitions.Streaks(webhooks, slices.Collect(maps.Keys(f.obstacles)))
 	return f
@@ -118,7 +120,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	case pluginFails && (lost || health.Status != "" || counts.Pending > 0):
 		failing.Wait = relay.WaitPluginFailing
 		failing.Plugin = plugin
-		failing.OnError = onErrorOf(w, plugin)
+		failing.OnError = onErrorOf(f.effective(w), plugin)
 		add(failing)
 	case !inPlugin && (lost && !oneEventFails || health.Status == "failing"):
 		add(failing)

@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // declaredWaits returns the constants of the type relay.Wait. The engine can't hold back a delivery without one.
@@ -65,7 +66,7 @@ func withFailures(n int, err string, counts relay.DeliveryCounts) stateCase {
 }
 
 func stateWith(r *web.Request, changes ...stateCase) (relay.Wait, ShownState) {
-	w, f := webtest.NewWebhook(), &Facts{now: stateBegan}
+	w, f := webtest.NewWebhook(), &Facts{now: stateBegan, effective: registry.New().Effective}
 	for _, change := range changes {
 		change(w, f)
 	}

@@ -238,8 +238,6 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 			l.settledDuringRead[o.Sequence] = true
 		}
 	}
-	if l != nil && o.State.Terminal() {
-	}
 	if l != nil && l.ordering != nil {
 		l.ordering.outcomeCommitted(o, dl)
 	}

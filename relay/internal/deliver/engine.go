@@ -40,6 +40,10 @@ type Registry interface {
 	Revision(ordinal uint32) uint32
 	// ChainAfter returns the current plugins with their revision, and whether they have changed after an earlier one.
 	ChainAfter(ordinal, earlier uint32) (plugins []relay.ResolvedPlugin, revision uint32, changed bool)
+	// MayReuseChain reports whether a resend may use the plugins of an earlier revision.
+	MayReuseChain(ordinal, revision uint32) bool
+	// HasNewerRulesFilter reports whether the filter for all customers was set after an event was accepted (unix ms).
+	HasNewerRulesFilter(w *relay.Webhook, acceptedAt int64) bool
 	// PassesFilter runs the current filter of one webhook.
 	PassesFilter(webhook uint32, e *filter.Event) (bool, error)
 	// Watch calls fn after each change of a webhook, or with 0 if many changed.

@@ -48,19 +48,33 @@ func (f *failedFilters) passes(webhooks Registry, dl *delivery) (_ bool, err err
 	return webhooks.PassesFilter(dl.lane.webhook, input)
 }
 
-// stoppedByFilter runs the webhook's filter if it has failed on the event before. It reports whether that ends the
-// attempt, and completes the outcome if so.
+func (dl *delivery) passesFilter(webhooks Registry) (bool, error) {
+	input, err := filter.NewEvent(dl.eventType, relay.DataOfBody(dl.payload))
+	if err != nil {
+		return false, err
+	}
+	return webhooks.PassesFilter(dl.lane.webhook, input)
+}
+
+// stoppedByFilter runs the webhook's filter if it has failed on the event before, or if the tenant has set a filter for
+// all customers since. It reports whether that ends the attempt, and completes the outcome if so.
 func (w *worker) stoppedByFilter(a attempt, webhook *sender.Webhook) bool {
 	e := w.engine
 	dl := a.dl
 	o := a.o
 
-	chainHasRun := dl.chain.ChainResult != nil
-	if chainHasRun || !dl.failedFilters.contains(dl.lane.webhook) {
+	var passes bool
+	var err error
+	switch chainHasRun := dl.chain.ChainResult != nil; {
+	case chainHasRun:
+		return false
+	case dl.failedFilters.contains(dl.lane.webhook):
+		passes, err = dl.failedFilters.passes(e.opt.Registry, dl)
+	case webhook.Customer != "" && !dl.resentByID() && e.opt.Registry.HasNewerRulesFilter(webhook.Webhook, dl.acceptedAt):
+		passes, err = dl.passesFilter(e.opt.Registry)
+	default:
 		return false
 	}
-
-	passes, err := dl.failedFilters.passes(e.opt.Registry, dl)
 	if passes && err == nil {
 		return false
 	}

@@ -41,14 +41,18 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 // delivery got its revision, it switches the delivery to the current ones, and discards the result of the older ones.
 func (e *Engine) selectChain(dl *delivery) []relay.ResolvedPlugin {
 	plugins, revision, changed := e.opt.Registry.ChainAfter(dl.lane.webhook, max(dl.revision, dl.replayedAt))
-	switch {
-	case changed:
+
+	asAccepted := dl.replayedAt > dl.revision
+	if asAccepted && !changed && e.opt.Registry.MayReuseChain(dl.lane.webhook, dl.revision) {
+		return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
+	}
+
+	if changed || asAccepted {
 		dl.revision = revision
+		dl.replayedAt = 0
 		dl.reresolved = true
 		dl.moved = true
 		dl.chain = pluginchain.Result{}
-	case dl.replayedAt > dl.revision:
-		return e.opt.Registry.Chain(dl.lane.webhook, dl.revision)
 	}
 	return plugins
 }

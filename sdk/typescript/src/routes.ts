@@ -2428,7 +2428,10 @@ export interface ReplayAllFailuresRequest {
    * Select the dismissed deliveries instead of the others. A delivery that is named by its id is resent in either case.
    */
   dismissed?: boolean;
-  /** Use the plugins that the webhook had when the event was published, not its current ones. */
+  /**
+   * Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if its
+   * host or the plugins for all customers have changed since.
+   */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
   per_second?: number;
@@ -2460,8 +2463,8 @@ export interface ReplayFailuresRequest {
    */
   dismissed?: boolean;
   /**
-   * Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay always
-   * uses the current ones.
+   * Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if its
+   * host or the plugins for all customers have changed since. A customer's replay always uses the current ones.
    */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */
@@ -2524,8 +2527,8 @@ export interface ResendEventsRequest {
   /** Only events of this type, or of all types that match a pattern such as `order.*`. */
   event?: string;
   /**
-   * Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its
-   * current plugins are used.
+   * Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, or
+   * if its host or the plugins for all customers have changed since, its current plugins are used.
    */
   as_accepted?: boolean;
   /** Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well. */

@@ -51,6 +51,9 @@ func (c *Apply) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	if err := vars.checkHosts(plan.Steps); err != nil {
+		return err
+	}
 
 	notes, risks := config.warningsOf(plan)
 	s.PrintWarnings(append(vars.warnings(), notes...))

@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -35,6 +37,7 @@ type variables struct {
 	// stored returns what an export of the tenant would replace with variables.
 	stored        func() (secrets, error)
 	kept, missing []string // unset variables with and without a stored value
+	keptIn        []string // the item of each variable in kept
 	noticed       []client.Warning
 
 	item     string                 // that is being read, such as settings or webhooks[2]
@@ -220,6 +223,7 @@ func (v *variables) keep(name string, u use, at place) (string, error) {
 	stored, err := v.stored()
 	if s, ok := stored[name]; ok && s.use == u {
 		v.kept = append(v.kept, name)
+		v.keptIn = append(v.keptIn, v.item)
 		return s.value, nil // an error is about another field
 	}
 	v.missing = append(v.missing, fmt.Sprintf("%s: %s", at, name))
@@ -232,6 +236,35 @@ func (v *variables) check() error {
 		return nil
 	}
 	return errors.New("set these environment variables: " + shortList(v.missing))
+}
+
+// checkHosts returns an error if a stored value that stands in for an unset variable would go to another host. The node
+// can't tell it from a value that the user has entered.
+func (v *variables) checkHosts(steps []client.PlanStep) error {
+	var names []string
+	for _, step := range steps {
+		if !slices.ContainsFunc(step.Changes, changesHost) {
+			continue
+		}
+		for i, item := range v.keptIn {
+			if item == step.Field {
+				names = append(names, v.kept[i])
+			}
+		}
+	}
+
+	if names == nil {
+		return nil
+	}
+	return errors.New("saved secrets are not sent to another host; set these environment variables: " + shortList(names))
+}
+
+func changesHost(c client.Change) bool {
+	isURL := c.Field == "url" || c.Field == "auth.token_url"
+	if !isURL || c.Old == nil || c.New == nil {
+		return false
+	}
+	return destination.IsOtherHost(strings.Trim(*c.Old, `"`), strings.Trim(*c.New, `"`))
 }
 
 func (v *variables) warnings() []client.Warning {

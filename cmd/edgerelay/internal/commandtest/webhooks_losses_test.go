@@ -108,6 +108,25 @@ func TestAnotherHostNeedsTheCredentialsAgain(t *testing.T) {
 	})
 }
 
+func TestUnsetVariableKeepsNoSecretForAnotherHost(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const erp = `{"name":"erp","url":"http://127.0.0.1:%s","events":["*"],"headers":{"Key":%q}}`
+		n := servertest.Start(t)
+		n.Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(erp, "1/", "abc"))
+
+		file := filepath.Join(t.TempDir(), "webhooks.yaml")
+		apply := func(address string) clitest.Result {
+			clitest.WriteFile(t, file, fmt.Sprintf("webhooks: ["+erp+"]", address, "${WEBHOOK_ERP_HEADERS_KEY}"))
+			return clitest.Run(t, n.URL, "apply", "-f", file, "--yes")
+		}
+		apply("1/v2").Want(t, 0)
+		apply("2/v2").Want(t, 1, "another host", "WEBHOOK_ERP_HEADERS_KEY")
+
+		t.Setenv("WEBHOOK_ERP_HEADERS_KEY", "abc")
+		apply("2/v2").Want(t, 0)
+	})
+}
+
 func TestReplayWarnsOfOldEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

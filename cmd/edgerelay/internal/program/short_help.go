@@ -32,7 +32,7 @@ var mainNames = map[string]string{
 	"inbound create":   "provider secret-file secret-later signature topic event-id ordering-key event-time plugin on-error",
 	"inbound update":   "secret-file end-previous-secret topic event-id ordering-key event-time plugin on-error clear",
 	"source kafka":     "topic group refused-topic event event-from unwrap id-from dsn-file metrics-addr",
-	"tenants settings": "customer-webhooks customer-rate retry portal-name portal-logo portal-color portal-origins",
+	"tenants settings": "customer-plugin customer-filter customer-webhooks retry portal-name portal-logo portal-origins",
 	"import svix":      "from token-file dry-run retry signature file",
 	"import convoy":    "from project token-file dry-run retry signature",
 	"import outpost":   "from tenant token-file dry-run retry signature",

@@ -19,7 +19,7 @@ type tenantSettingsCmd struct {
 	CustomerWebhooks  cli.Positive `placeholder:"N" help:"How many webhooks each customer can have (50)."`
 	CustomerRate      cli.Rate     `placeholder:"PER-SECOND" help:"Highest rate limit of a customer's webhook, and its default."`
 	CustomerBurst     cli.Positive `placeholder:"N" help:"Burst size of --customer-rate."`
-	CustomerPlugins   []string     `name:"customer-plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that runs for all webhooks of customers, before their own. Repeat the flag for more. It replaces the list."`
+	CustomerPlugins   []string     `name:"customer-plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that runs for all webhooks of customers, before their own. Customers choose the hosts, so it must send no secret. Repeat the flag for more. It replaces the list."`
 	NoCustomerPlugins bool         `help:"Remove all plugins of --customer-plugin."`
 	CustomerFilter    *string      `placeholder:"CEL" help:"Customers' webhooks get only the events that match this expression. An empty one removes it."`
 	Retry             string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`

@@ -99,6 +99,12 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 			return s, nil
 		}
 	}
+	if !chained && a.State != relay.Succeeded && !SeesPayload(b.Request, b.webhook, e) {
+		if s.Request != nil { // the receiver may never have got what a later plugin hides
+			s.Request.BodyMissing = "the sender has changed the webhook since this attempt"
+		}
+		return s, nil
+	}
 	if !chained {
 		s.SetEventBody(e, b.Node.PublicURL)
 		return s, nil

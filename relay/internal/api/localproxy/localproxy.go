@@ -22,7 +22,7 @@ type Detector struct {
 	names map[int]string // of the processes at the last call, by id; reading all of them takes milliseconds
 }
 
-// Find returns the name of the proxy that has opened an accepted connection, or "".
+// Find describes the proxy that has opened an accepted connection, or "".
 func (d *Detector) Find(c net.Conn) string {
 	peer, isTCP := c.RemoteAddr().(*net.TCPAddr)
 	local, _ := c.LocalAddr().(*net.TCPAddr)
@@ -40,14 +40,8 @@ func (d *Detector) Find(c net.Conn) string {
 	v6, _ := fs.NetTCP6()
 	for _, socket := range slices.Concat(v4, v6) {
 		isPeer := socket.LocalAddr.Equal(peer.IP) && int(socket.LocalPort) == peer.Port && int(socket.RemPort) == local.Port
-		if !isPeer {
-			continue
-		}
-
-		for process, name := range proxies {
-			if owns(process, socket.Inode, socket.UID) {
-				return name
-			}
+		if isPeer && socket.Inode != 0 { // a closed connection with the same ports has no inode
+			return ownerOf(proxies, socket.Inode, socket.UID)
 		}
 	}
 	return ""
@@ -77,14 +71,34 @@ func (d *Detector) proxies(fs procfs.FS) map[procfs.Proc]string {
 	return found
 }
 
-// owns reports whether a process has a socket. The files of another user's process can't be read, so then all sockets
-// of that user count. Root is an exception, because proxies leave their connections to workers without privileges.
-func owns(p procfs.Proc, inode, uid uint64) bool {
-	files, err := p.FileDescriptorTargets()
-	if err == nil && slices.ContainsFunc(files, func(target string) bool { return target != "" }) {
-		return slices.Contains(files, fmt.Sprintf("socket:[%d]", inode))
+// ownerOf describes the proxy that has a socket, or returns "". The files of another user's process can't be read, so
+// then all sockets of that user count.
+func ownerOf(proxies map[procfs.Proc]string, inode, uid uint64) string {
+	var suspects []string
+	hasWorkers := map[string]bool{} // without privileges, by program
+	for p, name := range proxies {
+		files, _ := p.FileDescriptorTargets()
+		if slices.Contains(files, fmt.Sprintf("socket:[%d]", inode)) {
+			return name
+		}
+
+		status, err := p.NewStatus()
+		if err != nil {
+			continue // it has ended
+		}
+
+		user := status.UIDs[1]
+		hasWorkers[name] = hasWorkers[name] || user != 0
+		isReadable := slices.ContainsFunc(files, func(target string) bool { return target != "" })
+		if !isReadable && user == uid {
+			suspects = append(suspects, name)
+		}
 	}
 
-	status, err := p.NewStatus()
-	return err == nil && uid != 0 && status.UIDs[1] == uid
+	for _, name := range suspects {
+		if uid != 0 || !hasWorkers[name] { // root leaves the connections to such workers
+			return name + ", or comes from another program of its user"
+		}
+	}
+	return ""
 }

@@ -245,7 +245,7 @@ components:
       description: The settings.
       content:
         application/json:
-          schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/StoreSettings'}}}
+          schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/StoreSettings'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   schemas:
     CustomerSummary:
       type: object

@@ -128,7 +128,7 @@ paths:
                 response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
                 error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET …/replay/causes` lists the errors."}
                 dismissed: {type: boolean, description: "Select the dismissed deliveries instead of the others. A delivery that is named by its id is resent in either case."}
-                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay always uses the current ones."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if its host or the plugins for all customers have changed since. A customer's replay always uses the current ones."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
@@ -253,7 +253,7 @@ paths:
                 response_code: {type: integer, minimum: 100, maximum: 999, description: "Only deliveries whose last attempt got this response status."}
                 error: {type: string, minLength: 1, maxLength: 2000, description: "Only deliveries whose last attempt had this error: a code such as `timeout`, or a whole error, whose numbers may differ. `GET /api/failures/causes` lists the errors."}
                 dismissed: {type: boolean, description: "Select the dismissed deliveries instead of the others. A delivery that is named by its id is resent in either case."}
-                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if its host or the plugins for all customers have changed since."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:
@@ -379,7 +379,7 @@ paths:
                 waiting: {type: boolean, description: "Also attempt the waiting deliveries of the time range now, without using up an attempt."}
                 while_switched_off: {type: boolean, description: "Only the events that were skipped because the webhook was switched off. `since` is optional then."}
                 event: {$ref: '#/components/schemas/JobEvent'}
-                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, its current plugins are used."}
+                as_accepted: {type: boolean, description: "Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, or if its host or the plugins for all customers have changed since, its current plugins are used."}
                 per_second: {$ref: '#/components/schemas/JobPerSecond'}
                 dry_run: {$ref: '#/components/schemas/CountOnly'}
               oneOf:

@@ -37,9 +37,9 @@ func addExactValues(values map[string]string, path string, raw []byte) {
 	}
 
 	var chain []json.RawMessage
-	if path == "plugins" && json.Unmarshal(raw, &chain) == nil {
+	if (path == "plugins" || path == "customers.plugins") && json.Unmarshal(raw, &chain) == nil {
 		for i, plugin := range chain {
-			addExactValues(values, fmt.Sprintf("plugins[%d]", i), plugin)
+			addExactValues(values, fmt.Sprintf("%s[%d]", path, i), plugin)
 		}
 		return
 	}

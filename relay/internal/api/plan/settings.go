@@ -76,6 +76,7 @@ func (p *planner) planSettings(all []*relay.Webhook, at int) error {
 	}
 
 	p.warn("settings.customers", hooks.RemovedPlugins(storedRules, p.rules)...)
+	p.warn("settings", slices.DeleteFunc(hooks.WarnAboutRules(storedRules, p.rules), isAboutUnpinned)...)
 	p.result.Steps = slices.Insert(p.result.Steps, at, stepJSON{
 		Action:  "update",
 		Kind:    "settings",

@@ -93,7 +93,7 @@ func TestCustomersCannotMoveAPluginsConfig(t *testing.T) {
 		n.Must(t, 200, "PATCH", plain, `{"url":"https://other.example/"}`, customer)
 		n.Must(t, 200, "PATCH", configured, `{"url":"https://a.example/new"}`, customer)
 		n.Must(t, 400, "PATCH", configured, `{"url":"https://other.example/"}`, customer)
-		n.Must(t, 200, "PATCH", configured, `{"plugins":[]}`, admin)
+		n.Must(t, 200, "PATCH", configured, `{"plugins":[]}`, admin, servertest.Confirmed)
 		n.Must(t, 400, "PATCH", configured, `{"url":"https://other.example/"}`, customer)
 	})
 }

@@ -90,6 +90,7 @@ func TestRulesApplyToAllWebhooksOfCustomers(t *testing.T) {
 		s := startShopWithCost(t)
 		waiting := s.create(s.green, `,"paused":true`)
 		s.publish("early", "paid")
+		s.publish("early-2", "draft")
 
 		s.setRules(200, hideCost+`,"filter":"data.status != 'draft'"`)
 		later := s.create(s.green, "")
@@ -99,9 +100,9 @@ func TestRulesApplyToAllWebhooksOfCustomers(t *testing.T) {
 		s.Must(t, 200, "PATCH", waiting, `{"paused":false}`, s.green)
 		s.Must(t, 200, "POST", later+"/resend", `{"since":1,"missing":true}`, s.green)
 
-		wantNone(t, s.received(3), `"cost"`, "draft")
+		wantNone(t, s.received(3), "cost", "draft")
 		for _, path := range []string{"/api/webhooks", "/api/events", waiting + "/logs", later + "/logs"} {
-			wantNone(t, s.Must(t, 200, "GET", path, "", s.green).Raw, `"cost"`, "draft", "hide", "the-salt")
+			wantNone(t, s.Must(t, 200, "GET", path, "", s.green).Raw, "cost", "draft", "hide", "the-salt")
 		}
 		if why := s.Must(t, 200, "GET", "/api/events/draft", "", s.admin).Raw; !strings.Contains(why, "customer_filter") {
 			t.Errorf("the event doesn't name the filter: %s", why)
@@ -139,7 +140,7 @@ func TestCustomerCannotResendWhatEarlierRulesHaveHidden(t *testing.T) {
 		s.Must(t, 404, "POST", path+"/resend", `{"event_id":"draft"}`, s.green)
 		s.Must(t, 200, "POST", path+"/resend", `{"since":1}`, s.green)
 
-		wantNone(t, s.received(1)+s.Must(t, 200, "GET", "/api/events", "", s.green).Raw, `"cost"`, "draft")
+		wantNone(t, s.received(1)+s.Must(t, 200, "GET", "/api/events", "", s.green).Raw, "cost", "draft")
 	})
 }
 
@@ -165,7 +166,7 @@ func TestRulesAreProtectedLikeThePluginsOfAWebhook(t *testing.T) {
 		s.Must(t, 200, "POST", "/api/cluster/rotate-secret-key", "{}", s.admin)
 		s.Node = s.Restart(s.flags...)
 		s.Must(t, 200, "PATCH", path, `{"paused":false}`, s.green)
-		wantNone(t, s.received(1), `"cost"`)
+		wantNone(t, s.received(1), "cost")
 	})
 }
 
@@ -192,7 +193,7 @@ func TestCustomersNewWebhookGetsTheRestrictionsOfItsOthers(t *testing.T) {
 		for _, status := range []string{"draft", "void", "paid"} {
 			s.publish(status, status)
 		}
-		wantNone(t, s.received(2), `"cost"`, "draft", "void")
+		wantNone(t, s.received(2), "cost", "draft", "void")
 
 		// Otherwise the next webhook would have nothing to inherit.
 		s.Must(t, 409, "DELETE", withPlugin, "", s.green)
@@ -214,5 +215,66 @@ func TestCustomersNewWebhookIsRefusedIfItCannotInherit(t *testing.T) {
 		s.Pushed(t, "echo", "echo", s.admin)
 		s.create(s.admin, `,"customer":"green","plugins":[{"name":"echo"}]`)
 		s.Must(t, 409, "POST", "/api/webhooks", s.webhookBody(""), s.green)
+	})
+}
+
+func TestCustomersLogHidesABodyThatNeverArrivedOnceAPluginIsAttached(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startShopWithCost(t)
+		path := s.create(s.green, "")
+		s.Must(t, 200, "PATCH", path, `{"url":"`+nowhere+`"}`, s.green)
+		s.publish("a", "paid")
+		servertest.Eventually(t, "an attempt", func() bool {
+			return strings.Contains(s.Must(t, 200, "GET", path+"/logs", "", s.green).Raw, "cost")
+		})
+
+		s.setRules(200, hideCost)
+		wantNone(t, s.Must(t, 200, "GET", path+"/logs", "", s.green).Raw, "cost")
+	})
+}
+
+func TestDismissedFailureOfACustomerStillProtectsItsPlugin(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startShopWithCost(t)
+		s.setRules(200, hideCost)
+		path := s.create(s.green, `,"paused":true`)
+		s.publish("a", "paid")
+		<-time.After(time.Minute)
+		s.Must(t, 200, "POST", path+"/give-up", `{"event_id":"a"}`, s.admin)
+		s.Must(t, 200, "POST", path+"/dismiss", `{"all":true}`, s.admin)
+
+		s.setRules(428, `"plugins":[]`)
+	})
+}
+
+func TestFilterForCustomersIsTriedWithSamples(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startShopWithCost(t)
+		if got := s.setRules(200, `"filter":"data.stauts != 'draft'"`); !strings.Contains(got, "filter_fails") {
+			t.Errorf("no warning: %s", got)
+		}
+		wantNone(t, s.setRules(200, `"filter":"!has(data.status) || data.status != 'draft'"`), "filter_fails")
+	})
+}
+
+func TestAsAcceptedSkipsNoRulesAndTakesNoConfigToAnotherHost(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startShopWithCost(t)
+		s.push("login", `export default ({data}, ctx) => { data.token = ctx.config.token }`)
+		const login = `"plugins":[{"name":"login","config":{"token":%q}}]`
+		moved := s.create(s.admin, ","+fmt.Sprintf(login, "old-token"))
+		ofCustomer := s.create(s.admin, `,"customer":"green"`)
+		s.publish("a", "paid")
+		s.received(2)
+
+		const resend = `{"event_id":"a","as_accepted":true}`
+		other := servertest.Receive(t, servertest.OK)
+		s.Must(t, 200, "PATCH", moved, `{"url":"`+other.URL+`",`+fmt.Sprintf(login, "new-token")+`}`, s.admin)
+		s.Must(t, 200, "POST", moved+"/resend", resend, s.admin)
+		wantNone(t, receivedBodies(t, other, 1), "old-token")
+
+		s.setRules(200, hideCost)
+		s.Must(t, 200, "POST", ofCustomer+"/resend", resend, s.admin)
+		wantNone(t, string(s.rc.Wait(t, 3)[2].Body), "cost")
 	})
 }

@@ -238,7 +238,7 @@ func TestCustomersCannotReplayWithoutANewPlugin(t *testing.T) {
 		servertest.Eventually(t, "the failure", func() bool {
 			return len(n.Must(t, 200, "GET", path+"/replay", "", admin).IDs(t)) == 1
 		})
-		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"redact"}]}`, admin)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"redact"}]}`, admin, servertest.Confirmed)
 		n.Must(t, 200, "POST", path+"/replay", `{"all":true,"as_accepted":true}`, customer)
 		if body := string(rc.Wait(t, 2)[1].Body); strings.Contains(body, "margin") {
 			t.Errorf("the replay sent %s", body)

@@ -42,7 +42,7 @@ func TestLogShowsTheSettingsOfEachAttempt(t *testing.T) {
 			{`{"format":"slack","method":"POST"}`, "POST /b?token=third", "", "{"},
 		}
 		for i, step := range steps {
-			n.Must(t, 200, "PATCH", path, strings.ReplaceAll(step.change, "BASE", base))
+			n.Must(t, 200, "PATCH", path, strings.ReplaceAll(step.change, "BASE", base), servertest.Confirmed)
 			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"ordering_key":"one"}`)
 			pastRequests(t, n, path, i+1)
 		}

@@ -62,7 +62,7 @@ func TestPluginQuarantine(t *testing.T) {
 		servertest.Eventually(t, "it to break again", func() bool {
 			return !strings.Contains(n.Must(t, 200, "GET", path, "").Raw, `"quarantined":[]`) || len(rc.Wait(t, 0)) == 8
 		})
-		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[]}`, servertest.Confirmed)
 		rc.Wait(t, 8)
 	})
 }

@@ -230,7 +230,7 @@ func TestStreamHasTheRequestOfAPluginThatOnlyChangesJSON(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		s := startShaped(t, 200, "", "--evidence-bytes", "1")
 		s.Pushed(t, "echo", "echo")
-		s.Must(t, 200, "PATCH", "/api/webhooks/"+s.ID, `{"plugins":[{"name":"echo"}]}`)
+		s.Must(t, 200, "PATCH", "/api/webhooks/"+s.ID, `{"plugins":[{"name":"echo"}]}`, servertest.Confirmed)
 		stream := s.OpenStream(t, "")
 		s.publish(t)
 		attempt := stream.Expect("event e", "attempt e")[1].Data

@@ -90,7 +90,7 @@ func TestPlugins(t *testing.T) {
 		t.Errorf("after a restart: %v", got)
 	}
 	n.Must(t, 200, "DELETE", "/api/webhooks/"+pinned.ID, "")
-	n.Must(t, 200, "PATCH", "/api/webhooks/"+floating.ID, `{"plugins":[]}`)
+	n.Must(t, 200, "PATCH", "/api/webhooks/"+floating.ID, `{"plugins":[]}`, servertest.Confirmed)
 	n.Must(t, 200, "DELETE", "/api/plugins/shape", "")
 	for _, path := range []string{"/shape", "/shape@3", "/shape/versions"} {
 		n.Must(t, 404, "GET", "/api/plugins"+path, "")

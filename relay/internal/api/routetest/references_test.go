@@ -188,7 +188,7 @@ func TestListsShowReferencesOnlyWithTheData(t *testing.T) {
 		}
 		check("a customer", customer, true)
 
-		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"mask"}]}`, admin)
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"mask"}]}`, admin, servertest.Confirmed)
 		check("a customer with a plugin", customer, false)
 		check("an admin", admin, true)
 

@@ -161,7 +161,7 @@ func TestCustomerResendsOnlyWhatTheWebhookStillAllows(t *testing.T) {
 			n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, i), admin)
 			<-time.After(3 * time.Second)
 
-			n.Must(t, 200, "PATCH", path, c.change, admin)
+			n.Must(t, 200, "PATCH", path, c.change, admin, servertest.Confirmed)
 			if c.change == newVersion {
 				const script = "Content-Type: text/javascript"
 				n.Must(t, 201, "POST", "/api/plugins?name=redact", "export default e => e", script, admin)

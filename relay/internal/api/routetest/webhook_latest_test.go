@@ -258,7 +258,7 @@ func TestCustomerSeesSupersededDeliveriesOnlyWithoutPlugins(t *testing.T) {
 		}
 
 		check(chained, 1, 404)
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+chained, `{"plugins":[]}`, admin)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+chained, `{"plugins":[]}`, admin, servertest.Confirmed)
 		check(chained, 1, 404)
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+plain, `{"filter":"has(data.public)"}`, admin)

@@ -84,9 +84,10 @@ func (h Handler) Get() error {
 	return h.show(h.Node.KeyStore.SettingsOf(h.Tenant))
 }
 
-func (h Handler) show(s *relay.Settings) error {
+func (h Handler) show(s *relay.Settings, warnings ...relay.Warning) error {
 	h.SetETag(web.SettingsTag(h.Tenant, s))
-	return h.Succeed(200, NewJSON(s, webhooks.NewRulesJSON(h.Webhooks.For(h.Request).Rules(), h.SeesSecrets())))
+	rules := webhooks.NewRulesJSON(h.Webhooks.For(h.Request).Rules(), h.SeesSecrets())
+	return h.Succeed(200, NewJSON(s, rules), warnings...)
 }
 
 // Record returns the record of settings, in which the configs of plugins are compared but not shown.
@@ -117,33 +118,36 @@ func (h Handler) Update() error {
 			return err
 		}
 
-		now, err := h.store(stored, &changed, body)
+		now, warnings, err := h.store(stored, &changed, body)
 		if web.ShouldRepeat(err, try) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		return h.show(now)
+		return h.show(now, warnings...)
 	}
 }
 
 // store stores changed settings, together with the rules for customers that the request has.
-func (h Handler) store(stored, changed *relay.Settings, body []byte) (*relay.Settings, error) {
+func (h Handler) store(stored, changed *relay.Settings, body []byte) (*relay.Settings, []relay.Warning, error) {
 	hooks := h.Webhooks.For(h.Request)
 	was, rules := hooks.Rules(), hooks.Rules()
 	if err := h.ApplyRules(rules, body); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := h.RequireConsent(hooks.RemovedPlugins(was, rules)); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
+	warnings := hooks.WarnAboutRules(was, rules)
 	changes := audit.ChangesOf(Record(stored, was, audit.ValuesOf), Record(changed, rules, audit.ValuesOf))
 	if webhooks.SameRules(was, rules) {
 		rules = nil
 	}
-	return h.Meta.PutSettings(h.Audited(h.Principal.Tenant.Name, changes...), h.Tenant, *changed, rules)
+
+	now, err := h.Meta.PutSettings(h.Audited(h.Principal.Tenant.Name, changes...), h.Tenant, *changed, rules)
+	return now, warnings, err
 }
 
 // ApplyRules applies customers.plugins and customers.filter in the JSON of settings to the rules for customers.

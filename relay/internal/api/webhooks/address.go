@@ -58,6 +58,9 @@ func (in *Input) noteAddress(was *relay.Webhook) {
 	if MovesCredentials(was, w) {
 		w.Local = false
 	}
+	if !in.IsNew && destination.IsOtherHost(was.URL, w.URL) && in.Node.Registry.HasPluginConfig(w.Ordinal) {
+		w.MinRevision++ // the state machine replaces a raised value with a new revision
+	}
 }
 
 // KeepLocal implements keys.Webhooks.

@@ -55,6 +55,22 @@ func (h Handler) ReadRule(rules *relay.Webhook, key string, raw []byte) error {
 	return err
 }
 
+// WarnAboutRules returns warnings if a new filter or plugin for all customers fails on a sample.
+func (h Handler) WarnAboutRules(was, rules *relay.Webhook) []relay.Warning {
+	in := Input{Handler: h, Webhook: rules}
+	if rules.Filter != was.Filter {
+		in.warnFilter()
+	}
+	if !slices.EqualFunc(was.Plugins, rules.Plugins, metastate.SameChainEntry) {
+		in.warnPlugins()
+	}
+
+	for i := range in.Warnings {
+		in.Warnings[i].Field = "customers." + in.Warnings[i].Field
+	}
+	return in.Warnings
+}
+
 // SameRules reports whether two versions of the rules have the same effect.
 func SameRules(a, b *relay.Webhook) bool {
 	return a.Filter == b.Filter && slices.EqualFunc(a.Plugins, b.Plugins, metastate.SameChainEntry)

@@ -1,13 +1,17 @@
 package webhooks
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
+	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // WarningPluginRemoved is the code of the result of RemovedPlugins.
@@ -34,14 +38,31 @@ func (h Handler) RemovedPlugins(was, w *relay.Webhook) []relay.Warning {
 	for _, n := range h.Judge.Partitions.DeliveryCounts(affected) {
 		unsent += n.Pending + n.Failed
 	}
+	if was.Customer != "" || was.ID == relay.CustomerRulesID { // a customer can resend these without asking the tenant
+		dismissed, _ := dismissedQuery.All(context.Background(), h.Node.Partitions, affected.Ordinals)
+		for n := range dismissed.Values {
+			unsent += n
+		}
+	}
 	if unsent == 0 {
 		return nil
 	}
 
 	message := fmt.Sprintf("waiting or failed deliveries (%d) would be sent without the plugin %s, which may hide data "+
-		"in their events; let them arrive first, or give them up", unsent, strings.Join(removed, ", "))
+		"in their events; let them arrive first", unsent, strings.Join(removed, ", "))
 	return []relay.Warning{{Code: WarningPluginRemoved, Field: "plugins", Message: message}}
 }
+
+// dismissedQuery counts the dismissed failures of some webhooks, among their newest ones.
+var dismissedQuery = query.Define("failures.dismissed", func(s query.Source, webhooks []uint32) (n int, err error) {
+	_, err = partitionstate.ScanFailures(s, webhooks, 0, 0, web.ScanLimit, func(f *relay.Failure) bool {
+		if f.State == relay.Dead && f.Dismissed {
+			n++
+		}
+		return true
+	})
+	return n, err
+})
 
 // removedNames returns the plugins that a chain has less often than before, in any version.
 func removedNames(before, after []relay.ChainEntry) (names []string) {

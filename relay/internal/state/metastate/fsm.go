@@ -258,7 +258,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 		}
 	}
 
-	// Only 0.6.0 and older raise MinRevision. All replicas must count its revision.
+	// A raised MinRevision gets a new revision, which is above those of all accepted events.
 	if webhook.MinRevision > stored.MinRevision {
 		webhook.MinRevision, err = nextRevision(w)
 		if err != nil {

@@ -12,7 +12,7 @@ type PutSettings struct {
 	Tenant   uint32         `json:"store"`
 	Settings relay.Settings `json:"settings"`
 	// Rules changes the row relay.CustomerRulesID too. nil: it stays as it is.
-	Rules *PutWebhook `json:"customers,omitempty" since:"12"`
+	Rules *PutWebhook `json:"customer_rules,omitempty" since:"12"`
 }
 
 // Encode writes the command.

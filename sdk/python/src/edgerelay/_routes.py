@@ -2377,7 +2377,9 @@ class ReplayAllFailuresRequest(TypedDict):
     case.
     """
     as_accepted: NotRequired[bool]
-    """Use the plugins that the webhook had when the event was published, not its current ones."""
+    """Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if
+    its host or the plugins for all customers have changed since.
+    """
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
     """
@@ -2408,8 +2410,8 @@ class ReplayFailuresRequest(TypedDict):
     case.
     """
     as_accepted: NotRequired[bool]
-    """Use the plugins that the webhook had when the event was published, not its current ones. A customer's replay
-    always uses the current ones.
+    """Use the plugins that the webhook had when the event was published, not its current ones. That does not hold if
+    its host or the plugins for all customers have changed since. A customer's replay always uses the current ones.
     """
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.
@@ -2468,8 +2470,8 @@ class ResendEventsRequest(TypedDict):
     event: NotRequired[str]
     """Only events of this type, or of all types that match a pattern such as `order.*`."""
     as_accepted: NotRequired[bool]
-    """Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then,
-    its current plugins are used.
+    """Use the plugins that the webhook had when the event was published. If the event didn't match the webhook then, or
+    if its host or the plugins for all customers have changed since, its current plugins are used.
     """
     per_second: NotRequired[int]
     """Maximum number of deliveries to queue per second. The webhook's `rate_limit` and `max_in_flight` apply as well.

@@ -114,10 +114,17 @@ function Users({name, versions, webhooks}) {
         <code>${refOf(v)}</code></span></li>`;
   };
 
-  const all = versions.flatMap(v => [
-    ...v.used_by_inbound.map(inbound => ofEndpoint(v, inbound)),
-    ...v.used_by.map(id => ofWebhook(v, id)),
-  ]);
+  const ofCustomers = use => html`<li class="row spread">
+    <${Link} href="/webhooks/settings">all webhooks of customers</><code>${use.name}</code></li>`;
+
+  const rules = useApi('/api/settings').data?.customers.plugins ?? [];
+  const all = [
+    ...rules.filter(use => use.name.split('@')[0] === name).map(ofCustomers),
+    ...versions.flatMap(v => [
+      ...v.used_by_inbound.map(inbound => ofEndpoint(v, inbound)),
+      ...v.used_by.map(id => ofWebhook(v, id)),
+    ]),
+  ];
   return html`<${Panel} title="Used by">
     ${all.length === 0 && html`<p class="soft">No webhook or inbound endpoint uses this plugin yet.</p>`}
     <ul class="entries">${all.slice(0, maxUsers)}

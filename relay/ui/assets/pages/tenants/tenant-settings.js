@@ -1,6 +1,6 @@
 // The settings of the tenant: its portal, its rules for customers, its default retries, and the headers of its requests.
-import {html, useApi, currentTenant, hasRole} from '../../kit.js';
-import {Panel, Loaded, Field, Checkbox, toast} from '../../components/parts.js';
+import {html, useState, useApi, currentTenant, hasRole} from '../../kit.js';
+import {Panel, Loaded, Field, Checkbox, Warnings, toast} from '../../components/parts.js';
 import {confirmedRequest} from '../../components/ask-first.js';
 import {
   LinesField,
@@ -86,11 +86,12 @@ const CustomerLimits = ({form}) => html`<${Panel} title="Limits for customers"><
 </div></>`;
 
 const CustomerFilter = ({form}) => html`<${Panel} title="Filter for all customers">
-  <${TextField} form=${form} name="customers.filter" label="Filter" placeholder="data.status != 'draft'"
+  <${TextField} form=${form} name="customers.filter" label="Filter" placeholder="!has(data.internal)"
     hint="Customers’ webhooks get only the events for which this expression is true."/></>`;
 
 const CustomerPlugins = ({form}) =>
-  html`<${PluginChain} w=${{}} form=${form} name="customers.plugins" title="Plugins for all customers"/>`;
+  html`<${PluginChain} w=${{}} form=${form} name="customers.plugins" title="Plugins for all customers">
+    <p class="soft">These run before a webhook’s own. Customers choose the hosts, so they must send no secret.</p></>`;
 
 function DefaultRetries({form}) {
   const current = useApi('/api/retry-presets').data?.[0];
@@ -126,8 +127,11 @@ const sections = [
 ];
 
 function SettingsForm({settings, onSave}) {
+  const [warnings, setWarnings] = useState();
   const save = async (values, stored, options) => {
-    onSave((await confirmedRequest('PATCH', '/api/settings', changesOf(stored, values), options)).data);
+    const saved = await confirmedRequest('PATCH', '/api/settings', changesOf(stored, values), options);
+    setWarnings(saved.warnings);
+    onSave(saved.data);
     toast('Saved');
   };
   const form = useEditForm(sourceOf('/api/settings', settings, formOf), save, {
@@ -137,7 +141,8 @@ function SettingsForm({settings, onSave}) {
       <fieldset class="stack" disabled=${!hasRole('manage')}>
         ${sections.map(Section => html`<${Section} form=${form}/>`)}
       </fieldset></form>
-    ${(form.isChanged || form.error) && html`<${SaveBar} form=${form}/>`}</div>`;
+    ${(form.isChanged || form.error) && html`<${SaveBar} form=${form}/>`}
+    ${!form.isChanged && warnings?.length > 0 && html`<div class="bar"><${Warnings} all=${warnings}/></div>`}</div>`;
 }
 
 export function TenantSettings() {

@@ -16,21 +16,25 @@ import {CorrectionOffer} from '../resend/resend-offers.js';
 // These settings decide which events a webhook gets.
 const selectingFields = ['events', 'channels', 'filter', 'plugins'];
 
-// The form shows these settings in full, so they can't be entered again. Their texts name them in a question.
-const shownCredentials = {headers: 'saved headers', plugins: 'configs of the plugins'};
+// originOf returns the scheme and the hosts of a URL of any kind, or "" for a mail.
+const originOf = url => /^[^:]+:\/\/[^/?]*/.exec(url.trim().toLowerCase())?.[0] ?? '';
 
-// saveChanges stores changes. If a new host would get credentials that the form shows, it asks, and sends them along.
-async function saveChanges(path, changes, all, options) {
-  try {
-    return await confirmedRequest('PATCH', path, changes, options);
-  } catch (error) {
-    const {field} = error;
-    const keepsCredentials = 'url' in changes && field in shownCredentials && !(field in changes);
-    if (!keepsCredentials || !hasRole('manage')) throw error;
+// withShownCredentials returns the changes for a request. The form shows headers and configs in full, so they can't be
+// entered again for another host. Instead, it asks before it sends them along.
+async function withShownCredentials(changes, stored, values) {
+  const [before, after] = [parseForm(stored), parseForm(values)];
+  const origin = originOf(after.url);
+  if (!hasRole('manage') || origin === '' || origin === originOf(before.url)) return changes;
 
-    await requireConsent({message: `The ${shownCredentials[field]} will be used at the new host.`});
-    return saveChanges(path, {...changes, [field]: all[field]}, all, options);
-  }
+  const keepsHeader = Object.values(after.headers).some(value =>
+    Object.values(before.headers).includes(value),
+  );
+  const keepsConfig = [before, after].every(({plugins}) => plugins.some(p => p.config));
+  const kept = [keepsHeader && 'headers', keepsConfig && 'configs of the plugins'].filter(Boolean);
+  if (kept.length === 0) return changes;
+
+  await requireConsent({message: `The saved ${kept.join(' and ')} will be used at ${origin}.`});
+  return {...changes, headers: after.headers, plugins: after.plugins};
 }
 
 /**
@@ -42,7 +46,8 @@ export function SettingsForm({w, onChange, onSave}) {
   const path = '/api/webhooks/' + w.id;
   const save = async (values, stored, options) => {
     const changes = changedFields(stored, values);
-    const saved = await saveChanges(path, changes, parseForm(values), options);
+    const body = await withShownCredentials(changes, stored, values);
+    const saved = await confirmedRequest('PATCH', path, body, options);
 
     const offersResend = selectingFields.some(name => name in changes);
     setNotes((offersResend || saved.warnings?.length > 0) && {offersResend, warnings: saved.warnings});

@@ -26,7 +26,16 @@ function PluginChoice({number, reference, uploaded, onChange}) {
     options=${[...references].map(one => [one, one.includes('@') ? one : one + ' (latest)'])}/>`;
 }
 
-export function PluginChain({w, form, name: field = 'plugins', title = 'Plugins'}) {
+// ForAllCustomers names the tenant's plugins that run before those of a customer's webhook.
+function ForAllCustomers() {
+  const names = useApi('/api/settings').data?.customers.plugins?.map(p => p.name) ?? [];
+  if (names.length === 0) return null;
+
+  return html`<p class="note">The <${Link} href="/webhooks/settings">plugins for all customers</> run first:
+    ${' '}${names.join(', ')}.</p>`;
+}
+
+export function PluginChain({w, form, name: field = 'plugins', title = 'Plugins', children}) {
   const {data: uploaded = [], reload} = useApi('/api/plugins', {allPages: true});
   const [isChoosing, setIsChoosing] = useState(false);
   const [warnings, setWarnings] = useState();
@@ -63,6 +72,7 @@ export function PluginChain({w, form, name: field = 'plugins', title = 'Plugins'
   </div>`;
 
   return html`<${Panel} title=${title}><div class="stack">
+    ${children}${w.customer && html`<${ForAllCustomers}/>`}
     ${
       plugins.length === 0 &&
       html`<p class="soft">No plugins. A plugin can remove personal data, or turn events into XML or other formats.</p>`
