@@ -24,6 +24,7 @@ http {
 	gzip on; gzip_types *;
 	server {
 		listen %s;
+		proxy_set_header Authorization "Bearer ` + servertest.AdminKey + `";
 		location /default/ { proxy_pass %[2]s/; }
 		location /small/   { proxy_pass %[2]s/; client_max_body_size 100k; }
 		location /closing/ { proxy_pass %[2]s/; client_max_body_size 100k; lingering_close off; }
@@ -32,7 +33,7 @@ http {
 
 // testSizeLimits checks that each client publishes every event that fits through nginx.
 func testSizeLimits(t *testing.T, drivers map[string]clientDriver) {
-	proxy := startNginx(t, startNode(t, t.TempDir()).URL)
+	proxy := startNginx(t, startNode(t, t.TempDir(), "--admin-key-file", servertest.AdminKeyFile(t)).URL)
 	many := slices.Repeat([]string{strings.Repeat("x", 30_000)}, 40)
 	largest := strings.Repeat("x", 1<<20-200)
 

@@ -53,7 +53,8 @@ var postgres = &dialect{
 
 func postgresCause(err error) cause {
 	e, ok := errors.AsType[*pgconn.PgError](err)
-	if err != nil && strings.Contains(err.Error(), "server refused TLS") { // pgx has no value for this error
+	// pgx has no value for this error. With sslmode=prefer, it also comes with the answer to the try without TLS.
+	if !ok && err != nil && strings.Contains(err.Error(), "server refused TLS") {
 		return unverified
 	}
 	if !ok {

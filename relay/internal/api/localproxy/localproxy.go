@@ -36,7 +36,10 @@ func (d *Detector) Find(c net.Conn) string {
 		return ""
 	}
 
-	v4, _ := fs.NetTCP() // a table is missing if its protocol is switched off
+	// A table is missing if its protocol is switched off.
+	//lint:ignore SA1019 The service's sandbox allows no netlink, which is the successor.
+	v4, _ := fs.NetTCP()
+	//lint:ignore SA1019 The same holds here.
 	v6, _ := fs.NetTCP6()
 	for _, socket := range slices.Concat(v4, v6) {
 		isPeer := socket.LocalAddr.Equal(peer.IP) && int(socket.LocalPort) == peer.Port && int(socket.RemPort) == local.Port

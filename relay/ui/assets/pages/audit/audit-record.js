@@ -60,7 +60,7 @@ export const sentences = {
   'webhook.create': 'Created webhook',
   'webhook.delete': 'Deleted webhook',
   'webhook.replay': 'Resent failed deliveries of',
-  'webhook.use_current_plugins': 'Moved waiting deliveries to the current plugins of',
+
   'webhook.try_now': 'Tried the waiting deliveries of',
   'webhook.dismiss': 'Dismissed failed deliveries of',
   'failures.dismiss': 'Dismissed failed deliveries of tenant',
