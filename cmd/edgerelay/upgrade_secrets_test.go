@@ -21,7 +21,7 @@ import (
 )
 
 // plainSecrets is a paused webhook whose tokens releases before 0.3.0 store in plain text. One of its deliveries
-// waits for a retry with an older chain.
+// waits for a retry, and was accepted with an older chain.
 type plainSecrets struct {
 	path                                         string // in the API
 	url, tokenURL, oldConfig, newConfig, deleted string // the tokens
@@ -60,7 +60,7 @@ func leavePlainSecrets(t testing.TB, api servertest.API) *plainSecrets {
 	if strings.Contains(description, "token_url") { // 0.1.0 has no OAuth 2.0
 		api.Must(t, 200, "PATCH", s.path, auth)
 	}
-	api.Must(t, 202, "POST", "/api/events", `{"event":"product.created","data":{}}`)
+	api.Must(t, 202, "POST", "/api/events", `{"id":"with-secrets","event":"product.created","data":{}}`)
 	servertest.Eventually(t, "a failed attempt", func() bool { return len(api.Must(t, 200, "GET", s.path+"/logs", "").IDs(t)) > 0 })
 	api.Must(t, 200, "PATCH", s.path, `{"paused":true,`+chain(s.newConfig)+`}`)
 	api.Must(t, 201, "POST", "/api/webhooks", `{"name":"gone","url":"`+rc.URL+"/?"+s.deleted+`","events":["product.*"]}`).Into(t, &gone)
@@ -92,15 +92,19 @@ func (s *plainSecrets) check(t *testing.T, n *child.Process, dir string) {
 
 	s.repaired.Store(true)
 	apiOf(n).Must(t, 200, "PATCH", s.path, `{"paused":false}`)
-	for _, config := range []string{s.oldConfig, s.newConfig} {
-		if config == s.newConfig {
-			apiOf(n).Must(t, 202, "POST", "/api/events", `{"event":"product.created","data":{}}`)
-		}
+	wantConfig := func(config string) {
 		servertest.Eventually(t, "a delivery", func() bool { return len(s.arrived) > 0 })
 		if got, want := <-s.arrived, "/"+s.url+" "+config; got != want {
 			t.Errorf("the receiver got %s, want %s", got, want)
 		}
 	}
+	wantConfig(s.newConfig)
+
+	servertest.Eventually(t, "the end of the delivery", func() bool {
+		return strings.Contains(apiOf(n).Must(t, 200, "GET", "/api/events/with-secrets", "").Raw, `"status":"succeeded"`)
+	})
+	apiOf(n).Must(t, 200, "POST", s.path+"/resend", `{"event_id":"with-secrets","as_accepted":true}`)
+	wantConfig(s.oldConfig)
 }
 
 // The data directory and a backup of each release open with all secrets, which are then encrypted.

@@ -60,7 +60,6 @@ export const sentences = {
   'webhook.create': 'Created webhook',
   'webhook.delete': 'Deleted webhook',
   'webhook.replay': 'Resent failed deliveries of',
-
   'webhook.try_now': 'Tried the waiting deliveries of',
   'webhook.dismiss': 'Dismissed failed deliveries of',
   'failures.dismiss': 'Dismissed failed deliveries of tenant',
