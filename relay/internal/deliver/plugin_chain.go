@@ -29,7 +29,8 @@ func (w *worker) runChain(dl *delivery, webhook *sender.Webhook) (done bool) {
 
 	e.preparePlugins(dl.lane, plugins)
 	w.chainCall = newChainCall(plugins, dl, webhook)
-	if dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult); !done {
+	dl.chain, done = e.chains.Run(&dl.lane.chains, &w.chainCall, &w.chainResult)
+	if !done {
 		e.waitForChain(dl)
 		return false
 	}

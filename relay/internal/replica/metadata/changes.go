@@ -137,7 +137,8 @@ func (c *Changes) PutSettings(
 ) (_ *relay.Settings, err error) {
 	command := &metastate.PutSettings{Tenant: tenant, Settings: s}
 	if rules != nil {
-		if command.Rules, err = c.webhookCommand(ctx, rules); err != nil {
+		command.Rules, err = c.webhookCommand(ctx, rules)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -1,4 +1,4 @@
-// The settings of the tenant: its portal, its rules for customers, its default retries, and the headers of its requests.
+// The settings of the tenant: its portal, its rules for customers, its default retries, and its requests' headers.
 import {html, useState, useApi, currentTenant, hasRole} from '../../kit.js';
 import {Panel, Loaded, Field, Checkbox, Warnings, toast} from '../../components/parts.js';
 import {confirmedRequest} from '../../components/ask-first.js';
@@ -91,7 +91,7 @@ const CustomerFilter = ({form}) => html`<${Panel} title="Filter for all customer
 
 const CustomerPlugins = ({form}) =>
   html`<${PluginChain} w=${{}} form=${form} name="customers.plugins" title="Plugins for all customers">
-    <p class="soft">These run before a webhook’s own. Customers choose the hosts, so they must send no secret.</p></>`;
+    <p class="soft">These run first. Customers choose the hosts, so these plugins must send no secret.</p></>`;
 
 function DefaultRetries({form}) {
   const current = useApi('/api/retry-presets').data?.[0];
