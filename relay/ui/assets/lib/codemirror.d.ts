@@ -38,8 +38,10 @@ export class HighlightStyle {
   static define(styles: {tag: object | object[]; [property: string]: any}[]): HighlightStyle;
 }
 export function syntaxHighlighting(style: HighlightStyle): Extension;
-export const javascriptLanguage: {configure(options: {top: string}): Extension};
-export function syntaxTree(state: EditorState): any;
+export const javascriptLanguage: {
+  configure(options: {top: string}): Extension;
+  parser: {parse(text: string): any};
+};
 export function highlightSpecialChars(): Extension;
 export function autocompletion(config: {override: Function[]; icons: boolean}): Extension;
 export function acceptCompletion(view: EditorView): boolean;

@@ -1,7 +1,7 @@
 // @ts-check
 // Completes the fields after a dot. It follows the script's variables back to the arguments of its function, and runs
 // no code.
-import {syntaxTree} from '../../lib/codemirror.js';
+import {javascriptLanguage} from '../../lib/codemirror.js';
 import {visibleText} from '../../text/format.js';
 import {Described} from './context.js';
 
@@ -123,7 +123,8 @@ const inBrackets = (name, dot) => (view, _, from, to) => {
  * @type {(context: {state: any, pos: number}, args: any[]) => {from: number, options: any[], validFor: RegExp} | null}
  */
 export function completeFields({state, pos}, args) {
-  const tree = syntaxTree(state);
+  // The editor's own tree may be incomplete, because it stops parsing after 20 ms on a busy machine.
+  const tree = javascriptLanguage.parser.parse(state.doc.toString());
   const last = tree.resolveInner(pos, -1);
   const dot = last.name === 'PropertyName' ? last.prevSibling : last;
   const isMember = ['.', '?.'].includes(dot?.name) && dot.parent.name === 'MemberExpression';
