@@ -32,7 +32,7 @@ func TestRulesForCustomersAreSetAndRemovedWithFlags(t *testing.T) {
 }
 
 func TestRulesForCustomersAreExportedAndApplied(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.Pushed(t, "echo", "echo")
 		n.Must(t, 200, "PATCH", "/api/settings",

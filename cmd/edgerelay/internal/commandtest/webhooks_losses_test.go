@@ -109,7 +109,7 @@ func TestAnotherHostNeedsTheCredentialsAgain(t *testing.T) {
 }
 
 func TestUnsetVariableKeepsNoSecretForAnotherHost(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
 		const erp = `{"name":"erp","url":"http://127.0.0.1:%s","events":["*"],"headers":{"Key":%q}}`
 		n := servertest.Start(t)
 		n.Must(t, 201, "POST", "/api/webhooks", fmt.Sprintf(erp, "1/", "abc"))
