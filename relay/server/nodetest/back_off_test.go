@@ -127,7 +127,7 @@ func TestMissingQueueLosesNothingWithAutoReplay(t *testing.T) {
 	}
 }
 
-func TestBackOffLeavesThrottledItemsToTheirRules(t *testing.T) {
+func TestBackOffRepeatsOnlyTheThrottledItems(t *testing.T) {
 	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		api := &bulkAPI{arrivals: map[int]int{}, status: func(n, arrivals int) int {
@@ -142,5 +142,6 @@ func TestBackOffLeavesThrottledItemsToTheirRules(t *testing.T) {
 
 		awaitText(t, n, "/api/webhooks/"+id+"/stats", `"succeeded":10,`)
 		same(t, "requests", api.sizes, []int{10, 3})
+		awaitText(t, n, "/api/webhooks/"+id+"/logs", `"rule":"back_off"`)
 	})
 }

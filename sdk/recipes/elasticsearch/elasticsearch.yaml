@@ -19,6 +19,8 @@ webhooks:
     plugins:
       - name: elasticsearch
     retry: {preset: 1d}
+    # A busy shard refuses single documents, in a response with the status 200.
+    back_off: status == 200 && text.contains('"status":429')
     batch:
       format: lines
       max_events: 500

@@ -22,8 +22,12 @@ webhooks:
       - name: eventbridge
         config: {bus: "${EVENTBRIDGE_BUS}", source: edgerelay}
     retry: {preset: 1d}
-    # EventBridge reports its own trouble and a wrong login with 400.
-    back_off: status == 400 && text.matches("Throttl|ResourceNotFound|AccessDenied|UnrecognizedClient|Token|Signature")
+    # Only the error's code shows throttling or a wrong login, for a request or for a single entry.
+    back_off: >-
+      status == 200 ?
+      body.Entries.exists(entry, has(entry.ErrorCode) && entry.ErrorCode.matches("Throttl|AccessDenied")) :
+      text.contains("__type") &&
+      body.__type.matches("Throttl|Limit|ResourceNotFound|AccessDenied|UnrecognizedClient|Token|Signature")
     # EventBridge refuses the whole batch if it is too large. Halving finds the event that is too large alone.
     give_up: status == 413 || status == 400 && text.contains("ValidationException") && text.contains("size")
     batch:

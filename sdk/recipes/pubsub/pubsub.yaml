@@ -26,10 +26,10 @@ webhooks:
         config: {ordered: false}
     ordered: false
     retry: {preset: 1d}
-    # A missing topic, permission or encryption key is not the fault of an event.
-    back_off: status in [403, 404] || status == 400 && text.contains("FAILED_PRECONDITION")
+    # A missing topic, permission or encryption key is not the fault of an event, and neither is an invalid name.
+    back_off: status in [403, 404] || status == 400 && text.matches('FAILED_PRECONDITION|"Invalid [^:"]*name')
     # Pub/Sub refuses the whole batch for one message that doesn't fit the topic's schema. Halving finds that message.
-    give_up: status == 400 && text.contains("INVALID_ARGUMENT")
+    give_up: status == 400 && text.contains("schema validation")
     batch:
       body: '{"messages":{items}}'
       max_events: 1000

@@ -19,3 +19,5 @@ webhooks:
     plugins:
       - name: s3
     retry: {preset: 1d}
+    # S3 accepts any content, so an error is never the fault of an event. KMS, for example, throttles with 400.
+    back_off: status >= 300

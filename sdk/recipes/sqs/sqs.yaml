@@ -21,10 +21,11 @@ webhooks:
     plugins:
       - name: sqs
     retry: {preset: 1d}
-    # SQS reports its own trouble, a missing queue and a wrong login with 400.
+    # Only the error's code shows throttling, a missing queue or a wrong login, for a request or for a single entry.
     back_off: >-
-      status == 400 &&
-      text.matches("(?i)Throttl|QueueDoesNotExist|NonExistentQueue|Kms|AccessDenied|Token|Signature|InvalidSecurity")
+      status == 200 ? has(body.Failed) && body.Failed.exists(entry, entry.Code.matches("(?i)Throttl|Kms")) :
+      text.contains("__type") && body.__type.matches(
+      "(?i)Throttl|Limit|QueueDoesNotExist|NonExistentQueue|Kms|AccessDenied|Token|Signature|Invalid(Security|Address)")
     # SQS refuses the whole batch if it is too large. Halving finds the event that is too large alone.
     give_up: status == 413 || status == 400 && text.matches("BatchRequestTooLong|MessageTooLong")
     batch:

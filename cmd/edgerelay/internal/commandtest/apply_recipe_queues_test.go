@@ -1,6 +1,8 @@
 package commandtest_test
 
 import (
+	"crypto/md5"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -150,15 +152,32 @@ func (q *queue) requireAWS(r *http.Request, service, contentType string) {
 	q.require(signed.MatchString(r.Header.Get("Authorization")), "a signature with the target", r.Header)
 }
 
+type sqsEntry struct {
+	ID, MessageBody, MessageGroupID, MessageDeduplicationID string
+	MessageAttributes                                       map[string]struct{ DataType, StringValue string }
+}
+
+// refuseAtSQS returns the response with an error's code.
+func refuseAtSQS(code string, entries []sqsEntry) (int, any) {
+	switch code {
+	case "RequestThrottled":
+		return 403, object{"__type": "com.amazonaws.sqs#" + code}
+	case "ThrottlingException":
+		var failed []object
+		for _, e := range entries {
+			failed = append(failed, object{"Id": e.ID, "SenderFault": true, "Code": code})
+		}
+		return 200, object{"Failed": failed}
+	}
+	return 400, object{"__type": "com.amazonaws.sqs#" + code}
+}
+
 // serveSQS follows the service model of SQS, with a smaller limit of size. It refuses the note "bad" permanently, and
 // the note "again" once.
 func (q *queue) serveSQS(fifo bool, trouble string) {
 	type batch struct {
 		QueueURL string
-		Entries  []struct {
-			ID, MessageBody, MessageGroupID, MessageDeduplicationID string
-			MessageAttributes                                       map[string]struct{ DataType, StringValue string }
-		}
+		Entries  []sqsEntry
 	}
 	validID := regexp.MustCompile(`^[\w-]{1,80}$`).MatchString
 	validGroup := regexp.MustCompile(`^[!-~]{1,128}$`).MatchString
@@ -172,7 +191,7 @@ func (q *queue) serveSQS(fifo bool, trouble string) {
 		q.require(in.body.QueueURL == "SQS_QUEUE_URL", "the queue", in.body.QueueURL)
 		q.require(len(in.body.Entries) <= 10, "at most 10 entries", in.body)
 		if q.inTrouble(len(in.body.Entries)) {
-			return 400, object{"__type": "com.amazonaws.sqs#" + trouble}
+			return refuseAtSQS(trouble, in.body.Entries)
 		}
 		if r.ContentLength > 300_000 {
 			return 400, object{"__type": "com.amazonaws.sqs#BatchRequestTooLong"}
@@ -225,6 +244,29 @@ func TestSQSRecipes(t *testing.T) {
 	}
 }
 
+func TestSQSRecipesBackOffForThrottledEntries(t *testing.T) {
+	for _, recipe := range []string{"sqs", "sqs-fifo"} {
+		t.Run(recipe, func(t *testing.T) {
+			withQueue(t, func(q *queue) {
+				q.serveSQS(recipe == "sqs-fifo", "ThrottlingException")
+				q.apply(recipe, nil)
+				q.checkTrouble()
+				q.wantBackOff()
+			})
+		})
+	}
+}
+
+// wantBackOff checks that the rule back_off has decided an attempt.
+func (q *queue) wantBackOff() {
+	q.Helper()
+	var webhooks []struct{ ID string }
+	q.node.Must(q, 200, "GET", "/api/webhooks", "").Into(q, &webhooks)
+
+	log := q.node.Must(q, 200, "GET", "/api/webhooks/"+webhooks[0].ID+"/logs?status=failed", "").Raw
+	q.require(strings.Contains(log, `"rule":"back_off"`), "an attempt that has backed off", log)
+}
+
 func TestFailedEntryOfSQSFIFOIsNotOvertaken(t *testing.T) {
 	withQueue(t, func(q *queue) {
 		q.serveSQS(true, "")
@@ -254,7 +296,11 @@ func TestEventBridgeRecipe(t *testing.T) {
 			q.requireAWS(r, "events", "application/x-amz-json-1.1")
 			q.require(len(in.body.Entries) <= 10, "at most 10 entries", in.body)
 			if q.inTrouble(len(in.body.Entries)) {
-				return 400, object{"__type": "ThrottlingException", "message": "Rate exceeded"}
+				if q.refused == 1 {
+					return 400, object{"__type": "ThrottlingException", "message": "Rate exceeded"}
+				}
+				throttled := slices.Repeat([]object{{"ErrorCode": "ThrottlingException"}}, len(in.body.Entries))
+				return 200, object{"FailedEntryCount": len(throttled), "Entries": throttled}
 			}
 			if r.ContentLength > 300_000 {
 				const message = "Total size of the entries in the request is over the limit."
@@ -284,6 +330,8 @@ func TestEventBridgeRecipe(t *testing.T) {
 
 		q.apply("eventbridge", nil)
 		q.checkTrouble()
+		log := clitest.Run(q, q.node.URL, "webhooks", "logs", "EventBridge", "-o", "json").Out
+		q.require(!strings.Contains(log, "rule_item_success"), "no event that is blamed for throttling", log)
 
 		q.publishAll(order("good", "g", "ü"), order("retried", "r", ""), order("refused", "b", ""),
 			order("large", "l", strings.Repeat("x", 300_000)))
@@ -302,18 +350,25 @@ func TestPubSubRecipe(t *testing.T) {
 		}
 	}
 
+	invalidArgument := func(message string) (int, any) {
+		return 400, object{"error": object{"code": 400, "message": message, "status": "INVALID_ARGUMENT"}}
+	}
+
 	withQueue(t, func(q *queue) {
 		keys := map[string]string{}
 		const route = "POST /v1/projects/GOOGLE_PROJECT/topics/PUBSUB_TOPIC:publish"
 		serve(q.service, route, withToken, func(_ *http.Request, in strict[batch]) (int, any) {
 			messages := in.body.Messages
 			if q.inTrouble(len(messages)) {
+				if q.refused == 1 {
+					return invalidArgument("Invalid resource name given (name=projects/p/topics/1).")
+				}
 				return 404, object{"error": object{"code": 404, "status": "NOT_FOUND"}}
 			}
 			for _, m := range messages {
 				q.require(m.OrderingKey == messages[0].OrderingKey, "one ordering key in a request", m.OrderingKey)
 				if strings.Contains(string(m.Data), `"bad"`) {
-					return 400, object{"error": object{"code": 400, "status": "INVALID_ARGUMENT"}}
+					return invalidArgument("Invalid data in message: Message failed schema validation.")
 				}
 			}
 
@@ -409,6 +464,11 @@ func TestImportOfTheS3ArchiveGivesTheSameEvents(t *testing.T) {
 			defer q.mu.Unlock()
 
 			body, _ := io.ReadAll(r.Body) // an incomplete body fails the import
+			sum := md5.Sum(body)
+			checksum := base64.StdEncoding.EncodeToString(sum[:])
+			q.require(r.Header.Get("Content-MD5") == checksum, "the checksum that Object Lock demands", r.Header)
+			q.require(strings.Contains(r.Header.Get("Authorization"), "content-md5"), "a signed checksum", r.Header)
+
 			if q.inTrouble(0) {
 				w.WriteHeader(400)
 			} else {

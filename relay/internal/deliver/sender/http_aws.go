@@ -2,7 +2,9 @@ package sender
 
 import (
 	"cmp"
+	"crypto/md5"
 	"crypto/sha256"
+	"encoding/base64"
 	"net/http"
 	"net/url"
 	"path"
@@ -72,6 +74,13 @@ func (s *awsSigner) sign(req wire.Request, c token.AWSCredentials) (_ *wire.Requ
 			req.HeaderLines = append(req.HeaderLines, line...)
 			described.Header.Add(name, collapseSpaces(value))
 		}
+	}
+
+	// A bucket with Object Lock demands a checksum. Many servers with the API of S3 know only this one.
+	if s.auth.Service == "s3" && described.Header.Get("Content-MD5") == "" {
+		sum := md5.Sum(req.Body)
+		described.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
+		own = append(slices.Clip(own), "Content-MD5")
 	}
 
 	hash := sha256.Sum256(req.Body)

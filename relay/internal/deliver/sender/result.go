@@ -34,6 +34,7 @@ type Result struct {
 
 	// Rules set these, after the result has reached the leader.
 	ofItem     bool              // it is the result of one item of the request
+	backedOff  bool              // the rule back_off is true for a request whose items have their own results
 	unreadable filter.Unreadable // why the body of an otherwise successful response could not be judged
 }
 

@@ -94,6 +94,13 @@ func (r *Rules) Apply(result *Result, response *filter.Response) {
 	if !leftToItems {
 		r.request.apply(result, response)
 	}
+
+	if r.JudgeItems(*result) && r.request.backOff.appliesTo(true) {
+		result.backedOff, _ = r.request.backOff.Holds(response)
+	}
+	if result.backedOff {
+		result.Class |= relay.ClassOverloaded
+	}
 }
 
 // JudgeItems reports whether each item of a request has a result of its own.
@@ -101,11 +108,16 @@ func (r *Rules) JudgeItems(request Result) bool {
 	return r.item != ruleSet{} && request.Class.Has(relay.ClassAccepted)
 }
 
-// ApplyToItem returns the result of the response's current item.
+// ApplyToItem returns the result of the response's current item. The rule back_off decides for an item that is neither
+// accepted nor given up.
 func (r *Rules) ApplyToItem(request Result, response *filter.Response) Result {
 	item := request
 	item.ofItem = true
 	r.item.apply(&item, response)
+
+	if request.backedOff && !item.Class.Has(relay.ClassAccepted) && !item.Class.Has(relay.ClassFinal) {
+		item.backOff(r.request.backOff, response)
+	}
 	return item
 }
 
@@ -148,8 +160,7 @@ func (s ruleSet) apply(result *Result, response *filter.Response) {
 		holds, err := rule.Holds(response)
 		backOffFault = err
 		if holds {
-			result.backOff(response)
-			result.Error = rule.newError().WithNote("the rule " + rule.name + " is true")
+			result.backOff(rule, response)
 			return
 		}
 	}
@@ -184,8 +195,9 @@ func (s ruleSet) apply(result *Result, response *filter.Response) {
 }
 
 // backOff gives a result the effects of the status 503.
-func (r *Result) backOff(response *filter.Response) {
+func (r *Result) backOff(rule namedRule, response *filter.Response) {
 	r.Class = relay.HTTPClass(http.StatusServiceUnavailable)
+	r.Error = rule.newError().WithNote("the rule " + rule.name + " is true")
 	r.unreadable = ""
 
 	header := http.Header{}
