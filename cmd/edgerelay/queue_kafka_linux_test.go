@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"regexp"
 	"strings"
@@ -24,6 +25,9 @@ func TestInterop_KafkaAsDestination(t *testing.T) {
 	runWithBroker(t, k)
 	t.Run("a topic is created again", func(t *testing.T) { topicIsCreatedAgain(t, k) })
 	t.Run("an event of 1 MiB fits", func(t *testing.T) { largestEventFits(t, k) })
+	t.Run("a script writes a tombstone", func(t *testing.T) { tombstone(t, k) })
+	t.Run("a right is granted later", func(t *testing.T) { rightIsGrantedLater(t, k) })
+	t.Run("a quota is named", func(t *testing.T) { quotaIsNamed(t, k) })
 	t.Run("two replicas", func(t *testing.T) { twoReplicas(t, k) })
 }
 
@@ -57,6 +61,100 @@ func largestEventFits(t *testing.T, k *kafka) {
 	api.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"n":0`+padding(1<<20-200)+`}}`)
 	if s := awaitEnd(t, api, id, 1); s.Succeeded != 1 || !strings.HasPrefix(q.read(t)[0].key, "evt_") {
 		t.Errorf("the statistics are %+v", s)
+	}
+}
+
+func tombstone(t *testing.T, k *kafka) {
+	api, q := apiOf(startNode(t, t.TempDir())), k.NewQueue(t)
+	api.Must(t, 201, "POST", "/api/plugins?name=delete", `export default function (event, ctx) {
+		if (event.event === 'order.updated') ctx.setMethod('DELETE');
+	}`, "Content-Type: text/javascript")
+	id := api.Subscribe(t, q.url, oneAttempt+`,"ordered":true,"plugins":[{"name":"delete"}]`).ID
+
+	api.Must(t, 202, "POST", "/api/events/batch", `[{"event":"order.created","ordering_key":"7","data":{}},
+		{"id":"e2","event":"order.updated","ordering_key":"7","data":{}}, {"event":"order.updated","data":{}}]`)
+	awaitEnd(t, api, id, 3)
+
+	if all := q.read(t); len(all) != 2 || all[0].body == nil || all[1].body != nil || all[1].key != "7" {
+		t.Errorf("the topic has %+v", all)
+	}
+	if failures := api.Must(t, 200, "GET", "/api/failures", "").Raw; !strings.Contains(failures, "needs a key") {
+		t.Errorf("the failures are %s", failures)
+	}
+
+	var attempts []client.Attempt
+	api.Must(t, 200, "GET", "/api/webhooks/"+id+"/logs?event_id=e2", "").Into(t, &attempts)
+	if logged := attempts[0].Request; logged.Method != "DELETE" || logged.Body != "" {
+		t.Errorf("the log has %+v", logged)
+	}
+}
+
+// Without any right to write, the login gets no producer id.
+func rightIsGrantedLater(t *testing.T, k *kafka) {
+	api, q := apiOf(startNode(t, t.TempDir())), k.NewQueue(t)
+	login := tlsSetting(t, k.Cert, "") + saslLogin("plain", "guest", kafkatest.Password)
+	id := api.Subscribe(t, "kafka+ssl://"+k.TLSSASL+"/"+q.name, login).ID
+
+	k.Allow(t, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, q.name)
+	if got := api.Try(t, id); got.Code != 403 || !strings.Contains(got.Error, "the ACL Write") {
+		t.Errorf("without the right: %+v", got)
+	}
+
+	k.Allow(t, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic, q.name)
+	if got := api.Try(t, id); got.Code != 200 {
+		t.Errorf("with the right: %+v", got)
+	}
+}
+
+func quotaIsNamed(t *testing.T, k *kafka) {
+	alter := func(op kmsg.AlterClientQuotasRequestEntryOp) {
+		req := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
+			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: new("edgerelay")}},
+			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{op},
+		}}}
+		resp, err := req.RequestWith(t.Context(), k)
+		noError(t, err)
+		noError(t, kerr.ErrorForCode(resp.Entries[0].ErrorCode))
+	}
+	alter(kmsg.AlterClientQuotasRequestEntryOp{Key: "producer_byte_rate", Value: 50_000})
+	defer alter(kmsg.AlterClientQuotasRequestEntryOp{Key: "producer_byte_rate", Remove: true})
+
+	api, q := apiOf(startNode(t, t.TempDir())), k.NewQueue(t)
+	id := api.Subscribe(t, q.url, `,"timeout_seconds":2`).ID
+	publishOrders(t, api, 0, 300, func(int) string { return padding(4000) })
+
+	s := awaitEnd(t, api, id, 300)
+	t.Logf("300 events, %d copies; the attempts had %v", len(q.read(t)), s.ByStatusCode)
+	if s.Failed > 0 || s.ByStatusCode["429"] == 0 {
+		t.Errorf("the statistics are %+v", s)
+	}
+}
+
+// With the short timeout, the held record belongs to an attempt that has ended.
+func TestInterop_KafkaDropsALateCopy(t *testing.T) {
+	link := newBrokerLink(t)
+	k := &kafka{Broker: kafkatest.StartAdvertising(t, link.Addr().String())}
+	link.leadTo(k.Misnamed)
+
+	for _, timeout := range []int{2, 60} {
+		api, q := apiOf(startNode(t, t.TempDir())), k.NewQueue(t)
+		settings := fmt.Sprintf(`,"ordered":true,"timeout_seconds":%d`, timeout)
+		id := api.Subscribe(t, "kafka://"+link.Addr().String()+"/"+q.name, manyAttempts+settings).ID
+		deliver := func(n int) {
+			event := fmt.Sprintf(`{"event":"order.updated","ordering_key":"7","data":{"n":%d}}`, n)
+			api.Must(t, 202, "POST", "/api/events", event)
+			awaitEnd(t, api, id, n)
+		}
+
+		deliver(1)
+		release := link.hold()
+		deliver(2)
+		deliver(3)
+		release()
+
+		if all := q.read(t); len(all) != 3 || all[2].event.Data.N != 3 {
+			t.Errorf("with a timeout of %d s, %d records end with %s", timeout, len(all), all[len(all)-1].body)
+		}
 	}
 }
 

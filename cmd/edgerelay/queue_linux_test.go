@@ -85,7 +85,9 @@ func (k *kafka) queueOf(topic string, partitions int32) queue {
 			for _, header := range r.Headers {
 				m.header.Add(header.Key, string(header.Value))
 			}
-			noError(t, json.Unmarshal(r.Value, &m.event))
+			if r.Value != nil {
+				noError(t, json.Unmarshal(r.Value, &m.event))
+			}
 			all = append(all, m)
 		}
 		return all
@@ -194,6 +196,10 @@ func deliverSignedOrder(t *testing.T, q queue, url string, flags ...string) queu
 	noError(t, err)
 	verifier := webhook.Verifier{Secrets: []*webhook.Secret{secret}, Now: func() time.Time { return m.time }}
 	noError(t, verifier.Verify(m.header, m.body))
+
+	if key := m.header.Get("webhook-ordering-key"); key != "ord 7" {
+		t.Errorf("the message has the ordering key %q", key)
+	}
 
 	var attempts []client.Attempt
 	api.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/logs", "").Into(t, &attempts)

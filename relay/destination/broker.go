@@ -14,6 +14,13 @@ type brokerURL struct {
 	pathRule, queryRule string
 }
 
+const (
+	// DefaultExchange stands for RabbitMQ's exchange without a name, as in its permissions and its management API.
+	DefaultExchange = "amq.default"
+	// OrderingKeyHeader has the ordering key in a message for a broker. No webhook or plugin can set it.
+	OrderingKeyHeader = "webhook-ordering-key"
+)
+
 // maxBrokers limits the hosts in a URL. A client learns the others from those.
 const maxBrokers = 10
 

@@ -16,6 +16,7 @@ var brokerURLs = map[string]string{
 	"kafka://a/t?extension_logicalCluster=lkc-1":   "[a:9092] [t] false",
 	"amqp://rabbit/%2F/orders":                     "[rabbit:5672] [/ orders] false",
 	"amqps://a,b//shop orders#1":                   "[a:5671 b:5671] [ shop orders#1] true",
+	"amqp://rabbit/v/amq.default/erp%2Fin":         "[rabbit:5672] [v amq.default erp/in] false",
 
 	"kafka:orders":                      "must start with kafka:// or kafka+ssl://",
 	"kafka://b1:9092":                   "must end with a topic",
@@ -35,6 +36,9 @@ var brokerURLs = map[string]string{
 	"amqp://shop:hun?ter2@rabbit/v/x":   "set auth",
 	"amqp://rabbit/orders":              "must end with the virtual host",
 	"amqp://rabbit/vhost/":              "must end with the virtual host",
+	"amqp://rabbit/v//erp":              "amq.default for the default",
+	"amqp://rabbit/v/orders/":           "optionally a routing key",
+	"amqp://rabbit/v/orders/a/b":        "optionally a routing key",
 	"amqp://rabbit/v/orders?heartbeat=": "must have no parameters",
 	"nats://broker/orders":              "must start with http",
 }
@@ -67,8 +71,8 @@ func TestEveryNameOfAnExchangeCanBeWritten(t *testing.T) {
 	escape := func(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
 	for range 1000 {
-		want := []string{name(), name()}
-		a, err := Parse("amqp://rabbit/"+escape(want[0])+"/"+escape(want[1]), false)
+		want := []string{name(), name(), name()}
+		a, err := Parse("amqp://rabbit/"+escape(want[0])+"/"+escape(want[1])+"/"+escape(want[2]), false)
 		if err != nil || !reflect.DeepEqual(a.Path, want) {
 			t.Fatalf("%q: %+v, %v", want, a, err)
 		}

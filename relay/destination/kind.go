@@ -21,6 +21,8 @@ type Kind struct {
 	// Requests is true if messages are HTTP requests. Only those have a method, a path, batches, and responses for
 	// rules to judge.
 	Requests bool
+	// Tombstones is true if a plugin can delete an ordering key with the method DELETE.
+	Tombstones bool
 	// Signed is true if messages have the webhook's headers and signatures.
 	Signed bool
 	// Logins has the types of the setting auth that can be used. If it is nil, the setting is ignored.
@@ -57,13 +59,14 @@ var (
 		parse:   parseMail,
 	}
 	Kafka = &Kind{
-		Server:    "the broker",
-		Scheme:    "kafka",
-		TLSScheme: "kafka+ssl",
-		Example:   "kafka+ssl://broker1:9093,broker2:9093/topic",
-		Signed:    true,
-		Logins:    []string{relay.AuthSASL, relay.AuthOAuth2},
-		Since:     11,
+		Server:     "the broker",
+		Scheme:     "kafka",
+		TLSScheme:  "kafka+ssl",
+		Example:    "kafka+ssl://broker1:9093,broker2:9093/topic",
+		Tombstones: true,
+		Signed:     true,
+		Logins:     []string{relay.AuthSASL, relay.AuthOAuth2},
+		Since:      11,
 		parse: brokerURL{
 			port:     "9092",
 			tlsPort:  "9093",
@@ -83,12 +86,14 @@ var (
 		Logins:    []string{relay.AuthBasic},
 		Since:     11,
 		parse: brokerURL{
-			port:      "5672",
-			tlsPort:   "5671",
-			path:      regexp.MustCompile(`^[ -.0-~]{0,255}/[ -.0-~]{1,255}$`), // printable ASCII with one slash
-			pathRule:  "end with the virtual host (%2F for the default) and the exchange",
+			port:    "5672",
+			tlsPort: "5671",
+			// The parts are printable ASCII without a slash.
+			path: regexp.MustCompile(`^[ -.0-~]{0,255}(/[ -.0-~]{1,255}){1,2}$`),
+			pathRule: "end with the virtual host (%2F for the default), the exchange (" + DefaultExchange +
+				" for the default) and optionally a routing key",
 			query:     regexp.MustCompile(`^$`),
-			queryRule: "have no parameters",
+			queryRule: "have no parameters; a routing key follows the exchange after a slash",
 		}.parse,
 	}
 
@@ -110,6 +115,9 @@ func (k *Kind) HasURL(raw string) bool {
 	scheme, _, _ := strings.Cut(raw, ":")
 	return scheme != "" && (strings.EqualFold(scheme, k.Scheme) || strings.EqualFold(scheme, k.TLSScheme))
 }
+
+// IsTombstone reports whether a message with a plugin's method deletes its ordering key. It then has no body.
+func (k *Kind) IsTombstone(method string) bool { return k.Tombstones && method == "DELETE" }
 
 // URLName names the kind's URLs in messages, such as "a mailto: URL".
 func (k *Kind) URLName() string {
@@ -137,6 +145,20 @@ type Address struct {
 func Parse(raw string, requireTLS bool) (*Address, error) {
 	k := KindOf(raw)
 	return k.parse(k, raw, requireTLS)
+}
+
+// FormatOf returns the command format that introduced a URL's kind or form, or 0.
+func FormatOf(raw string) int {
+	kind := KindOf(raw)
+	if kind != RabbitMQ {
+		return kind.Since
+	}
+
+	const ownRouting = 12
+	if a, err := Parse(raw, false); err == nil && (len(a.Path) > 2 || a.Path[1] == DefaultExchange) {
+		return ownRouting
+	}
+	return kind.Since
 }
 
 // HostsOf returns the hosts in a webhook's URL. If the URL is invalid, there are none.

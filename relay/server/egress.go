@@ -62,7 +62,7 @@ func (n *Node) resolver() destination.Resolver {
 func newBrokerPool() *broker.Pool {
 	return broker.NewPool(map[*destination.Kind]broker.Open{
 		destination.Kafka:    kafka.Open,
-		destination.RabbitMQ: rabbitmq.Open,
+		destination.RabbitMQ: new(rabbitmq.Limits).Open,
 	})
 }
 

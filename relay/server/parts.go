@@ -21,6 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/live"
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
+	"github.com/omnisales/edgerelay/relay/internal/api/stats"
 	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 	"github.com/omnisales/edgerelay/relay/internal/deliver"
@@ -281,6 +282,7 @@ func (n *Node) startEngine(context.Context) error {
 		return err
 	}
 	brokers := newBrokerPool()
+	delivered := &stats.DeliveredTypes{Queries: n.replicas.Events, Now: n.clock.Now, Retention: n.retention}
 	n.engine = deliver.New(deliver.Options{
 		Preparer: sender.Preparer{
 			Keys:       n.keyring,
@@ -293,6 +295,7 @@ func (n *Node) startEngine(context.Context) error {
 			Mail:       mailServer,
 			Brokers:    brokers,
 			Dialer:     client,
+			Delivered:  delivered.Of,
 		},
 		Registry:             n.webhooks,
 		NodeID:               n.self.ID,

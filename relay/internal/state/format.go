@@ -58,7 +58,8 @@ const (
 	// zones, the choice of signature headers, digests without SHA-256, the kept requests of inbound endpoints, and
 	// plugins that read the ordering key, the customer and the channels.
 	Format11 = 11
-	// Format12 introduced failures that wait for an automatic resend, and the newest state that a webhook has got.
+	// Format12 introduced failures that wait for an automatic resend, the newest state that a webhook has got, and
+	// URLs of RabbitMQ with a routing key or the default exchange.
 	Format12 = 12
 )
 

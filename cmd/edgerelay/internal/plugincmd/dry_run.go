@@ -48,7 +48,10 @@ func dryRun(w *client.Webhook, in *relay.ChainInput, result *relay.ChainResult) 
 func localRequest(w *client.Webhook, result *relay.ChainResult, binary string) *client.Exchange {
 	x := &client.Exchange{Method: cmp.Or(result.Method, w.Method, "POST"), URL: relay.JoinPath(w.URL, result.Path),
 		Headers: map[string]string{}, Body: string(result.Body)}
-	if !destination.KindOf(w.URL).Requests {
+	if kind := destination.KindOf(w.URL); kind.IsTombstone(x.Method) {
+		x.Body = ""
+		binary = ""
+	} else if !kind.Requests {
 		x.Method = ""
 	}
 	if binary != "" {

@@ -20,7 +20,7 @@ import (
 
 type webhookCreateCmd struct {
 	Name     string   `placeholder:"NAME" help:"Display name. Default: the URL's host."`
-	URL      string   `required:"" placeholder:"URL" help:"URL that receives the events."`
+	URL      string   `required:"" placeholder:"URL" help:"URL that receives the events. For a broker, kafka+ssl://HOSTS/TOPIC or amqps://HOSTS/VHOST/EXCHANGE[/ROUTING_KEY]."`
 	Events   []string `required:"" placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
 	Secret   string   `placeholder:"whsec_…" help:"Signing secret. Default: a generated one."`
 	Customer string   `placeholder:"ID" help:"Your customer who owns the webhook. It gets only events for this customer."`

@@ -69,6 +69,8 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 	}}
 	if kind.Requests {
 		x.Method = cmp.Or(w.Method, "POST")
+	} else if a.OrderingKey != "" {
+		x.Headers[destination.OrderingKeyHeader] = a.OrderingKey
 	}
 	switch {
 	case w.SignatureHeaders == relay.OnlyStandard:
@@ -126,7 +128,7 @@ func (e *Exchange) SetURL(address string) { e.URL = relay.JoinPath(address, e.ba
 // SetMethodAndType sets the method, and the Content-Type if that is not "", as far as the kind of destination has them.
 func (e *Exchange) SetMethodAndType(w *relay.Webhook, method, contentType string) {
 	kind := destination.KindOf(w.URL)
-	if kind.Requests {
+	if kind.Requests || kind.IsTombstone(method) {
 		e.Method = method
 	}
 	if kind.Signed {

@@ -97,6 +97,20 @@ func TestPluginCannotSetAPathForABroker(t *testing.T) {
 	})
 }
 
+func TestOnlyKafkaTakesTombstones(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		pushScript(t, n, "delete", `export default function (event, ctx) { ctx.setMethod('DELETE'); }`)
+
+		for url, isRefused := range map[string]bool{topicURL: false, "amqps://rabbit.example/%2F/orders": true} {
+			got := n.Try(t, n.Subscribe(t, url, `,"plugins":[{"name":"delete"}]`).ID)
+			if strings.Contains(got.Error, "remove that call") != isRefused {
+				t.Errorf("%s: %+v", url, got)
+			}
+		}
+	})
+}
+
 func TestBrokerAtAPrivateAddressIsRefused(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--allow-destinations", "203.0.113.0/24")

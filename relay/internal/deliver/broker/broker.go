@@ -13,7 +13,8 @@ import (
 )
 
 // Client publishes to the destination of one webhook. It connects when it has to, and again after a connection has
-// ended. Several goroutines may use it at once. A call may outlast its context, because the Pool doesn't wait for it.
+// ended. Several goroutines may use it at once. When its context ends, a call returns what it has taken, and says what
+// it was waiting for. Only a call on a connection that is stuck as a whole may outlast it, and the Pool doesn't wait.
 //
 // The packages kafka and rabbitmq implement it.
 type Client interface {
@@ -41,6 +42,8 @@ type Settings struct {
 	HostTimeout time.Duration
 	// Dial connects to a host, if the node's and the webhook's rules allow its address. Clients use nothing else.
 	Dial func(host *destination.Target) (net.Conn, *relay.AttemptError)
+	// Delivered returns the event types that the webhook has delivered within the retention, or nil if that is unknown.
+	Delivered func(ctx context.Context, webhook uint32) []string
 }
 
 // Message is what one attempt publishes. It never changes, and a Client may keep it.
@@ -48,7 +51,7 @@ type Message struct {
 	EventID, EventType string
 	OrderingKey        string
 	Headers            [][2]string
-	Body               []byte
+	Body               []byte // nil: the message deletes its ordering key
 	Time               time.Time
 	Test               bool
 	Lease              wire.Lease // may be nil
@@ -65,6 +68,10 @@ type Error struct {
 	// Transient is true if the fault usually ends within seconds, as while another broker takes over. The Pool then
 	// tries again within the attempt.
 	Transient bool
+	// Unconfirmed is true if the broker may have stored the message, or may still store it.
+	Unconfirmed bool
+	// Lasting is true if the Client would keep failing after the cause has ended. The Pool then replaces it.
+	Lasting bool
 }
 
 // Error implements error, so that an Error can pass through a client library.
@@ -103,4 +110,11 @@ func Lost() *Error {
 // TimedOut returns the error for a broker that has not answered in time.
 func TimedOut() *Error {
 	return Failure(relay.AttemptTimeout, "the time ran out while waiting for the broker")
+}
+
+// Receipt describes a message that the broker has stored.
+type Receipt struct {
+	JSON string // from Client.Publish
+	// Repeated is true if the attempt has sent the message again after an unconfirmed copy.
+	Repeated bool
 }

@@ -22,6 +22,9 @@ const (
 	longestPause = time.Second
 )
 
+// timeToExplain is how long before the deadline a client has to give up, so that its reason is recorded.
+const timeToExplain = 50 * time.Millisecond
+
 // Pool has the clients of a node. Webhooks share none, because brokers block and throttle whole connections.
 type Pool struct {
 	kinds  map[*destination.Kind]Open
@@ -41,11 +44,13 @@ type version struct {
 // pooled is a client in the pool.
 type pooled struct {
 	Client
+	key     version
+	close   func()      // closes Client once
 	reached atomic.Bool // the last attempt that has ended has reached the broker
 
 	// Pool.mu guards these.
 	attempts int         // in progress
-	idle     *time.Timer // fires idleTime after the last attempt has ended
+	idle     *time.Timer // fires after the last attempt has ended
 }
 
 // NewPool returns a pool without clients.
@@ -56,10 +61,19 @@ func NewPool(kinds map[*destination.Kind]Open) *Pool {
 }
 
 // Publish makes one attempt. After an error, the broker may still store the message.
-func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (receipt string, err *Error) {
+func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (Receipt, *Error) {
+	receipt, err := p.publish(s, m, deadline)
+	if err != nil && err.Lasting { // the cause may have ended already
+		return p.publish(s, m, deadline)
+	}
+	return receipt, err
+}
+
+// publish passes a message to the webhook's current client, and again while its faults may pass.
+func (p *Pool) publish(s *Settings, m *Message, deadline time.Time) (receipt Receipt, err *Error) {
 	client, err := p.acquire(s)
 	if err != nil {
-		return "", err
+		return Receipt{}, err
 	}
 	defer p.release(client)
 
@@ -68,20 +82,25 @@ func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (receipt str
 
 	ctx, cancel := context.WithDeadline(p.ctx, deadline)
 	defer cancel()
+	clientCtx, cancelClient := context.WithDeadline(ctx, deadline.Add(-timeToExplain))
+	defer cancelClient()
 
 	var transient *Error // says more than the timeout to which it has led
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		if wire.Ended(m.Lease) {
-			return "", ErrNoLease
+			return Receipt{}, ErrNoLease
 		}
 
-		receipt, err = within(ctx, func() (string, *Error) { return client.Publish(ctx, m) })
+		receipt.JSON, err = within(ctx, func() (string, *Error) { return client.Publish(clientCtx, m) })
 
 		switch {
 		case err == nil:
 			return receipt, nil
-		case ctx.Err() != nil:
-			return "", cmp.Or(transient, TimedOut())
+		case err.Lasting:
+			p.retire(client)
+			return Receipt{}, err
+		case clientCtx.Err() != nil && err.Answer() == 0:
+			return Receipt{}, cmp.Or(transient, timeoutOf(err))
 		}
 
 		// A broker that has just been up is probably restarting. Once an attempt has failed, the next ones fail fast.
@@ -89,14 +108,23 @@ func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (receipt str
 		mayPass := err.Transient || hostWasSlow || wasUp && err.Unreachable()
 		somebodyWaits := m.Test && transient != nil
 		if !mayPass || somebodyWaits {
-			return "", err
+			return Receipt{}, err
 		}
 		transient = err
+		receipt.Repeated = receipt.Repeated || err.Unconfirmed
 
-		if !sleep.For(ctx, pause) {
-			return "", transient
+		if !sleep.For(clientCtx, pause) {
+			return Receipt{}, transient
 		}
 	}
+}
+
+// timeoutOf returns the error of a call that the deadline has interrupted. Libraries report that as other faults too.
+func timeoutOf(err *Error) *Error {
+	if err.Code == relay.AttemptTimeout {
+		return err
+	}
+	return TimedOut()
 }
 
 // Connect opens and closes the connections that an attempt needs.
@@ -158,8 +186,8 @@ func (p *Pool) acquire(s *Settings) (*pooled, *Error) {
 			return nil, err
 		}
 
-		c = &pooled{Client: client}
-		c.idle = time.AfterFunc(idleTime, func() { p.closeIfIdle(key) })
+		c = &pooled{Client: client, key: key, close: sync.OnceFunc(client.Close)}
+		c.idle = time.AfterFunc(idleTime, func() { p.closeIfIdle(c) })
 		p.clients[key] = c
 	}
 
@@ -172,22 +200,35 @@ func (p *Pool) release(c *pooled) {
 	defer p.mu.Unlock()
 
 	c.attempts--
-	if c.attempts == 0 {
+	switch {
+	case c.attempts > 0:
+	case p.clients[c.key] == c:
 		c.idle.Reset(idleTime)
+	default:
+		c.idle.Reset(0)
 	}
 }
 
-func (p *Pool) closeIfIdle(key version) {
+// retire lets later attempts get a new client. The old one is closed after its last attempt.
+func (p *Pool) retire(c *pooled) {
 	p.mu.Lock()
-	c := p.clients[key]
-	idle := c != nil && c.attempts == 0
-	if idle {
-		delete(p.clients, key)
+	defer p.mu.Unlock()
+
+	if p.clients[c.key] == c {
+		delete(p.clients, c.key)
+	}
+}
+
+func (p *Pool) closeIfIdle(c *pooled) {
+	p.mu.Lock()
+	idle := c.attempts == 0
+	if idle && p.clients[c.key] == c {
+		delete(p.clients, c.key)
 	}
 	p.mu.Unlock()
 
 	if idle {
-		c.Close()
+		c.close()
 	}
 }
 
@@ -202,6 +243,6 @@ func (p *Pool) Close() {
 
 	for _, c := range clients {
 		c.idle.Stop()
-		c.Close()
+		c.close()
 	}
 }

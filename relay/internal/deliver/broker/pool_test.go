@@ -59,6 +59,9 @@ func (b *fakeBroker) attempt(s *Settings, m Message, timeout time.Duration) (too
 	return time.Since(began), err
 }
 
+// wholeMinute is how long an attempt with a timeout of a minute keeps trying.
+const wholeMinute = time.Minute - timeToExplain
+
 func accepts(int32, <-chan struct{}) *Error { return nil }
 
 func hangs(_ int32, closed <-chan struct{}) *Error {
@@ -92,7 +95,8 @@ func TestTransientFaultIsTriedAgainWithinTheAttempt(t *testing.T) {
 		if _, err := b.attempt(settings(1, 1), Message{}, time.Minute); err != nil {
 			t.Errorf("the attempt has failed with %v", err)
 		}
-		if took, err := b.attempt(settings(1, 1), Message{}, time.Minute); took != time.Minute || err.Code != Lost().Code {
+		took, err := b.attempt(settings(1, 1), Message{}, time.Minute)
+		if took != wholeMinute || err.Code != Lost().Code {
 			t.Errorf("a fault that stays gives %v after %v", err, took)
 		}
 		if took, err := b.attempt(settings(1, 1), Message{Test: true}, time.Minute); took > time.Second || err == nil {
@@ -110,7 +114,7 @@ func TestAttemptWaitsOnlyForABrokerThatWasUp(t *testing.T) {
 	}
 
 	run(t, goesDown, func(t *testing.T, b *fakeBroker) {
-		for i, want := range []time.Duration{0, 0, time.Minute, 0} {
+		for i, want := range []time.Duration{0, 0, wholeMinute, 0} {
 			if took, err := b.attempt(settings(1, 1), Message{}, time.Minute); took != want {
 				t.Errorf("attempt %d ends with %v after %v", i+1, err, took)
 			}
@@ -123,6 +127,62 @@ func TestRefusalEndsTheAttempt(t *testing.T) {
 	run(t, refuses, func(t *testing.T, b *fakeBroker) {
 		if _, err := b.attempt(settings(1, 1), Message{}, time.Minute); err.Status != 404 || b.publishes.Load() != 1 {
 			t.Errorf("%v after %d publishes", err, b.publishes.Load())
+		}
+	})
+}
+
+func TestReceiptShowsARepeatOnlyAfterAnUnconfirmedCopy(t *testing.T) {
+	for _, unconfirmed := range []bool{false, true} {
+		failsTwice := func(n int32, _ <-chan struct{}) *Error {
+			if n > 2 {
+				return nil
+			}
+			err := Lost()
+			err.Unconfirmed = unconfirmed && n == 1
+			return err
+		}
+
+		run(t, failsTwice, func(t *testing.T, b *fakeBroker) {
+			receipt, err := b.Publish(settings(1, 1), &Message{}, time.Now().Add(time.Minute))
+			if err != nil || receipt.Repeated != unconfirmed {
+				t.Errorf("unconfirmed %v: %+v, %v", unconfirmed, receipt, err)
+			}
+		})
+	}
+}
+
+func TestClientExplainsItsTimeout(t *testing.T) {
+	throttled := func(int32, <-chan struct{}) *Error {
+		time.Sleep(wholeMinute)
+		return Refusal(429, "quota", "")
+	}
+
+	run(t, throttled, func(t *testing.T, b *fakeBroker) {
+		if _, err := b.attempt(settings(1, 1), Message{}, time.Minute); err.Status != 429 {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestClientWithALastingFaultIsReplaced(t *testing.T) {
+	var first <-chan struct{}
+	onlyFirstFails := func(n int32, client <-chan struct{}) *Error {
+		if n == 1 {
+			first = client
+		}
+		if client != first {
+			return nil
+		}
+		err := Refusal(403, "no producer id", "")
+		err.Lasting = true
+		return err
+	}
+
+	run(t, onlyFirstFails, func(t *testing.T, b *fakeBroker) {
+		_, err := b.attempt(settings(1, 1), Message{}, time.Minute)
+		time.Sleep(time.Second)
+		if err != nil || b.open.Load() != 1 {
+			t.Errorf("%v, with %d clients", err, b.open.Load())
 		}
 	})
 }

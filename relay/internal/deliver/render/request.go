@@ -28,9 +28,12 @@ func NewRequest(w *relay.Webhook, event []byte, chain *relay.ChainResult, ui str
 		return Request{Method: cmp.Or(w.Method, "POST"), Body: Body(w, event, ui)}
 	}
 	r := Request{cmp.Or(chain.Method, w.Method, "POST"), chain.Path, chain.Headers, chain.Body}
-	if chain.ContentType == "" {
+	switch {
+	case destination.KindOf(w.URL).IsTombstone(chain.Method):
+		r.Body = nil
+	case chain.ContentType == "":
 		r.Body = Body(w, r.Body, ui)
-	} else {
+	default:
 		others := slices.DeleteFunc(slices.Clone(r.Headers), IsContentType)
 		r.Headers = append(others, [2]string{"Content-Type", chain.ContentType})
 	}
@@ -49,7 +52,8 @@ func Check(w *relay.Webhook, chain *relay.ChainResult) error {
 	}
 
 	kind := destination.KindOf(w.URL)
-	if !kind.Requests && (chain.Method != "" || chain.Path != "") {
+	needsRequest := chain.Path != "" || chain.Method != "" && !kind.IsTombstone(chain.Method)
+	if needsRequest && !kind.Requests {
 		return errors.New("a plugin set a method or a path, but " + kind.URLName() + " has neither; remove that call")
 	}
 	if kind.Format != Text || chain.ContentType == "" {

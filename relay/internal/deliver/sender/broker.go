@@ -51,6 +51,7 @@ func (p *Preparer) newBrokerSender(signer *signer) (*brokerSender, error) {
 	s := &brokerSender{signer: signer, pool: p.Brokers, broker: broker.Settings{Webhook: w, Address: address}}
 	timeout := min(max(w.Timeout()/time.Duration(len(address.Hosts)+1), minHostTimeout), maxHostTimeout)
 	s.broker.HostTimeout = timeout
+	s.broker.Delivered = p.Delivered
 	s.broker.Dial = func(host *destination.Target) (net.Conn, *relay.AttemptError) {
 		return p.Dialer.Dial(&wire.Request{
 			Target:      host,
@@ -96,9 +97,12 @@ func (s *brokerSender) Send(m Message, b *Buffers) Result {
 		b.useToken(s.tokens, value)
 	}
 
-	text, err := s.pool.Publish(&s.broker, newBrokerMessage(&m, b.request.HeaderLines), deadline)
+	receipt, err := s.pool.Publish(&s.broker, newBrokerMessage(&m, b.request.HeaderLines), deadline)
 	r := Result{Class: relay.ClassAccepted, StatusCode: http.StatusOK, Duration: time.Since(began)}
+	text := receipt.JSON
 	switch {
+	case receipt.Repeated: // unlike the response, the status is recorded for every attempt
+		r.StatusCode = http.StatusAlreadyReported
 	case err == nil:
 	case err == broker.ErrNoLease:
 		return noResponse(wire.ErrNoLease, r.Duration)
@@ -127,10 +131,18 @@ func (s *brokerSender) Send(m Message, b *Buffers) Result {
 
 // newBrokerMessage returns a message that shares no memory with the worker, because a client may outlast the attempt.
 func newBrokerMessage(m *Message, headerLines []byte) *broker.Message {
-	headers := make([][2]string, 0, bytes.Count(headerLines, []byte("\n")))
+	headers := make([][2]string, 0, bytes.Count(headerLines, []byte("\n"))+1)
 	for line := range strings.Lines(string(headerLines)) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\r\n"), ": ")
 		headers = append(headers, [2]string{name, value})
+	}
+	if m.OrderingKey != "" {
+		headers = append(headers, [2]string{destination.OrderingKeyHeader, m.OrderingKey})
+	}
+
+	var body []byte
+	if m.Method != http.MethodDelete {
+		body = append([]byte{}, m.Body...) // not nil, even if it is empty
 	}
 
 	return &broker.Message{
@@ -138,7 +150,7 @@ func newBrokerMessage(m *Message, headerLines []byte) *broker.Message {
 		EventType:   m.EventType,
 		OrderingKey: m.OrderingKey,
 		Headers:     headers,
-		Body:        append([]byte{}, m.Body...), // not nil, because Kafka would take that for a deletion
+		Body:        body,
 		Time:        m.Time,
 		Test:        m.Test,
 		Lease:       m.Lease,

@@ -1,6 +1,7 @@
 package sender
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -32,6 +33,8 @@ type Preparer struct {
 	Dialer    Dialer       // opens the connections of these clients
 	Tokens    *token.Cache
 	AWSRoles  destination.AWSRoles // which roles of AWS may be assumed, and where
+	// Delivered is broker.Settings.Delivered. stats.DeliveredTypes implements it.
+	Delivered func(ctx context.Context, webhook uint32) []string
 	// Settings returns a tenant's settings.
 	Settings func(ordinal uint32) *relay.Settings
 }

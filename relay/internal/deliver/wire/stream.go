@@ -17,6 +17,11 @@ func (c *Client) Dial(req *Request) (net.Conn, *relay.AttemptError) {
 	}
 
 	_ = fresh.raw.SetDeadline(time.Time{}) // if the connection has ended, the caller's first write fails
+
+	// Otherwise the kernel would keep sending after Close, and a message could arrive minutes after its successors.
+	if tcp, ok := fresh.raw.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0)
+	}
 	return stream{Conn: fresh.rw, conn: fresh}, nil
 }
 

@@ -187,7 +187,7 @@ func (n *nullState) read(body []byte, c any) error {
 		n.needs.Add(state.Format9, "name")
 	}
 	if put, ok := c.(*PutWebhook); ok && put.Webhook != nil {
-		n.needs.Add(destination.KindOf(put.Webhook.URL).Since, "url")
+		n.needs.Add(destination.FormatOf(put.Webhook.URL), "url")
 	}
 
 	removed, err := state.CheckFields(c, n.format, &n.needs)

@@ -7,11 +7,15 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// An older node would take the URL for that of a request, and fail every delivery.
-func TestURLOfABrokerNeedsFormat11(t *testing.T) {
-	for url, isNew := range map[string]bool{
-		"kafka+ssl://broker/orders": true, "amqp://rabbit/%2F/***": true,
-		"https://shop.example/": false, "mailto:a@b.example": false,
+// An older node would misread the URL, and fail every delivery.
+func TestURLOfABrokerNeedsItsFormat(t *testing.T) {
+	for url, want := range map[string]state.Needs{
+		"https://shop.example/":         {Format: state.FirstFormat},
+		"mailto:a@b.example":            {Format: state.FirstFormat},
+		"kafka+ssl://broker/orders":     {Format: state.Format11, Field: "url"},
+		"amqp://rabbit/%2F/***":         {Format: state.Format11, Field: "url"},
+		"amqp://rabbit/%2F/orders/erp":  {Format: state.Format12, Field: "url"},
+		"amqp://rabbit/%2F/amq.default": {Format: state.Format12, Field: "url"},
 	} {
 		command, err := (&PutWebhook{Webhook: &relay.Webhook{Store: 1, ID: "w1", URL: url}}).Encode()
 		if err != nil {
@@ -19,7 +23,7 @@ func TestURLOfABrokerNeedsFormat11(t *testing.T) {
 		}
 
 		_, needs, err := Check(command, state.Format10)
-		if err != nil || (needs == state.Needs{Format: state.Format11, Field: "url"}) != isNew {
+		if err != nil || needs != want {
 			t.Errorf("%s needs %+v: %v", url, needs, err)
 		}
 	}

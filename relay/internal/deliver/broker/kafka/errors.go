@@ -32,9 +32,11 @@ var (
 		kerr.UnsupportedSaslMechanism: wrongMechanism,
 		kerr.IllegalSaslState:         wrongMechanism,
 		kerr.TopicAuthorizationFailed: {403, "the login may not write to the topic; check url and the ACLs"},
-		kerr.UnknownTopicOrPartition:  noTopic,
-		kerr.UnknownTopicID:           noTopic,
-		kerr.InvalidTopicException:    {404, "clients can't write to this topic; correct url"},
+		kerr.ClusterAuthorizationFailed: {403, "the login may not write; it needs the ACL Write for the topic, " +
+			"and before Kafka 2.8 also IdempotentWrite for the cluster"},
+		kerr.UnknownTopicOrPartition: noTopic,
+		kerr.UnknownTopicID:          noTopic,
+		kerr.InvalidTopicException:   {404, "clients can't write to this topic; correct url"},
 	}
 )
 
@@ -50,7 +52,8 @@ func translate(err error) *broker.Error {
 	answer, ok := errors.AsType[*kerr.Error](err)
 	if !ok {
 		return broker.Failure(relay.AttemptConnectionFailed, "the server doesn't answer as Kafka does; check the port, "+
-			"and whether it needs kafka+ssl://, a login (auth) or a client certificate (tls)")
+			"and whether it needs kafka+ssl://, a login (auth) or a client certificate (tls), or has reached "+
+			"max.connections")
 	}
 
 	if m, known := meanings[answer]; known {
@@ -63,6 +66,10 @@ func translate(err error) *broker.Error {
 	e := broker.Refusal(http.StatusServiceUnavailable, answer.Message+": Kafka can't store records now", err.Error())
 	e.Transient = true
 	return e
+}
+
+func overQuota() *broker.Error {
+	return broker.Refusal(http.StatusTooManyRequests, "Kafka throttles the client because of a quota", "")
 }
 
 func blamesRecord(err *broker.Error) bool {

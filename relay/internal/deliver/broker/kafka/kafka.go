@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +29,8 @@ type client struct {
 	// topicFound is false at first and after a fault. Publish then asks for the topic itself, because the producer
 	// would retry for a while and hide the cause.
 	topicFound atomic.Bool
+	// throttledUntil is when the last pause that a quota has imposed ends, in unix ms.
+	throttledUntil atomic.Int64
 }
 
 // maxRecord is the size of the largest record that is offered to a broker, in bytes. The topic's limit decides.
@@ -38,10 +41,10 @@ func Open(s *broker.Settings) (broker.Client, error) {
 	c := &client{topic: s.Path[0], singleInUse: make(chan struct{}, 1)}
 
 	var err error
-	if c.shared, err = kgo.NewClient(options(s, &c.producing)...); err != nil {
+	if c.shared, err = kgo.NewClient(options(s, c)...); err != nil {
 		return nil, err
 	}
-	if c.single, err = kgo.NewClient(append(options(s, &c.producing), kgo.ProducerBatchMaxBytes(maxRecord))...); err != nil {
+	if c.single, err = kgo.NewClient(append(options(s, c), kgo.ProducerBatchMaxBytes(maxRecord))...); err != nil {
 		c.shared.Close()
 		return nil, err
 	}
@@ -50,6 +53,14 @@ func Open(s *broker.Settings) (broker.Client, error) {
 
 // Publish implements broker.Client.
 func (c *client) Publish(ctx context.Context, m *broker.Message) (string, *broker.Error) {
+	if m.Body == nil && m.OrderingKey == "" && !m.Test { // a sample has no key
+		return "", broker.Refusal(http.StatusBadRequest, "a tombstone needs a key; publish with an ordering_key", "")
+	}
+	// A record that times out in the pause would be written all the same, and again by its retry.
+	if deadline, _ := ctx.Deadline(); c.isThrottledAfter(deadline) {
+		return "", overQuota()
+	}
+
 	if !c.topicFound.Load() {
 		if _, err := c.leaders(ctx); err != nil {
 			return "", err
@@ -83,17 +94,39 @@ func (c *client) produce(ctx context.Context, producer *kgo.Client, m *broker.Me
 		r.Headers[i] = kgo.RecordHeader{Key: header[0], Value: []byte(header[1])}
 	}
 
+	began := time.Now()
 	done := make(chan error, 1)
 	recordCtx, remove := c.producing.add(ctx, m)
-	producer.Produce(recordCtx, r, func(_ *kgo.Record, err error) { done <- err })
-	err := <-done
-	remove()
+	producer.Produce(recordCtx, r, func(_ *kgo.Record, err error) {
+		remove()
+		done <- err
+	})
 
-	if err != nil {
-		return "", c.explain(ctx, producer, r, err)
+	var err error
+	select {
+	case err = <-done:
+	case <-ctx.Done(): // the producer looks only at the context of a batch's first record
+		err = ctx.Err()
 	}
-	return fmt.Sprintf(`{"partition":%d,"offset":%d}`, r.Partition, r.Offset), nil
+
+	switch {
+	case err == nil:
+		return fmt.Sprintf(`{"partition":%d,"offset":%d}`, r.Partition, r.Offset), nil
+	case ctx.Err() == nil:
+		return "", c.explain(ctx, producer, r, err)
+	case c.isThrottledAfter(began):
+		return "", overQuota()
+	}
+	c.topicFound.Store(false)
+	return "", broker.TimedOut()
 }
+
+// OnBrokerThrottle implements kgo.HookBrokerThrottle.
+func (c *client) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration, _ bool) {
+	c.throttledUntil.Store(time.Now().Add(pause).UnixMilli())
+}
+
+func (c *client) isThrottledAfter(t time.Time) bool { return c.throttledUntil.Load() > t.UnixMilli() }
 
 // explain returns why a record has failed.
 func (c *client) explain(ctx context.Context, producer *kgo.Client, r *kgo.Record, failure error) *broker.Error {
@@ -103,20 +136,21 @@ func (c *client) explain(ctx context.Context, producer *kgo.Client, r *kgo.Recor
 	}
 	c.topicFound.Store(false)
 
-	if err.Answer() == http.StatusNotFound {
-		producer.PurgeTopicsFromProducing(c.topic) // the producer would stay with the id of the deleted topic
-		err.Transient = true                       // the topic may have been created again
-	}
-	if err.Answer() != 0 {
+	// A producer stays with the id of a deleted topic, and never asks again for a producer id that was refused.
+	if err.Answer() != 0 && !err.Transient {
+		err.Lasting = true
 		return err
 	}
 
 	// The producer doesn't say why it has got no answer. If the leader answers now, the fault is over.
-	err = broker.Lost()
-	if leader, _, _ := producer.PartitionLeader(c.topic, r.Partition); leader >= 0 {
-		err = cmp.Or(c.ping(ctx, leader), err)
+	if err.Answer() == 0 {
+		err = broker.Lost()
+		if leader, _, _ := producer.PartitionLeader(c.topic, r.Partition); leader >= 0 {
+			err = cmp.Or(c.ping(ctx, leader), err)
+		}
 	}
 	err.Transient = err.Transient || err.Unreachable() // another broker may take the partition over
+	err.Unconfirmed = true
 	return err
 }
 

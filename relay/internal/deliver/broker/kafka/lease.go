@@ -48,15 +48,19 @@ func (p *producing) withdraw(request []byte) (found bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	has := func(m *broker.Message) bool { // a body may be empty, and the id is in a header
+		return bytes.Contains(request, m.Body) && bytes.Contains(request, []byte(m.EventID))
+	}
+
 	for m := range p.messages {
-		found = found || wire.Ended(m.Lease) && bytes.Contains(request, m.Body)
+		found = found || wire.Ended(m.Lease) && has(m)
 	}
 	if !found {
 		return false
 	}
 
 	for m, cancel := range p.messages {
-		if bytes.Contains(request, m.Body) {
+		if has(m) {
 			cancel()
 		}
 	}

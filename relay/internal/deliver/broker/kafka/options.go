@@ -23,7 +23,7 @@ import (
 const maxResponse = 4 << 20
 
 // options returns the options of a producer.
-func options(s *broker.Settings, p *producing) []kgo.Opt {
+func options(s *broker.Settings, c *client) []kgo.Opt {
 	var seeds []string
 	for _, host := range s.Hosts {
 		seeds = append(seeds, host.Addr)
@@ -31,16 +31,17 @@ func options(s *broker.Settings, p *producing) []kgo.Opt {
 
 	all := []kgo.Opt{
 		kgo.SeedBrokers(seeds...),
-		kgo.Dialer(dialer(s, seeds, p)),
+		kgo.Dialer(dialer(s, seeds, &c.producing)),
+		kgo.WithHooks(c),
 		kgo.ClientID("edgerelay"),
 		kgo.DisableClientMetrics(),
 		kgo.BrokerMaxReadBytes(maxResponse),
 		kgo.FetchMaxBytes(maxResponse), // nothing is fetched, but the client compares the two
 
 		kgo.RequiredAcks(kgo.AllISRAcks()),
-		// An idempotent producer can't give up a record at its deadline, and a new attempt would repeat it anyway.
-		// The order doesn't need one, because the next event of a key waits for this one.
-		kgo.DisableIdempotentWrite(),
+		// The producer is idempotent, so a broker drops a copy of a record that it already has. After giving a record
+		// up, the producer starts a new epoch, and the broker drops what the network still delivers of the old one.
+		kgo.AllowIdempotentProduceCancellation(),
 		kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), // some services take none, and a topic can set its own
 

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
 )
@@ -30,22 +29,18 @@ const (
 // message by closing the channel, and with it fails all others that are not confirmed yet.
 type connection struct {
 	*amqp.Connection
-	socket *socket
-	alarm  atomic.Pointer[context.Context] // has ended while the broker takes no messages
-	idle   chan *channel
-	inUse  chan struct{} // has a value for each channel that an attempt has
-}
+	socket  *socket
+	alarm   atomic.Pointer[context.Context] // has ended while the broker takes no messages
+	writing chan struct{}                   // has a value while an attempt writes
 
-// channel is a channel on which the broker confirms messages.
-type channel struct {
-	*amqp.Channel
-	returned  chan amqp.Return
-	closed    chan *amqp.Error
-	abandoned bool // the verdict on a message may still come, and would be taken for that on the next
+	idle    chan *channel
+	inUse   chan struct{} // has a value for each channel that an attempt has, or that a limit forbids
+	open    atomic.Int32  // channels
+	tooMany func()        // notes that the broker has refused another channel
 }
 
 // dial connects to a host and logs in.
-func dial(s *broker.Settings, host *destination.Target) (*connection, *broker.Error) {
+func dial(s *broker.Settings, limits *Limits, host *destination.Target) (*connection, *broker.Error) {
 	var login amqp.Authentication = &amqp.ExternalAuth{} // the client certificate names the user
 	if a := s.Webhook.Auth; a != nil {
 		login = &amqp.PlainAuth{Username: a.User, Password: s.Password}
@@ -75,29 +70,31 @@ func dial(s *broker.Settings, host *destination.Target) (*connection, *broker.Er
 		return nil, loginError(err)
 	}
 
-	c := &connection{Connection: opened, socket: socket}
+	c := &connection{Connection: opened, socket: socket, writing: make(chan struct{}, 1)}
 	c.idle = make(chan *channel, opened.Config.ChannelMax)
 	c.inUse = make(chan struct{}, opened.Config.ChannelMax)
+	c.tooMany = sync.OnceFunc(func() { limits.lower(s.Webhook.Ordinal, int(c.open.Load())) })
+	if l := limits.of(s.Webhook.Ordinal); l != nil {
+		c.keepTo(l)
+	}
+
 	go c.followAlarms(c.newAlarm(), opened.NotifyBlocked(make(chan amqp.Blocking, 1)))
 	return c, nil
 }
 
-func loginError(err error) *broker.Error {
-	e, _ := errors.AsType[*amqp.Error](err)
-
-	switch {
-	case e == amqp.ErrSASL:
-		return broker.Refusal(http.StatusUnauthorized, "the broker needs another login; set or check auth", e.Reason)
-	case e == amqp.ErrCredentials:
-		return broker.Refusal(http.StatusUnauthorized, "the broker refuses the login; check auth", e.Reason)
-	case e == amqp.ErrVhost, e != nil && e.Code == amqp.NotAllowed:
-		const detail = "the virtual host doesn't exist, or the user may not use it; check url and the permissions"
-		return broker.Refusal(http.StatusForbidden, detail, e.Reason)
-	case e != nil && e.Server:
-		return broker.Refusal(http.StatusServiceUnavailable, "the broker has closed the connection", e.Reason)
+// keepTo takes the places of the channels above a limit, until it ends.
+func (c *connection) keepTo(l *limit) {
+	forbidden := cap(c.inUse) - l.channels
+	for range forbidden {
+		c.inUse <- struct{}{}
 	}
-	return broker.Failure(relay.AttemptConnectionFailed, "the server doesn't answer as RabbitMQ does; check the port, "+
-		"and whether it needs amqps:// or a client certificate (tls)")
+
+	inUse := c.inUse // the timer must not keep the connection in memory
+	time.AfterFunc(time.Until(l.until), func() {
+		for range forbidden {
+			<-inUse
+		}
+	})
 }
 
 // newAlarm lets messages pass until the returned function is called.
@@ -116,51 +113,6 @@ func (c *connection) followAlarms(raise context.CancelCauseFunc, changes <-chan 
 			raise = c.newAlarm()
 		}
 	}
-}
-
-// takeChannel returns a channel that no other attempt uses. The caller must return it.
-func (c *connection) takeChannel(ctx context.Context) (*channel, *broker.Error) {
-	select {
-	case c.inUse <- struct{}{}:
-	case <-ctx.Done():
-		return nil, broker.TimedOut()
-	}
-
-	select {
-	case ch := <-c.idle:
-		return ch, nil
-	default:
-	}
-
-	opened, err := c.Channel()
-	if err == nil {
-		err = opened.Confirm(false)
-	}
-	if err != nil {
-		<-c.inUse
-		return nil, translate(err)
-	}
-
-	return &channel{
-		Channel:  opened,
-		returned: opened.NotifyReturn(make(chan amqp.Return, 1)),
-		closed:   opened.NotifyClose(make(chan *amqp.Error, 1)),
-	}, nil
-}
-
-func (c *connection) returnChannel(ch *channel) {
-	if ch.abandoned {
-		go func() {
-			_ = ch.Close() // it waits for the end of the alarm or of the connection
-			<-c.inUse
-		}()
-		return
-	}
-
-	if !ch.IsClosed() {
-		c.idle <- ch
-	}
-	<-c.inUse
 }
 
 // close says goodbye to the broker if it listens, because it logs a warning otherwise.

@@ -203,7 +203,11 @@ export const Request = ({form}) => html`<${Panel} title="Format and headers"><di
 </div></>`;
 
 function urlHint(url) {
-  const {requests, example} = kindOf(url);
+  const {requests, example, schemes} = kindOf(url);
+  if (schemes.includes('amqp')) {
+    return `For example ${example}, optionally with /routing-key. The default exchange is amq.default.`;
+  }
+
   const others = kinds.filter(kind => !kind.requests).map(kind => kind.schemes.at(-1) + ':');
   return requests ? 'It can also start with ' + others.join(' or ') : 'For example ' + example;
 }
