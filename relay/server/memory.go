@@ -16,7 +16,7 @@ type memoryShares struct {
 	caches   int64 // the most that the cache of the state grows to
 	plugins  int64 // code, snapshots and idle instances
 	streams  int   // newest messages
-	inbound  int   // bodies that are arriving at inbound endpoints
+	bodies   int   // of requests; see package budget
 	ballast  int   // never touched, so it takes no memory; see Node.shareMachine
 	attempts int   // a number: how many may be in flight
 	heap     int64 // soft limit, above which Go collects garbage more often
@@ -46,7 +46,7 @@ func shareMemory(limit uint64, wantedCache int64) memoryShares {
 		caches:   cacheWithin(int64(limit), wantedCache),
 		plugins:  int64(min(limit/8, 1<<30)),
 		streams:  int(min(limit/32, 64<<20)),
-		inbound:  int(min(limit/4, 320<<20)),
+		bodies:   int(min(limit/6, 512<<20)),
 		ballast:  int(min(limit/16, 32<<20)),
 		attempts: attemptsWithin(limit),
 	}
@@ -60,17 +60,8 @@ func shareMemory(limit uint64, wantedCache int64) memoryShares {
 	return s
 }
 
-// burstGCPercent applies during a burst of large events. Their bodies make the heap large, and with it the garbage that
-// Go allows, but they add no work to a collection.
-const burstGCPercent = 10
-
-// setGCPercent sets how much garbage may accumulate, unless GOGC says so.
-func setGCPercent(inBurst bool) {
-	switch {
-	case os.Getenv("GOGC") != "":
-	case inBurst:
-		debug.SetGCPercent(burstGCPercent)
-	default:
+func setGCPercent() {
+	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
 }
@@ -83,7 +74,7 @@ func memoryLimit() (uint64, error) {
 // useMemory determines how much memory the container or machine has, and limits the Go heap to its share. GOMEMLIMIT
 // and GOGC take precedence.
 func useMemory(wantedCache int64, log *slog.Logger) memoryShares {
-	setGCPercent(false)
+	setGCPercent()
 
 	limit, err := memoryLimit()
 	if err != nil {
@@ -95,6 +86,7 @@ func useMemory(wantedCache int64, log *slog.Logger) memoryShares {
 		debug.SetMemoryLimit(s.heap)
 	} else {
 		s.attempts = min(s.attempts, attemptsWithin(uint64(heap)))
+		s.bodies = int(min(int64(s.bodies), heap/4))
 		s.caches = min(s.caches, cacheWithin(heap, wantedCache))
 	}
 	if s.caches < wantedCache {

@@ -19,7 +19,7 @@ func TestMemoryIsSharedWithinTheLimit(t *testing.T) {
 			t.Errorf("of %d MiB somebody gets none: %+v", limit>>20, s)
 		}
 	}
-	full := memoryShares{caches: 100 << 20, plugins: 1 << 30, streams: 64 << 20, inbound: 320 << 20, ballast: 32 << 20}
+	full := memoryShares{caches: 100 << 20, plugins: 1 << 30, streams: 64 << 20, bodies: 512 << 20, ballast: 32 << 20}
 	for _, limit := range []uint64{8 << 30, math.MaxUint64} {
 		s := shareMemory(limit, 100<<20)
 		s.heap, s.attempts = 0, 0

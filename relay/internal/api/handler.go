@@ -2,7 +2,9 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -15,9 +17,9 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/internal/cputurn"
 )
 
 // call is a request on its way through the server. Handlers get only its request.
@@ -32,30 +34,27 @@ func (s *Server) newCall(ctx *fasthttp.RequestCtx) *call {
 	return &call{Server: s, Request: &web.Request{RequestCtx: ctx, Node: s.node}}
 }
 
-// maxKeptBody is the largest buffer that a connection keeps for its next request. Ordinary batches fit, but idle
-// connections don't hold on to large events.
-const maxKeptBody = 512 << 10
-
 // handle takes a request through all its steps: its body is read, then come begin, dispatch and finish.
 func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	if isInbound(&ctx.Request.Header) {
 		s.handleInbound(ctx)
 		return
 	}
-	if ctx.Request.Header.ContentLength() > cputurn.LargeEventBytes {
-		leave := s.waitToRead(ctx)
-		defer leave()
-	}
-	if err := web.ReadBody(ctx, s.bodyLimit(&ctx.Request.Header), nil); err != nil {
+
+	r := s.newCall(ctx)
+	defer r.ReleaseBody()
+	err := r.ReadBody(s.bodyLimit(&ctx.Request.Header))
+	if err != nil && !errors.Is(err, budget.ErrFull) {
 		s.invalidRequest(ctx, err)
 		return
 	}
 
-	r := s.begin(ctx)
-	defer ctx.Request.ReleaseBody(maxKeptBody)
+	r.begin()
 	defer r.finish()
 	defer r.failOnPanic()
-	if err := r.dispatch(); err != nil {
+	if err != nil {
+		r.refuse(cmp.Or(r.admit(), err))
+	} else if err := r.dispatch(); err != nil {
 		r.refuse(err)
 	}
 }
@@ -63,22 +62,21 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 // reject responds with an error to a request that was not read to its end.
 func (s *Server) reject(ctx *fasthttp.RequestCtx, err error) {
 	web.Drain(ctx)
-	r := s.begin(ctx)
+	r := s.newCall(ctx)
+	r.begin()
 	r.refuse(err)
 	r.finish()
 }
 
 // begin gives a request its id and sets the headers that every response has.
-func (s *Server) begin(ctx *fasthttp.RequestCtx) *call {
-	r := s.newCall(ctx)
+func (r *call) begin() {
 	r.Began = time.Now()
-	r.RequestID = requestID(ctx.Request.Header.Peek("X-Request-Id"))
+	r.RequestID = requestID(r.Header().Peek("X-Request-Id"))
 
-	h := &ctx.Response.Header
+	h := &r.Response.Header
 	h.Set("X-Request-Id", r.RequestID)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
-	return r
 }
 
 // dispatch serves a file of the UI, or admits the request and calls the handler of its route.
@@ -98,6 +96,9 @@ func (r *call) dispatch() error {
 		if err := r.CheckCustomerRate(&r.changeRates, &customerChanges, "changes"); err != nil {
 			return err
 		}
+	}
+	if err := r.PrepareBody(r.route.bodyKind); err != nil {
+		return err
 	}
 	return r.withIdempotencyKey(r.route.handler)
 }

@@ -70,5 +70,6 @@ func bareOptions() Options {
 		Logger:        slog.New(slog.DiscardHandler),
 		Now:           time.Now,
 		MaxEventBytes: 98_304,
+		BodyBytes:     64 << 20,
 	}
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -85,6 +84,8 @@ type Options struct {
 	MaxEventBytes    int
 	// MaxModuleBytes is the maximum size of an uploaded plugin.
 	MaxModuleBytes int
+	// BodyBytes is the budget for the bodies of all requests.
+	BodyBytes int
 	// MaxConns limits the open connections. The default, 0, is maxConns, which is also the upper limit.
 	MaxConns int
 	// IdleTimeout is how long a connection stays open without a request. The default, 0, is idleTime.
@@ -101,7 +102,6 @@ type Options struct {
 type Intake interface {
 	publishing.Intake
 	inbounds.Intake
-	WaitToRead(ctx context.Context, tenant uint32, size int) (leave func())
 }
 
 // MetaWriter changes webhooks, inbound endpoints, event types and plugins. metadata.Changes implements it.

@@ -45,7 +45,10 @@ func (s *Server) headerReceived(h *fasthttp.RequestHeader) fasthttp.RequestConfi
 	if isInbound(h) {
 		return prepareBody(h, s.resources.inbounds.BodyLimit)
 	}
-	return prepareBody(h, s.bodyLimit)
+	return prepareBody(h, func(h *fasthttp.RequestHeader) int {
+		limit, _ := s.bodyLimit(h)
+		return limit
+	})
 }
 
 func (s *Server) removeBasePath(h *fasthttp.RequestHeader) {

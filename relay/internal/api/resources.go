@@ -4,6 +4,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/api/customers"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
@@ -63,6 +64,7 @@ func newNode(opt *Options) *web.Node {
 	return &web.Node{
 		MaxEventBytes: opt.MaxEventBytes,
 
+		Bodies:         budget.New(max(opt.BodyBytes, opt.Inbound.BodyBytes)),
 		Registry:       opt.Registry,
 		Types:          opt.Types,
 		Inbound:        opt.Inbound.Endpoints,
@@ -115,7 +117,6 @@ func newResources(opt *Options) *resources {
 		Lease:         opt.Lease,
 		Now:           opt.Now,
 		MaxEventBytes: opt.MaxEventBytes,
-		Bodies:        web.WaitingRoom{Limit: opt.Inbound.BodyBytes},
 		DryRuns:       opt.Plugins,
 	}
 	s.events = &events.Service{

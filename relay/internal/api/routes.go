@@ -4,6 +4,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/api/customers"
 	"github.com/omnisales/edgerelay/relay/internal/api/events"
@@ -33,10 +34,11 @@ import (
 type route struct {
 	method, path string // {id} and {name} each match one segment
 	handler      handlerFunc
-	public       bool     // needs no API key
-	body         int      // maximum size of the body in bytes; 0: no body
-	types        []string // accepted media types of the body
-	query        []string // accepted parameters, in addition to tenant
+	public       bool        // needs no API key
+	body         int         // maximum size of the body in bytes; 0: no body
+	bodyKind     budget.Kind // which of its tenant's limits a large body waits for
+	types        []string    // accepted media types of the body
+	query        []string    // accepted parameters, in addition to tenant
 	role         relay.Role
 	monitor      bool   // also for keys with the role monitor
 	customer     bool   // also for customers, who see only what belongs to their own webhooks
@@ -234,13 +236,13 @@ func routes(opt *Options, s *resources) []route {
 			handler: onWebhook(s.webhooks, webhooks.Handler.ReleasePlugin), role: manage, audit: "plugin.release"},
 
 		{method: "POST", path: "/api/events", handler: on(s.publishing, publishing.Handler.Publish),
-			role: send, body: eventBody, types: asJSON, keyIsEventID: true},
+			role: send, body: eventBody, bodyKind: budget.Event, types: asJSON, keyIsEventID: true},
 		{method: "GET", path: "/api/events", handler: on(s.events, events.Handler.List),
 			role: read, customer: true,
 			query: append(paged, "event", "event_id", "since", "until", "status", "webhook_id", "customer", "text",
 				"ref", "summary")},
 		{method: "POST", path: "/api/events/batch", handler: on(s.publishing, publishing.Handler.PublishBatch),
-			role: send, body: web.BatchBody, types: asBatch, keyIsEventID: true},
+			role: send, body: web.BatchBody, bodyKind: budget.Batch, types: asBatch, keyIsEventID: true},
 		{method: "GET", path: "/api/events/stream", handler: on(s.live, live.Handler.Subscribe),
 			role: read, query: []string{"event", "webhook_id", "kind", "last_event_id"}},
 		{method: "GET", path: "/api/events/{id}", handler: on(s.events, events.Handler.Get),

@@ -37,8 +37,9 @@ func isInbound(h *fasthttp.RequestHeader) bool {
 }
 
 func (s *Server) handleInbound(ctx *fasthttp.RequestCtx) {
-	r := s.begin(ctx)
-	defer ctx.Request.ReleaseBody(headBytes) // an idle connection keeps no large buffer
+	r := s.newCall(ctx)
+	r.begin()
+	defer r.ReleaseBody()
 	defer r.finish()
 	defer r.failOnPanic()
 

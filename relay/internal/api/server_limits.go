@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"net"
 	"time"
@@ -9,15 +8,15 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
-// Limits for clients. A connection needs a goroutine and a buffer for the headers, and a request needs memory for its
-// body, at most for these times.
+// Limits for clients. A connection needs a goroutine, and buffers for the headers and a small body, at most for these
+// times.
 const (
 	headBytes = 16 << 10 // request line and headers; more gets 431
 	headTime  = 10 * time.Second
-	bodyTime  = 30 * time.Second
 	idleTime  = 75 * time.Second // between requests
 	maxConns  = 16 << 10
 )
@@ -27,7 +26,7 @@ const chunked = -1
 
 // isSmall reports whether a request declares a body that anybody may send.
 func isSmall(h *fasthttp.RequestHeader) bool {
-	return h.ContentLength() != chunked && h.ContentLength() <= headBytes
+	return h.ContentLength() != chunked && h.ContentLength() <= web.OwnBuffer
 }
 
 // prepareBody returns the time limit for a request's body. A body above the limit is refused like one whose sender
@@ -39,45 +38,33 @@ func prepareBody(h *fasthttp.RequestHeader, limit func(*fasthttp.RequestHeader) 
 	if h.ContentLength() > 0 && h.ContentLength() > limit(h) {
 		h.Set("Expect", "100-continue")
 	}
-	return fasthttp.RequestConfig{ReadTimeout: bodyTime}
+	return fasthttp.RequestConfig{ReadTimeout: web.BodyTime}
 }
 
-// bodyLimit returns the limit for a request's body before it is read. It depends on the route. If the sender may not
-// use the route, the limit is low.
-func (s *Server) bodyLimit(h *fasthttp.RequestHeader) int {
+// bodyLimit returns the limit for a request's body before it is read, and whose budget it takes. The limit depends on
+// the route. If the sender may not use the route, it is low.
+func (s *Server) bodyLimit(h *fasthttp.RequestHeader) (int, budget.Sender) {
+	var unknown budget.Sender
 	if isSmall(h) {
-		return web.SmallBody
+		return web.SmallBody, unknown
 	}
 
 	var u fasthttp.URI
 	if u.Parse(h.Host(), h.RequestURI()) != nil {
-		return web.SmallBody
+		return web.SmallBody, unknown
 	}
 	method := string(h.Method())
 	methods, _ := s.routes.findURI(method, &u)
 	to := methods[method]
-	if to == nil || to.body <= web.SmallBody {
-		return web.SmallBody
+	if to == nil {
+		return web.SmallBody, unknown
 	}
 
 	sender, err := s.opt.Authenticator.Authenticate(web.AccessOf(h, u.QueryArgs(), s.opt.Now()))
-	if to.public || err == nil && to.permits(sender.Role) {
-		return to.body
+	if err != nil || !to.permits(sender.Role) {
+		return web.SmallBody, unknown
 	}
-	return web.SmallBody
-}
-
-// waitToRead waits until the intake wants the body, if a large request publishes one event. The caller must call leave
-// after the response.
-func (s *Server) waitToRead(ctx *fasthttp.RequestCtx) (leave func()) {
-	r := s.newCall(ctx)
-	if !r.IsPost() || r.admit() != nil || r.route.path != "/api/events" {
-		return func() {}
-	}
-
-	leave = s.opt.Intake.WaitToRead(context.Background(), r.Tenant, ctx.Request.Header.ContentLength())
-	_ = ctx.Conn().SetReadDeadline(time.Now().Add(bodyTime)) // the wait doesn't count against the sender
-	return leave
+	return max(to.body, web.SmallBody), budget.Sender{Tenant: sender.Tenant.Ordinal, Outside: sender.Customer != ""}
 }
 
 // expectContinue handles Expect: 100-continue. It responds with 100 or, if the request would fail, with the error, so
@@ -88,7 +75,7 @@ func (s *Server) expectContinue(ctx *fasthttp.RequestCtx) int {
 	}
 
 	err := s.newCall(ctx).admit()
-	if length := ctx.Request.Header.ContentLength(); err == nil && length > s.bodyLimit(&ctx.Request.Header) {
+	if limit, _ := s.bodyLimit(&ctx.Request.Header); err == nil && ctx.Request.Header.ContentLength() > limit {
 		err = s.tooLarge(ctx)
 	}
 	if err == nil {
@@ -120,7 +107,7 @@ func (s *Server) invalidRequest(ctx *fasthttp.RequestCtx, err error) {
 		err = &relay.Error{
 			Code: web.CodeSlow,
 			Message: "the request took too long to arrive; its headers and a body of up to 16 KiB " +
-				"must arrive within 10 s, a larger body within 30 s",
+				"must arrive within 10 s, a larger body within 30 s, and at 128 KiB/s while others wait",
 		}
 	default:
 		err = relay.Invalid("", "the request is not valid HTTP/1.1; check its request line, headers and body length")

@@ -2,7 +2,6 @@ package api
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"net"
@@ -38,16 +37,6 @@ type noPages struct{}
 
 func (noPages) File(string) (text []byte, mediaType, tag string, immutable bool) { return }
 
-// inBurst is an Intake that lets each large publish wait for burstWait.
-type inBurst struct{ Intake }
-
-const burstWait = 10 * time.Second
-
-func (inBurst) WaitToRead(context.Context, uint32, int) func() {
-	time.Sleep(burstWait)
-	return func() {}
-}
-
 // A slow client is disconnected after its time limit, with an error response if possible. The synctest bubble ends only
 // if all goroutines have ended.
 func TestSlowClientsAreDisconnected(t *testing.T) {
@@ -62,9 +51,9 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 		{"says nothing", "", "", true, headTime, 0},
 		{"drips headers", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n", "X-A: b\r\n", true, headTime, 408},
 		{"drips a small body", fmt.Sprintf(post, 2000), "x", true, headTime, 408},
-		{"drips a large body", fmt.Sprintf(post, 200_000), "x", true, burstWait + bodyTime, 408},
-		{"drips a batch", strings.Replace(fmt.Sprintf(post, 200_000), "events", "events/batch", 1), "x", true, bodyTime, 408},
-		{"drips chunks", strings.Replace(fmt.Sprintf(post, 0), "Content-Length: 0", "Transfer-Encoding: chunked", 1), "1\r\nx\r\n", true, bodyTime, 408},
+		{"drips a large body", fmt.Sprintf(post, 200_000), "x", true, web.BodyTime, 408},
+		{"drips a batch", strings.Replace(fmt.Sprintf(post, 200_000), "events", "events/batch", 1), "x", true, web.BodyTime, 408},
+		{"drips chunks", strings.Replace(fmt.Sprintf(post, 0), "Content-Length: 0", "Transfer-Encoding: chunked", 1), "1\r\nx\r\n", true, web.BodyTime, 408},
 		{"never reads its answer", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", "", false, web.WriteTime, 0},
 		{"idles between requests", "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", "", true, idleTime, 200},
 	} {
@@ -72,7 +61,6 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				opt := bareOptions()
 				opt.Lease = starting{}
-				opt.Intake = inBurst{}
 				s, l := New(opt), make(pipes)
 
 				served := make(chan error)

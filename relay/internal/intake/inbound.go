@@ -21,17 +21,6 @@ var anyData = &catalogue.Type{}
 // kept is partitionstate.NewEvent.Kept of a single event, or nil.
 func (i *Intake) PublishInbound(ctx context.Context, events []*relay.Event, kept []byte) []relay.PublishResult {
 	results := make([]relay.PublishResult, len(events))
-	size := len(kept)
-	for _, e := range events {
-		size += len(e.Data)
-	}
-
-	leave, err := i.waitForRoom(ctx, events[0].Store, size)
-	if err != nil {
-		return failAll(results, err)
-	}
-	defer leave()
-
 	checked := make([]partitionstate.NewEvent, len(events))
 	for n, e := range events {
 		p := parsedEvent{NewEvent: partitionstate.NewEvent{Event: new(*e), Kept: kept}, eventType: anyData}

@@ -38,7 +38,7 @@ type Acceptor interface {
 	Digest(e *relay.Event) [partitionstate.DigestSize]byte
 }
 
-// Options configures an Intake. All fields are required except Cores, OnBurst, and Inbound with Meta.
+// Options configures an Intake. All fields are required except Cores, and Inbound with Meta.
 type Options struct {
 	Acceptor      Acceptor
 	MaxEventBytes int // limit for the request body of a delivery
@@ -49,8 +49,7 @@ type Options struct {
 	Inbound       *inbound.Endpoints
 	Meta          TypeWriter
 	Cores         *cputurn.Cores // on which batches and large events are checked
-	// OnBurst is called when many large events begin to wait in memory, and when that ends.
-	OnBurst func(active bool)
+	OnBurst       func()         // is not called
 }
 
 // Limits of a batch.
@@ -65,22 +64,15 @@ const smallBatchBytes = 16 << 10
 
 // Intake validates and publishes events. It is safe for concurrent use.
 type Intake struct {
-	opt   Options
-	burst burstDetector
+	opt Options
 
 	mu     sync.Mutex
-	random *bufio.Reader    // buffered: one read gives many ids
-	rooms  map[uint32]*room // by tenant
+	random *bufio.Reader // buffered: one read gives many ids
 }
 
 // New returns an Intake.
 func New(opt Options) *Intake {
-	return &Intake{
-		opt:    opt,
-		burst:  burstDetector{notify: opt.OnBurst},
-		random: bufio.NewReaderSize(opt.Random, 4096),
-		rooms:  map[uint32]*room{},
-	}
+	return &Intake{opt: opt, random: bufio.NewReaderSize(opt.Random, 4096)}
 }
 
 // Publish publishes one event. The error is a *relay.Error. If its code is outcome_unknown, it has the event's id, with
@@ -88,12 +80,6 @@ func New(opt Options) *Intake {
 func (i *Intake) Publish(
 	ctx context.Context, tenant uint32, body []byte, idempotencyKey string,
 ) (relay.PublishResult, error) {
-	leave, err := i.waitForRoom(ctx, tenant, len(body))
-	if err != nil {
-		return relay.PublishResult{}, err
-	}
-	defer leave()
-
 	p, parseErr := i.parse(tenant, canonical.Outline(body), idempotencyKey, &schema.Budget{})
 	if parseErr != nil {
 		return relay.PublishResult{}, parseErr

@@ -32,7 +32,7 @@ type Options struct {
 	Address   string // at which the node serves only inbound endpoints; "": none
 	Cores     *cputurn.Cores
 	Plugins   PluginHost
-	BodyBytes int // memory for bodies that are still arriving
+	BodyBytes int // the budget for the bodies of all requests
 }
 
 // Service has what the handlers need besides the request.
@@ -48,7 +48,6 @@ type Service struct {
 	Lease         Lease
 	Now           func() time.Time
 	MaxEventBytes int
-	Bodies        web.WaitingRoom
 	DryRuns       dryrun.PluginHost
 
 	loading   singleflight.Group // of plugin versions that requests wait for

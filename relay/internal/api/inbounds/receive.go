@@ -2,6 +2,7 @@ package inbounds
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/content"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
@@ -62,7 +64,12 @@ type received struct {
 // Receive reads and answers a request of a provider. It reports whether that was verified.
 func (h Handler) Receive() (verified bool) {
 	e, request := h.target(h.Header())
-	readErr := h.readBody(h.bodyLimit(e, request))
+	from := budget.Sender{Outside: true}
+	if e != nil {
+		from.Tenant = e.Store
+	}
+
+	readErr := h.ReadBody(h.bodyLimit(e, request), from)
 	if e == nil {
 		h.failUnverified(relay.NotFound("no such inbound endpoint; check the URL"))
 		if h.IsPost() || h.IsPut() {
@@ -74,7 +81,9 @@ func (h Handler) Receive() (verified bool) {
 	r := received{Handler: h, endpoint: e, deadline: h.Began.Add(e.MaxWait())}
 	request.Body = h.PostBody()
 	r.record.Bytes = max(len(request.Body), h.Header().ContentLength())
-	if readErr != nil {
+	if errors.Is(readErr, budget.ErrFull) {
+		r.failToStore(readErr)
+	} else if readErr != nil {
 		r.refuse(r.whyUnread(request, readErr))
 	} else if refusal := r.answer(request); refusal != nil {
 		r.refuse(refusal)
@@ -106,18 +115,6 @@ func (r *received) countRefused(request *inbound.Request) {
 	default:
 		r.CountRefused(r.endpoint, relay.CodeUnauthorized)
 	}
-}
-
-// readBody reads the body within the memory that all unverified requests share.
-func (h Handler) readBody(limit int) error {
-	if length := h.Header().ContentLength(); length >= 0 && length <= unsignedBody {
-		return web.ReadBody(h.RequestCtx, limit, nil)
-	}
-
-	conn := h.Conn()
-	seat := &web.Seat{Evict: func() { _ = conn.SetReadDeadline(time.Now()) }}
-	defer h.Bodies.Leave(seat)
-	return web.ReadBody(h.RequestCtx, limit, func(bytes int) { h.Bodies.Use(seat, bytes) })
 }
 
 // errOutdated doesn't say more, because anybody may read it.
@@ -171,10 +168,15 @@ func (r *received) answer(request *inbound.Request) *inbound.Refusal {
 
 	defer func() { r.record.Warnings = verified.Warnings }()
 
-	call, refusal := r.parse(verified)
-	if refusal != nil {
-		return refusal
+	err := r.unpack(verified)
+	if errors.Is(err, content.ErrTooLarge) {
+		return r.tooLarge()
 	}
+	if err != nil {
+		r.failToStore(err)
+		return nil
+	}
+	call := r.parse(verified)
 
 	// The call may wait for some time, and has its own copy.
 	request.Body = nil
@@ -275,28 +277,41 @@ func (s *Service) hasTooLarge(o *inbound.Outcome) bool {
 
 func (s *Service) isTooLarge(e *relay.Event) bool { return s.Intake.DeliveredSize(e) > s.MaxEventBytes }
 
-// parse unpacks and parses the body of a request.
-func (r *received) parse(v *inbound.Verified) (*inbound.Call, *inbound.Refusal) {
+// unpack waits until the node has the memory to process a body, and decompresses it.
+func (r *received) unpack(v *inbound.Verified) error {
+	tenant := r.endpoint.Store
 	codings := strings.ToLower(string(r.Header().ContentEncoding()))
-	compressed := codings != ""
-	size := len(v.Body)
-	if compressed {
-		size = r.maxBody()
+	if codings == "" && len(v.Body) <= budget.SmallBody {
+		return nil
 	}
-	turn := r.Cores.TakeIfLarge(r.endpoint.Store, size)
-	defer turn.End()
+	if codings == "" {
+		return r.Claim().Process(tenant, budget.Event, len(v.Body))
+	}
 
-	if compressed {
-		plain, err := content.Decompress(v.Body, codings, r.maxBody())
+	var tooLarge error
+	err := r.Claim().Unpack(tenant, budget.Event, len(v.Body), r.maxBody(), func(limit int) (int, bool) {
+		turn := r.Cores.TakeIfLarge(tenant, r.maxBody()) // a decoder needs memory of its own
+		defer turn.End()
+
+		plain, err := content.Decompress(v.Body, codings, limit)
 		if errors.Is(err, content.ErrTooLarge) {
-			return nil, r.tooLarge()
+			tooLarge = err
+			return 0, false
 		}
+
+		tooLarge = nil
 		if err == nil { // otherwise the event has the bytes that were sent
 			v.Body = plain
 		}
-	}
+		return len(v.Body), true
+	})
+	return cmp.Or(err, tooLarge)
+}
 
-	return v.NewCall(), nil
+func (r *received) parse(v *inbound.Verified) *inbound.Call {
+	turn := r.Cores.TakeIfLarge(r.endpoint.Store, len(v.Body))
+	defer turn.End()
+	return v.NewCall()
 }
 
 func (r *received) answerPing(pong *inbound.Pong) {

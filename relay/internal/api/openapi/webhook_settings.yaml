@@ -219,7 +219,7 @@ components:
         back_off:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
           default: null
-          description: "A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that applies to the events that are neither accepted nor given up."
+          description: "A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that applies to the events that would be retried."
           x-customers: none
           x-generate:
             own-code: true

@@ -11,6 +11,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 )
 
@@ -74,25 +75,49 @@ func (r *Request) Payload() (body []byte, mediaType string, err error) {
 	if mediaType, err = r.MediaType(); err != nil {
 		return nil, "", err
 	}
-	body = r.PostBody()
-	if encoding := r.Request.Header.ContentEncoding(); len(body) > 0 && len(encoding) > 0 && !strings.EqualFold(string(encoding), "identity") {
-		if body, err = r.gunzip(); err != nil {
-			return nil, "", err
-		}
+	if r.isCompressed() {
+		return r.plain, mediaType, nil
 	}
-	return body, mediaType, nil
+	return r.PostBody(), mediaType, nil
 }
 
-// gunzip decompresses a body, up to the limit of its route.
-func (r *Request) gunzip() ([]byte, error) {
-	body, err := r.Request.BodyGunzipWithLimit(r.Route.MaxBody)
+func (r *Request) isCompressed() bool {
+	encoding := string(r.Request.Header.ContentEncoding())
+	return len(r.PostBody()) > 0 && encoding != "" && !strings.EqualFold(encoding, "identity")
+}
+
+// PrepareBody waits until the node has the memory to process the body, and decompresses it up to the limit of its
+// route. It precedes the handler.
+func (r *Request) PrepareBody(kind budget.Kind) error {
+	size := len(r.PostBody())
 	switch {
-	case errors.Is(err, fasthttp.ErrBodyTooLarge):
-		return nil, r.BodyTooLarge()
-	case err != nil:
-		return nil, relay.Invalid("Content-Encoding", "is gzip, but the body is not complete gzip data; compress it again or send it uncompressed")
+	case r.Route.MaxBody == 0:
+		return nil
+	case r.isCompressed():
+		return r.gunzip(kind)
+	case size > budget.SmallBody:
+		return r.Claim().Process(r.Tenant, kind, size)
 	}
-	return body, nil
+	return nil
+}
+
+func (r *Request) gunzip(kind budget.Kind) error {
+	var gzipErr error
+	err := r.Claim().Unpack(r.Tenant, kind, len(r.PostBody()), r.Route.MaxBody, func(limit int) (int, bool) {
+		r.plain, gzipErr = r.Request.BodyGunzipWithLimit(limit)
+		return len(r.plain), !errors.Is(gzipErr, fasthttp.ErrBodyTooLarge)
+	})
+
+	switch {
+	case err != nil:
+		return err
+	case errors.Is(gzipErr, fasthttp.ErrBodyTooLarge):
+		return r.BodyTooLarge()
+	case gzipErr != nil:
+		return relay.Invalid("Content-Encoding",
+			"is gzip, but the body is not complete gzip data; compress it again or send it uncompressed")
+	}
+	return nil
 }
 
 // checkEncoding rejects a body that is not UTF-8 text. JSON starts with two ASCII characters, which reveal the

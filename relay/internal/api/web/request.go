@@ -17,6 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/api/budget"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/share"
@@ -28,6 +29,7 @@ import (
 type Node struct {
 	MaxEventBytes int
 
+	Bodies     *budget.Budget
 	Registry   *registry.Registry
 	Types      *catalogue.Types
 	Inbound    *inbound.Endpoints
@@ -69,6 +71,10 @@ type Request struct {
 	Cause     error                                       // reason for a 5xx response, which is only logged
 	Published int                                         // events that it published, without duplicates
 	EndSpan   func(status int, code string, accepted int) // of a publish; nil: it has no span
+
+	sender budget.Sender
+	claim  *budget.Claim // nil: the body has needed none yet
+	plain  []byte        // the decompressed body
 }
 
 // Route is what a handler knows about the route of its request.

@@ -1,11 +1,6 @@
 package web
 
-import (
-	"io"
-	"slices"
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestFullWaitingRoomEvictsTheOldest(t *testing.T) {
 	evicted := ""
@@ -22,16 +17,5 @@ func TestFullWaitingRoomEvictsTheOldest(t *testing.T) {
 
 	if evicted != "cd" {
 		t.Errorf("evicted %q", evicted)
-	}
-}
-
-func TestUntrustedLengthTakesNoMemory(t *testing.T) {
-	var sizes []int
-	sent := strings.NewReader(strings.Repeat("a", firstBuffer+1))
-	reused := make([]byte, 0, 1<<20)
-	_, err := readAll(sent, reused, 1<<20, 1<<20, func(bytes int) { sizes = append(sizes, bytes) })
-
-	if err != io.ErrUnexpectedEOF || !slices.Equal(sizes, []int{firstBuffer, 2 * firstBuffer}) {
-		t.Errorf("sizes %v, error %v", sizes, err)
 	}
 }
