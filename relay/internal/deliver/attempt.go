@@ -286,6 +286,10 @@ func (dl *delivery) describe(o *relay.Outcome, result *attemptResult) health.Att
 		Retry:   dl.retried,
 		Probe:   dl.probe,
 		Sent:    result.sent,
+		Events:  1,
+	}
+	if o.Batch != nil {
+		a.Events = o.Batch.Size
 	}
 
 	if o.Error != "" || o.AcceptedFault {

@@ -65,6 +65,12 @@ func (l *lane) maxBytes() int {
 	return l.batching.limits.MaxBytes
 }
 
+// maxEventsWith returns how many events a batch may have that begins with a delivery.
+func (l *lane) maxEventsWith(first *delivery) int {
+	most := min(l.batching.limits.MaxEvents, l.endpoint.ramp.Events())
+	return min(cmp.Or(l.batching.partOf(first), most), most)
+}
+
 func (b *batching) maxEvents() int {
 	if b.limits == nil {
 		return 1
@@ -80,7 +86,7 @@ func (l *lane) requests() int {
 		return queued
 	}
 	n := l.nextBatch().n
-	if n == queued && n < cmp.Or(l.batching.partOf(l.queue.At(0)), limits.MaxEvents) {
+	if n == queued && n < l.maxEventsWith(l.queue.At(0)) {
 		if due := l.batchDue(); l.d.engine.opt.Now().Before(due) {
 			l.endpoint.wakeAt(due)
 			return 0
@@ -98,7 +104,8 @@ func (l *lane) nextBatch() queueFront {
 	}
 
 	part := l.batching.partOf(q.At(0))
-	for f.n < min(q.Ready(), cmp.Or(part, l.batching.limits.MaxEvents)) {
+	most := min(q.Ready(), l.maxEventsWith(q.At(0)))
+	for f.n < most {
 		dl := q.At(f.n)
 		size := f.size + len(dl.body) + 1
 		if size >= maxBytes || l.batching.partOf(dl) != part {
@@ -168,11 +175,10 @@ func (l *lane) openBatch(first *delivery, now time.Time) {
 		return
 	}
 
-	part := l.batching.partOf(first)
 	b := &batch{
-		maxEvents: min(cmp.Or(part, limits.MaxEvents), limits.MaxEvents),
+		maxEvents: l.maxEventsWith(first),
 		maxBytes:  l.maxBytes(),
-		part:      part,
+		part:      l.batching.partOf(first),
 		size:      render.BatchOverhead(limits),
 		opened:    now,
 		owner:     first.slot.owner,

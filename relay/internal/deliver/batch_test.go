@@ -40,7 +40,7 @@ type batchRequest struct {
 	at           time.Time
 }
 
-// withBatches runs a test. change may set more than the limits of the batches.
+// withBatches runs a test after the slow start. change may set more than the limits of the batches.
 func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), test func(*testing.T, *batchNode)) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &batchNode{testNode: closedNode(t, vfs.NewMem())}
@@ -52,6 +52,11 @@ func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), 
 				change(w)
 			}
 		})
+
+		n.engine.mu.Lock()
+		rampUp(n.engine, n.webhook)
+		n.engine.mu.Unlock()
+
 		test(t, n)
 	})
 }

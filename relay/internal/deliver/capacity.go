@@ -21,6 +21,8 @@ type slots struct {
 	all       semaphore
 	unproven  semaphore // those beyond endpoint.proven
 	endpoints int       // that send to this host
+
+	acceptedAt map[uint32]time.Time // when this host last accepted an event, by tenant
 }
 
 // slot is what a request was counted as. Its endpoint may change while it is in flight.
@@ -81,12 +83,14 @@ func (c *capacity) count(ep *endpoint, of slot, n int) {
 	}
 }
 
-// full reports whether an endpoint must leave the free slots to others.
+// full reports whether an endpoint has reached a limit of this node.
 func (c *capacity) full(ep *endpoint) bool { return c.reached(ep) != "" }
 
-// reached returns the limit of which an endpoint must leave the free slots to others, or "".
+// reached returns the limit of this node that keeps an endpoint from sending a further request, or "".
 func (c *capacity) reached(ep *endpoint) relay.Limit {
 	switch {
+	case ep.sending >= ep.ramp.Slots():
+		return relay.LimitInFlight
 	case c.exceeds(ep, ep.host, c.hostLimit(ep)):
 		return relay.LimitHost
 	case c.exceeds(ep, &c.node, c.opt.MaxInFlight):
@@ -204,7 +208,7 @@ func (c *capacity) move(ep *endpoint, host string) {
 	c.leave(ep)
 	s := c.hosts[host]
 	if s == nil {
-		s = &slots{}
+		s = &slots{acceptedAt: map[uint32]time.Time{}}
 		c.hosts[host] = s
 	}
 	s.endpoints++

@@ -56,6 +56,7 @@ func TestManyHangingReceiversDelayNoOther(t *testing.T) {
 
 // startAll queues n deliveries for a webhook, and returns those of all webhooks that can start now.
 func startAll(e *Engine, d *Dispatcher, webhook uint32, n int) (started []*delivery) {
+	rampUp(e, e.opt.Registry.Webhook(webhook))
 	for range n {
 		d.lane(webhook).add(&delivery{windowEvent: &windowEvent{}})
 	}

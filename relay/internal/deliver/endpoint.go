@@ -39,6 +39,7 @@ type endpoint struct {
 	draining                bool       // the node is about to stop, and this receiver is slow
 	wait                    limitWait
 
+	ramp     health.Ramp
 	order    turn.Order       // of the classes on this node
 	resends  ratelimit.Bucket // the rates of replay jobs
 	breaker  health.Breaker   // as limits last said
@@ -105,11 +106,13 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 	if ep.url != w.URL {
 		ep.engine.capacity.move(ep, destination.ServerOf(w.URL))
 		ep.proven = 0
+		ep.ramp = health.Ramp{}
 		ep.probedAt = time.Time{}
 		delete(ep.engine.refusedBy, ep.webhook)
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 	ep.maxInFlight = w.MaxInFlight
+	ep.ramp.Configure(w.Timeout(), ep.engine.Quotas.Clustered())
 	ep.autoReplay = w.AutoReplay
 	ep.resentAt = time.Time{}   // the change may have repaired the webhook
 	ep.wait.since = time.Time{} // its limits may have changed
@@ -299,6 +302,7 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 	}
 	ep.inFlight++
 	ep.engine.capacity.acquire(ep, dl)
+	ep.ramp.Sent(ep.sending, now)
 	if ep.failed >= failingAfter {
 		ep.failurePacing = now.Add(min(failingPace*time.Duration(ep.engine.capacity.failing), health.ProbeFirst))
 	}
@@ -317,12 +321,12 @@ func (ep *endpoint) finish(dl *delivery) {
 func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult) quota.Result {
 	quiet := relay.Reserved(dl.eventType) // failed system events raise no further ones
 	attempt := dl.describe(o, result)
-	attempt.MayOverload = ep.mayOverload(dl)
 	r := ep.limits.Record(o, &attempt, !quiet)
 	ep.noteNodeRefusal(dl, o, result, r.Streak)
 
 	if result.sent && o.Attempt > 0 && o.State != relay.Filtered {
 		ep.prove(o, result.TimedOut())
+		ep.learn(&attempt, o.State == relay.Succeeded)
 	}
 
 	switch {
@@ -350,6 +354,17 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 		ep.schedule()
 	}
 	return r
+}
+
+// learn applies a request that has ended to the ramp and the host.
+func (ep *endpoint) learn(a *health.Attempt, accepted bool) {
+	if !accepted {
+		ep.ramp.Failed(a, ep.limits.Pace().Latest)
+		return
+	}
+
+	ep.ramp.Accepted(a)
+	ep.host.acceptedAt[ep.owner.Tenant] = a.Started.Add(a.Took)
 }
 
 // resetFailures ends the pacing of an endpoint that only failed.

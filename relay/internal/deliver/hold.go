@@ -20,6 +20,10 @@ func (ep *endpoint) setBreaker(b health.Breaker) {
 
 	now := ep.engine.opt.Now()
 	ep.probedAt = now
+	if was == health.HoldAll {
+		ep.ramp.Restart()
+	}
+
 	for _, l := range ep.lanes {
 		switch b.Hold {
 		case health.HoldRetries:
@@ -63,19 +67,6 @@ func (ep *endpoint) probeFailed(probe *delivery) {
 // isProbe reports whether a hold applies to a delivery, so that its attempt is a probe.
 func isProbe(dl *delivery, hold health.Hold) bool {
 	return hold == health.HoldAll || hold == health.HoldRetries && dl.source.HasRetries()
-}
-
-// mayOverload reports whether an attempt has passed a hold, and such attempts may keep the receiver from recovering.
-// A backlog and the events of batches, which are sent alone, are more than its usual load. After longHold, even the
-// usual load is a likelier cause than bad events.
-func (ep *endpoint) mayOverload(dl *delivery) bool {
-	const longHold = 2 * time.Minute
-	if !dl.inHold || dl.probe || !ep.breaker.Open() {
-		return false
-	}
-
-	backlog := dl.since.Sub(time.UnixMilli(dl.waitsSince)) > ep.timeout
-	return backlog || dl.batch != nil || dl.since.Sub(ep.breaker.Opened) > longHold
 }
 
 // setBacklogAside lets newer events take turns with those that wait now, which may be a whole import of bad events.

@@ -233,22 +233,3 @@ func TestOnlyProbesAreSentIfTheReceiverIsTheCause(t *testing.T) {
 		})
 	}
 }
-
-func TestLongHoldWithTimeoutsLowersTheConcurrency(t *testing.T) {
-	t.Parallel()
-	withBatches(t, relay.Batch{}, guideSchedule, func(t *testing.T, n *batchNode) {
-		n.outage(timesOut)
-		n.publishUntilHeld()
-
-		for _, want := range []int{relay.DefaultMaxInFlight, 4} {
-			n.after(70 * time.Second)
-			n.publish(1, n.webhook)
-			n.after(time.Millisecond)
-
-			pace := n.engine.Quotas.Limits(n.webhook.Ordinal).Pace()
-			if got := pace.InFlight(relay.DefaultMaxInFlight); got != want {
-				t.Errorf("%d slots, want %d", got, want)
-			}
-		}
-	})
-}

@@ -88,7 +88,7 @@ type recoveringReceiver struct {
 	most     int
 	came     int
 	answered int
-	over     int // requests that arrived while more were in flight than were answered before, plus one
+	over     int // requests that arrived while more were in flight than were answered before, plus the first four
 }
 
 func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ []byte, nth int) {
@@ -101,7 +101,7 @@ func (r *recoveringReceiver) respond(w http.ResponseWriter, _ *http.Request, _ [
 	}
 	r.now++
 	r.most = max(r.most, r.now)
-	if r.now > min(r.limit, r.answered+1) {
+	if r.now > min(r.limit, r.answered+4) {
 		r.over++
 	}
 	// They fail together, so that more retries become due at once than a lane can hold.

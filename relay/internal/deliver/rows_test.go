@@ -66,7 +66,9 @@ func (n *batchNode) countParked() (parked int) {
 	n.engine.mu.Lock()
 	defer n.engine.mu.Unlock()
 	for _, ep := range n.engine.endpoints {
-		parked += len(ep.lanes[0].parked)
+		for _, l := range ep.lanes {
+			parked += len(l.parked)
+		}
 	}
 	return parked
 }

@@ -75,13 +75,20 @@ func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
 	if dl.replayed {
 		attempt.WaitingSince = time.UnixMilli(dl.waitsSince)
 	}
+
+	ep := dl.lane.endpoint
+	ep.engine.mu.Lock()
+	defer ep.engine.mu.Unlock()
+
+	attempt.HostAccepted = ep.host.acceptedAt[ep.owner.Tenant]
 	if result.SlowDown() == relay.SlowDownTimeout {
-		attempt.TimedOutAt = dl.noteTimeout()
+		p := dl.past()
+		attempt.TimedOutAt = p.timedOutAt
+		p.timedOutAt = dl.since
 	}
 
-	limits := dl.lane.endpoint.limits
-	pace := limits.Pace()
-	return pace.TooFast(&attempt, limits.Streak())
+	pace := ep.limits.Pace()
+	return pace.TooFast(&attempt, ep.limits.Streak())
 }
 
 // isRefusedAlone reports whether a delivery has come too fast twice, while the receiver takes others at full speed.
@@ -94,16 +101,4 @@ func (dl *delivery) isRefusedAlone() bool {
 
 	count := dl.past().tooFast
 	return count.all >= 2 && pace.Latest.Answered.After(count.first) && pace.Rate.PerSecond == 0
-}
-
-// noteTimeout records that an attempt has timed out, and returns the start of the delivery's previous such attempt.
-func (dl *delivery) noteTimeout() (previous time.Time) {
-	e := dl.lane.d.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	p := dl.past()
-	previous = p.timedOutAt
-	p.timedOutAt = dl.since
-	return previous
 }

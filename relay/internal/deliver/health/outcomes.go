@@ -30,7 +30,6 @@ type Signs struct {
 	TimedOutAfter time.Duration  // of an attempt that has waited too long in the receiver's queue; 0: none has
 	OtherFailures int
 	Hung          bool // an attempt has timed out, and no queue explains it
-	HungInHold    bool // the same, with Attempt.MayOverload
 
 	Refused      int // first attempts that came too fast
 	RefusedAgain int // retries that came too fast, and other attempts whose event may be the cause
@@ -50,6 +49,7 @@ const (
 type Attempt struct {
 	Started time.Time
 	Took    time.Duration
+	Events  int  // in its request
 	Retry   bool // the delivery has failed before
 	Probe   bool // its delivery was held
 	Sent    bool // it sent a request
@@ -59,12 +59,12 @@ type Attempt struct {
 	Answered        bool // the receiver has responded or closed the connection
 	MayBeAboutEvent bool
 	SlowDown        relay.SlowDown
-	MayOverload     bool // it has passed a hold, and such attempts may be too many
 	TooFast         bool // the result of Pace.TooFast
 
 	// Only Pace.TooFast needs these fields.
 	Batch        bool      // its webhook sends batches, although this one may have had a single event
 	WaitingSince time.Time // the acceptance of its event, or the time of its resend
+	HostAccepted time.Time // when its host last accepted an event of any webhook of the tenant
 	TimedOutAt   time.Time // start of the delivery's previous attempt that has timed out; zero: none has
 }
 
@@ -134,7 +134,7 @@ func (a *Attempt) passed(succeeded bool) Signs {
 func (a *Attempt) signs() Signs {
 	timedOut := a.SlowDown == relay.SlowDownTimeout
 	if timedOut && !a.TooFast {
-		return Signs{Hung: true, HungInHold: a.MayOverload}
+		return Signs{Hung: true}
 	}
 	if a.SlowDown == 0 {
 		s := a.passed(false)
@@ -184,7 +184,6 @@ func (s *Signs) add(newer *Signs) {
 	s.TimedOutAfter = max(s.TimedOutAfter, newer.TimedOutAfter)
 	s.OtherFailures += newer.OtherFailures
 	s.Hung = s.Hung || newer.Hung
-	s.HungInHold = s.HungInHold || newer.HungInHold
 
 	s.Refused += newer.Refused
 	s.RefusedAgain += newer.RefusedAgain

@@ -55,8 +55,6 @@ const (
 	acceptsFor = 70 * time.Second
 	// forgetAfter is how long a rate outlasts the last sign of overload.
 	forgetAfter = 45 * time.Second
-	// slotsWhileHanging are few enough for a small server that divides its time among all requests.
-	slotsWhileHanging = 4
 
 	// A quota runs out in the middle of traffic: many requests fail, and the first one right after a success.
 	cutOffFailures = 10
@@ -74,8 +72,8 @@ func (p *Pace) InFlight(maxInFlight int) int {
 // Lowered reports whether the receiver gets less than the webhook's limits allow.
 func (p *Pace) Lowered() bool { return p.Slots > 0 || p.Rate.PerSecond > 0 }
 
-// StartSlowly begins again with one slot, so that deliveries that have waited don't arrive all at once.
-func (p *Pace) StartSlowly() { *p = Pace{Slots: 1, Latest: p.Latest, Patience: p.Patience} }
+// Forget drops the slots and the rate, because they were found in an outage.
+func (p *Pace) Forget() { *p = Pace{Latest: p.Latest} }
 
 // TooFast reports whether an attempt has failed because a working receiver gets too many requests. streak has the
 // failures before it.
@@ -90,8 +88,8 @@ func (p *Pace) TooFast(a *Attempt, streak Streak) bool {
 	works := worked.After(recent)
 
 	switch a.SlowDown {
-	case relay.SlowDownRateLimit:
-		return works
+	case relay.SlowDownRateLimit: // a limit may count the requests of all webhooks
+		return works || a.HostAccepted.After(recent)
 	case relay.SlowDownUnavailable: // it is also the answer in an outage, so a limit needs a further sign
 		overtaken := !worked.Before(a.WaitingSince)
 		cutOff := streak.Failures >= cutOffFailures && streak.First.Sub(worked) < last.Took+cutOffWithin
@@ -168,7 +166,7 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 
 	if s.TimedOutAfter > 0 { // the receiver still works on these requests, so no others may replace them
 		p.Patience = s.TimedOutAfter
-		slots = min(slots, float64(max(load.InFlight, slotsWhileHanging)))
+		slots = min(slots, float64(max(load.InFlight, startSlots)))
 	}
 	slots -= float64(s.Overloads)
 
@@ -179,10 +177,7 @@ func (p *Pace) adjustSlots(s *Signs, answers int, load Load) {
 	}
 
 	if s.Hung && !longQueue { // bad events must not keep the only slot
-		slots = max(slots, slotsWhileHanging)
-	}
-	if s.HungInHold { // if all requests hang, their number may be the cause
-		slots = min(slots, slotsWhileHanging)
+		slots = max(slots, startSlots)
 	}
 
 	p.Slots = max(slots, 1)

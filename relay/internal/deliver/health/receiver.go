@@ -54,7 +54,7 @@ func Later(a, b time.Time) time.Time {
 func (r *Receiver) Apply(o *Outcomes, load Load, now time.Time) {
 	if o.Succeeded > 0 || o.Tested {
 		if r.Breaker.Hold == HoldAll {
-			r.Pace.StartSlowly()
+			r.Pace.Forget()
 		}
 		r.Breaker = Breaker{}
 	}

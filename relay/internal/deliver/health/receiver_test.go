@@ -68,7 +68,7 @@ func TestBreakerDoublesProbeInterval(t *testing.T) {
 	if r.Apply(&filtered, sixtyFourSlots, now); r.Breaker.Probe != now || !r.Breaker.Open() {
 		t.Error("a probe that sent nothing delays the next one")
 	}
-	if slots := r.attempt(200, now, now); r.Breaker.Open() || slots != 2 {
+	if slots := r.attempt(200, now, now); r.Breaker.Open() || slots != 64 {
 		t.Errorf("after a success the breaker is open: %v, with %d slots", r.Breaker.Open(), slots)
 	}
 }

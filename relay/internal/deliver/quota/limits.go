@@ -178,18 +178,13 @@ func (l *Limits) apply(o *health.Outcomes, now time.Time) {
 		Reserved:    max(0, l.rate.Used(now)-l.rate.Tolerance),
 	}
 
-	lendsToOlder := false
 	if l.lent != nil {
 		for _, loan := range l.lent.loans {
 			load.InFlight += loan.inFlight
-			lendsToOlder = lendsToOlder || !loan.borrower.readsPace && now.Before(loan.borrower.validUntil)
 		}
 	}
 
 	l.receiver.Apply(o, load, now)
-	if lendsToOlder && l.receiver.Breaker.Open() {
-		l.receiver.Breaker.Hold = health.HoldAll // release 0.5.0 knows no other hold
-	}
 	l.configureRate(now)
 }
 
@@ -347,11 +342,8 @@ func (l *Limits) configure(config *relay.Webhook) {
 	l.config = config
 	if moved && old.URL != "" { // the pause and the pace were for the old receiver or token endpoint
 		l.endOldPause(now)
-		l.receiver.Pace = health.Pace{Slots: l.receiver.Pace.Slots}
+		l.receiver.Pace = health.Pace{}
 		l.latest = health.Latest{}
-	}
-	if resumed {
-		l.receiver.Pace.StartSlowly()
 	}
 	if l.receiver.Breaker.Open() && (resumed || moved) {
 		l.receiver.Breaker.Probe = now

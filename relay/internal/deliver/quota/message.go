@@ -189,7 +189,7 @@ func (f *fields) signs(s *health.Signs) {
 	f.duration(&s.TimedOutAfter)
 	f.int(&s.OtherFailures)
 	f.bool(&s.Hung)
-	f.bool(&s.HungInHold)
+	f.unused()
 	f.int(&s.Refused)
 	f.int(&s.RefusedAgain)
 	f.int(&s.Recovered)
@@ -210,6 +210,9 @@ func (f *fields) next(v int64) int64 {
 	v, f.values = f.values[0], f.values[1:]
 	return v
 }
+
+// unused keeps the place of a field that only release 0.6.0 sets.
+func (f *fields) unused() { f.next(0) }
 
 func (f *fields) int(v *int)                { *v = int(f.next(int64(*v))) }
 func (f *fields) bool(v *bool)              { *v = f.next(int64(codec.Flags(*v))) != 0 }

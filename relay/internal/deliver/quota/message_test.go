@@ -38,7 +38,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 	}
 	outcomes := health.Outcomes{Rejected: 2, Hold: health.HoldAll, Tested: true, Signs: health.Signs{
 		Overloads: 1, Started: ago(3), Cause: relay.SlowDownRateLimit, TimedOutAfter: 2, OtherFailures: 3, Hung: true,
-		HungInHold: true, Refused: 4, RefusedAgain: 5, Recovered: 6, Latest: h.Pace.Latest,
+		Refused: 4, RefusedAgain: 5, Recovered: 6, Latest: h.Pace.Latest,
 	}}
 	v := request{
 		readsPace:      true,

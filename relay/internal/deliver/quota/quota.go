@@ -112,6 +112,9 @@ func (m *Manager) Close() {
 	m.goroutines.Wait()
 }
 
+// Clustered reports whether other nodes exist.
+func (m *Manager) Clustered() bool { return m.opt.Peers != nil && len(m.opt.Peers.OtherNodes()) > 0 }
+
 // Woken receives a value when TakeWoken has webhooks.
 func (m *Manager) Woken() <-chan struct{} { return m.wake }
 

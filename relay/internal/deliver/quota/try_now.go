@@ -18,7 +18,7 @@ func (m *Manager) TryNow(webhook uint32, request int64) bool {
 	now := m.opt.Now()
 	if l.receiver.PausedUntil.After(now) {
 		l.receiver.PausedUntil = time.Time{}
-		l.receiver.Pace.StartSlowly() // the receiver may still be overloaded
+		l.receiver.Pace.Forget()
 		l.configureRate(now)
 	}
 	if l.receiver.Breaker.Open() {
