@@ -191,9 +191,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	}
 	w.buffers.ReviewToken(r.Result)
 
-	// One outcome counts for the receiver's health. A receiver that has accepted any item works.
-	accepted := func(item sender.Result) bool { return item.Class.Has(relay.ClassAccepted) }
-	counted := max(slices.IndexFunc(items, accepted), 0)
+	counted, throttled := sender.CountedItems(items)
 
 	for i, a := range attempts {
 		own := r.Result
@@ -208,7 +206,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		a.o.DurationUS = min(own.Duration.Microseconds(), math.MaxInt32)
 		a.o.Judged = judged && (webhook.Success != "" || own.FailedByRule())
 		a.o.AcceptedFault = judged && own.AcceptedFault()
-		a.o.LaterInBatch = i != counted
+		a.o.LaterInBatch = i != counted && i != throttled
 	}
 
 	sent := !r.Uncounted.ForReceiver()

@@ -58,7 +58,10 @@ func (w *worker) test(
 		Data:       data,
 	}
 	dl := &delivery{windowEvent: newWindowEvent(ev), revision: e.opt.Registry.Revision(webhook.Ordinal)}
-	if err := e.runChainExclusive(ctx, dl, ready, func(*relay.ChainInput) {}); err != nil {
+	markAsTest := func(in *relay.ChainInput) {
+		in.Headers = append([][2]string{{"X-Webhook-Test", "true"}}, in.Headers...)
+	}
+	if err := e.runChainExclusive(ctx, dl, ready, markAsTest); err != nil {
 		return nil, nil, err
 	}
 	o := &relay.Outcome{

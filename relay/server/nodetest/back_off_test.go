@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -143,5 +144,34 @@ func TestBackOffRepeatsOnlyTheThrottledItems(t *testing.T) {
 		awaitText(t, n, "/api/webhooks/"+id+"/stats", `"succeeded":10,`)
 		same(t, "requests", api.sizes, []int{10, 3})
 		awaitText(t, n, "/api/webhooks/"+id+"/logs", `"rule":"back_off"`)
+	})
+}
+
+func TestThrottledItemsBesideAcceptedOnesUseUpNoAttempts(t *testing.T) {
+	servertest.OnOneNode(t, servertest.BatchPerPartition)
+	servertest.Run(t, func(t *testing.T) {
+		var second int64
+		var accepted int
+		api := &bulkAPI{arrivals: map[int]int{}, status: func(int, int) int {
+			if now := time.Now().Unix(); now != second {
+				second = now
+				accepted = 0
+			}
+			if accepted == 25 {
+				return 429
+			}
+			accepted++
+			return 200
+		}}
+		n := servertest.Start(t)
+		settings := strings.Replace(bulkSettings, `"batch":{`, `"batch":{"max_events":10,`, 1)
+		settings += `,"back_off":"body.exists(r, r.code == 429)"`
+		path := "/api/webhooks/" + n.Subscribe(t, servertest.NewServer(t, api).URL, settings).ID
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(1000, func(int) string { return "" }))
+
+		time.Sleep(2 * time.Minute) // three times what the limit needs
+		if stats := n.Must(t, 200, "GET", path+"/stats", "").Raw; !strings.Contains(stats, `"succeeded":1000,`) {
+			t.Errorf("not all events have arrived: %s", stats)
+		}
 	})
 }

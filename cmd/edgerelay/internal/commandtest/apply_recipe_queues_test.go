@@ -481,7 +481,8 @@ func TestImportOfTheS3ArchiveGivesTheSameEvents(t *testing.T) {
 		const full = `{"id":"full","event":"order.created","created_at":"2001-02-03T04:05:06Z",` +
 			`"ordering_key":"a\n\"ü","customer":"green","channels":["eu","b2b"],` +
 			`"data":{"long":` + longNumber + `,"exact":0.10000000000000000001}}`
-		q.publishAll(full, `{"event":"ticket.closed","data":{}}`, order("large", "l", strings.Repeat(`\"`, 520_000)))
+		const namedLikeATest = `{"id":"evt_test_0123456789abcdef0123456789abcdef","event":"ticket.closed","data":{}}`
+		q.publishAll(full, namedLikeATest, order("large", "l", strings.Repeat(`\"`, 520_000)))
 		const inbound = `{"id":` + longNumber + `}`
 		headers := servertest.ShopifyHeaders(servertest.ShopSecret, "orders/create", "1", inbound)
 		q.node.AddShop(q).Send(q, 200, inbound, headers...)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
@@ -119,6 +120,17 @@ func (r *Rules) ApplyToItem(request Result, response *filter.Response) Result {
 		item.backOff(r.request.backOff, response)
 	}
 	return item
+}
+
+// CountedItems returns the indexes of the items that count for the receiver's health. A receiver works if it has
+// accepted any item. If it has throttled one too, it gets too many. Otherwise throttled is -1.
+func CountedItems(items []Result) (counted, throttled int) {
+	counted = slices.IndexFunc(items, func(item Result) bool { return item.Class.Has(relay.ClassAccepted) })
+	throttled = slices.IndexFunc(items, func(item Result) bool { return item.Error.BackedOff() })
+	if counted < 0 {
+		counted = max(throttled, 0)
+	}
+	return counted, throttled
 }
 
 // Quote adds the receiver's result for the response's current item to its error, with the secrets masked. b has the

@@ -1,6 +1,6 @@
 export default function transform(event, ctx) {
   // An import would deliver a test event like a real one.
-  if (ctx.id.startsWith('evt_test_')) ctx.setPath('/tests');
+  if (ctx.header('X-Webhook-Test')) ctx.setPath('/tests');
 
   if (ctx.orderingKey) event.ordering_key = ctx.orderingKey;
   if (ctx.customer) event.customer = ctx.customer;
