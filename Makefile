@@ -143,7 +143,7 @@ slow-load:
 # These tests mostly wait, so all run at once. -v shows their figures.
 slow-receivers:
 	testdata/webserver/install
-	$(call suite,slow,Receivers) -parallel 6 -v
+	$(call suite,slow,Receivers) -parallel 18 -v
 
 slow-interop:
 	testdata/databases/install

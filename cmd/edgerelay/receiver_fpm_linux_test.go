@@ -36,10 +36,49 @@ pm.max_children = %d
 `
 
 const fpmScript = `<?php
-usleep((int) file_get_contents(__DIR__ . '/microseconds'));
+$body = json_decode(file_get_contents('php://input'));
+$events = is_array($body) ? count($body) : 1;
+usleep($events * (int) file_get_contents(__DIR__ . '/microseconds'));
 $line = sprintf("%.3f 200 %s\n", microtime(true), $_SERVER['HTTP_WEBHOOK_ID']);
 file_put_contents(__DIR__ . '/php.log', $line, FILE_APPEND);
 `
+
+func TestReceivers_PHPFPMTakesAnImport(t *testing.T) {
+	t.Parallel()
+	const period = 5 * time.Minute
+
+	for _, c := range []struct {
+		work    time.Duration // for each event
+		batches bool
+	}{
+		{time.Second, false}, {3 * time.Second, false}, {8 * time.Second, false},
+		{time.Second / 2, true}, {3 * time.Second, true}, {8 * time.Second, true},
+	} {
+		t.Run(fmt.Sprint(c.work, " batches=", c.batches), func(t *testing.T) {
+			onOneAndThreeNodes(t, func(r *receiverTest) {
+				r.setWorkTime(c.work)
+				r.subscribeFPM()
+				path := "/api/webhooks/" + r.webhookID
+				if c.batches {
+					r.node.Must(r, 200, "PATCH", path, `{"batch":{}}`)
+				}
+
+				room := fpmRoom(period, c.work)
+				r.publish(2 * room)
+				time.Sleep(period)
+
+				var stats struct{ Succeeded int }
+				r.node.Must(r, 200, "GET", path+"/stats", "").Into(r, &stats)
+				failed := r.webhook().FailedDeliveries
+				r.Logf("%d events were delivered with room for %d, and %d failed", stats.Succeeded, room, failed)
+
+				if stats.Succeeded*100 < room*80 || failed > 0 {
+					r.Error("want at least 80 % of the room, and no failure")
+				}
+			})
+		})
+	}
+}
 
 // PHP-FPM slows down during an import, and recovers. An event counts as delivered when nginx first answers it with 200.
 // So duplicates don't count, and neither does work that PHP finishes after the sender's timeout.

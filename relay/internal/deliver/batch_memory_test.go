@@ -88,6 +88,7 @@ func TestEventsThatPluginsShrinkCountForTheMemoryOfBatches(t *testing.T) {
 			return relay.ChainResult{Body: fmt.Appendf(nil, `{"id":%q}`, in.EventID)}
 		}
 		n.attach(n.webhook, "shrink")
+		n.rampUp()
 		n.status = func([]string) int { <-time.After(time.Minute); return 200 }
 		counted := func() int {
 			n.engine.mu.Lock()

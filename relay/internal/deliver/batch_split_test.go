@@ -27,7 +27,6 @@ func TestOneBadEventIsFoundByHalving(t *testing.T) {
 		"rejected":     {422, 1, 3, nil, []int{1, 1}},
 		"server error": {500, 3, 3, nil, []int{8}},
 		"bad gateway":  {502, 3, 3, nil, []int{8, 1, 1, 1, 1, 1}},
-		"timeout":      {timesOut, 3, 3, nil, []int{8}},
 		"one attempt":  {400, 1, 1, func(w *relay.Webhook) { w.MaxRetries = 1 }, nil},
 		"rule success": {202, 1, 3, func(w *relay.Webhook) { w.Success = "status == 200" }, []int{1, 1}},
 		"rule give_up": {500, 1, 1, func(w *relay.Webhook) { w.GiveUp = "true" }, nil},
@@ -43,6 +42,24 @@ func TestOneBadEventIsFoundByHalving(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEventThatHangsFailsAlone(t *testing.T) {
+	t.Parallel()
+	withBatches(t, eightAtOnce, nil, func(t *testing.T, n *batchNode) {
+		n.status = refuses("evt_2", timesOut)
+		ids := n.publish(8, n.webhook)
+
+		if requests := len(n.after(time.Minute)); requests > 8 {
+			t.Errorf("%d requests", requests)
+		}
+		n.wantStates(relay.Dead, 3, ids[0])
+		for _, id := range ids[1:] {
+			if state := n.states(id)[0].State; state != relay.Succeeded {
+				t.Errorf("%s is %v", id, state)
+			}
+		}
+	})
 }
 
 func TestHalvesDoNotWaitForMoreEvents(t *testing.T) {

@@ -52,13 +52,15 @@ func withBatches(t *testing.T, limits relay.Batch, change func(*relay.Webhook), 
 				change(w)
 			}
 		})
-
-		n.engine.mu.Lock()
-		rampUp(n.engine, n.webhook)
-		n.engine.mu.Unlock()
-
+		n.rampUp()
 		test(t, n)
 	})
+}
+
+func (n *batchNode) rampUp() {
+	n.engine.mu.Lock()
+	defer n.engine.mu.Unlock()
+	rampUp(n.engine, n.webhook)
 }
 
 const (
@@ -79,8 +81,9 @@ func (n *batchNode) Do(req *wire.Request, resp *wire.Response) *relay.AttemptErr
 		resp.Status = n.status(r.ids)
 	}
 	resp.RetryAfter = n.retryAfter
+	resp.Duration = time.Since(r.at)
 	if resp.Status == timesOut || resp.Status == dialTimesOut {
-		*resp = wire.Response{DialFailed: resp.Status == dialTimesOut}
+		*resp = wire.Response{DialFailed: resp.Status == dialTimesOut, Duration: resp.Duration}
 		return &relay.AttemptError{Code: relay.AttemptTimeout, Detail: "the time ran out"}
 	}
 	return nil
@@ -210,6 +213,7 @@ func TestEventsOfABatchHaveOneAttemptTime(t *testing.T) {
 			return relay.ChainResult{Path: fmt.Sprint("?at=", in.AttemptAt), UsesAttemptAt: true}
 		}
 		n.attach(n.webhook, "stamp")
+		n.rampUp()
 
 		n.publish(10, n.webhook)
 		n.wantSizes(time.Minute, 10)
