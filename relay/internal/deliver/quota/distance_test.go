@@ -82,19 +82,15 @@ func TestRateHoldsBetweenDistantNodesThroughFaults(t *testing.T) {
 	}
 }
 
-// An owner of release 0.5.0 would not wait for a longer run of its predecessor.
-func TestRunsStayShortForNearNodesAndDuringAnUpgrade(t *testing.T) {
-	for oneWay, upgrading := range map[float64]bool{2: false, 60: true} {
-		s := distantNodes(t, 1, oneWay, 50, 1, 64)
-		s.upgrading = upgrading
-		s.nodes[1].publish(1, 1000)
+func TestRunsStayShortForNearNodes(t *testing.T) {
+	s := distantNodes(t, 1, 2, 50, 1, 64)
+	s.nodes[1].publish(1, 1000)
 
-		for range 100 {
-			s.run(50 * time.Millisecond)
-			l := s.nodes[1].m.webhooks[1]
-			if held := l.borrowed.permits.left(); held > int(permitLead/l.rate.Interval)+1 {
-				t.Fatalf("at a distance of %v ms, a node holds %d permits", oneWay, held)
-			}
+	for range 100 {
+		s.run(50 * time.Millisecond)
+		l := s.nodes[1].m.webhooks[1]
+		if held := l.borrowed.permits.left(); held > int(permitLead/l.rate.Interval)+1 {
+			t.Fatalf("a node holds %d permits", held)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	gap := max(0, c.delay-min(used, l.rate.Tolerance)-l.rate.Interval/8)
 
 	lead := permitLead
-	if older == 0 && !l.m.upgrading { // a new owner of release 0.5.0 waits only for permitLead
+	if older == 0 {
 		lead = min(max(permitLead, delaysPerRun*c.delay), maxLead)
 	}
 	if early > min(lead, permitLead+c.delay) {
