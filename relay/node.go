@@ -148,6 +148,8 @@ type NodeStatus struct {
 	Usage *NodeUsage `json:"usage,omitempty"`
 	// SetAside means that the node may not lead, as the asking node computes it from the problems of all nodes.
 	SetAside bool `json:"-"`
+	// BrokenLinks has the nodes that it is cut off from although most nodes reach them, as the asking node computes it.
+	BrokenLinks []string `json:"-"`
 }
 
 // SyncTimes describes the recent syncs of a node's log. The fields are those of cluster.SyncTimes.

@@ -22,6 +22,7 @@ const (
 	ProblemClock     NodeProblemKind = "clock"
 	ProblemSlowDisk  NodeProblemKind = "slow_disk"
 	ProblemSecretKey NodeProblemKind = "secret_key"
+	ProblemLink      NodeProblemKind = "link"     // it is cut off from a node that most nodes reach
 	ProblemEgress    NodeProblemKind = "egress"   // it doesn't reach the receivers that other nodes reach
 	ProblemDetour    NodeProblemKind = "detour"   // it misses only some of them, which a tenant can cause
 	ProblemRefused   NodeProblemKind = "refused"  // a receiver fails its requests, and accepts those of others

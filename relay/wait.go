@@ -17,6 +17,7 @@ const (
 	WaitFailing       Wait = "failing"
 	WaitKeyBlocked    Wait = "key_blocked"
 	WaitFilterFailing Wait = "filter_failing"
+	WaitOwner         Wait = "no_owner"  // a node can't reach the owner of the webhook's quota
 	WaitLeader        Wait = "no_leader" // no node may make the attempts of a partition
 	WaitRetry         Wait = "retrying"
 	WaitLimit         Wait = "limited"
@@ -34,6 +35,8 @@ type Obstacle struct {
 	// other tenants exist.
 	Limit Limit `json:",omitempty"`
 	Share bool  `json:",omitempty"`
+	// Node and Owner are set with WaitOwner. Node can't reach Owner.
+	Node, Owner string `json:",omitempty"`
 	// Pace may be set with WaitSlowReceiver.
 	Pace Pace `json:",omitzero"`
 	// EventID is the event that blocks OrderingKey, or the last one on which the filter failed.

@@ -72,6 +72,7 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 type pipe struct {
 	net       *Network
 	from, to  *Host
+	toDialer  bool
 	stream    bool
 	breaks    bool      // at a lost write, because its long timeouts rely on TCP, which leaves no gaps
 	busyUntil time.Time // see Host.SetRate; Network.mu guards it

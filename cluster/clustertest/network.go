@@ -84,7 +84,11 @@ func (n *Network) schedule(p *pipe, size int) (at time.Time, ok, inOrder bool) {
 	defer n.mu.Unlock()
 
 	p.from.written[p.to.id] += size
-	if n.cut[[2]string{p.from.name, p.to.name}] || p.from.frozen || p.to.frozen {
+	blocked := p.from.blocked[p.to.id]
+	if p.toDialer {
+		blocked = p.to.blocked[p.from.id]
+	}
+	if blocked || n.cut[[2]string{p.from.name, p.to.name}] || p.from.frozen || p.to.frozen {
 		return at, false, true
 	}
 	delay := n.faults.Delay
@@ -124,7 +128,8 @@ type Host struct {
 	delay   time.Duration
 	rate    int // see SetRate
 	frozen  bool
-	written map[int64]int // bytes, by the id of the receiver
+	blocked map[int64]bool // see SetBlocked; by the id of the other host
+	written map[int64]int  // bytes, by the id of the receiver
 
 	mu    sync.Mutex
 	conns []*conn
@@ -133,7 +138,7 @@ type Host struct {
 
 // Host returns a new host. Its name is the node's.
 func (n *Network) Host(name string) *Host {
-	return &Host{net: n, name: name, id: n.lastHost.Add(1), written: map[int64]int{}}
+	return &Host{net: n, name: name, id: n.lastHost.Add(1), written: map[int64]int{}, blocked: map[int64]bool{}}
 }
 
 // BytesTo returns how many bytes this host has written to another one.
@@ -155,6 +160,14 @@ func (h *Host) SetRate(perSecond int) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.rate = perSecond
+}
+
+// SetBlocked sets whether the connections that this host opens to another one drop everything, as behind a firewall.
+// Those that the other host opens still work.
+func (h *Host) SetBlocked(other *Host, blocked bool) {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.blocked[other.id] = blocked
 }
 
 // Thaw ends Freeze.
@@ -283,7 +296,8 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n := h.net
 	n.mu.Lock()
 	l := n.listeners[address]
-	cut := l != nil && (n.cut[[2]string{h.name, l.host.name}] || n.cut[[2]string{l.host.name, h.name}])
+	cut := l != nil &&
+		(h.blocked[l.host.id] || n.cut[[2]string{h.name, l.host.name}] || n.cut[[2]string{l.host.name, h.name}])
 	n.mu.Unlock()
 	if cut {
 		<-ctx.Done()
@@ -293,6 +307,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
 	there, back := newPipe(n, h, l.host), newPipe(n, l.host, h)
+	back.toDialer = true
 	a := &conn{in: back, out: there, local: addressOf(h.name), remote: addressOf(address)}
 	b := &conn{in: there, out: back, local: addressOf(address), remote: addressOf(h.name)}
 	if !h.addConn(a) || !l.host.addConn(b) {

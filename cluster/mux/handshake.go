@@ -148,7 +148,7 @@ func (m *Mesh) listen() {
 		if m.closed {
 			_ = nc.Close()
 		} else {
-			m.accepted[nc] = true
+			m.accepted[nc] = ""
 			m.wg.Go(func() { m.serve(nc) })
 		}
 		m.mu.Unlock()
@@ -176,6 +176,10 @@ func (m *Mesh) serve(nc net.Conn) {
 		return
 	}
 	if stream == nil {
+		m.mu.Lock()
+		m.accepted[nc] = c.peer.Node
+		m.mu.Unlock()
+
 		c.run(m.handleRequest)
 		return
 	}

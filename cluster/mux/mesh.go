@@ -66,7 +66,7 @@ type Mesh struct {
 	mu       sync.Mutex
 	self     Peer
 	peers    map[string]*peer
-	accepted map[net.Conn]bool
+	accepted map[net.Conn]string // the node whose requests each connection carries, or ""
 	handlers [kindAnswer]Handler
 	stream   func(from Peer, c net.Conn)
 	closed   bool
@@ -79,7 +79,7 @@ type Handler func(from Peer, body []byte, answer func(frame []byte, err error))
 
 // New starts a mesh without peers.
 func New(opt Options) *Mesh {
-	m := &Mesh{opt: opt, self: opt.Self, peers: map[string]*peer{}, accepted: map[net.Conn]bool{}}
+	m := &Mesh{opt: opt, self: opt.Self, peers: map[string]*peer{}, accepted: map[net.Conn]string{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	if opt.Listener != nil {
 		m.wg.Go(m.listen)
@@ -193,16 +193,22 @@ type Status struct {
 	Connected bool
 	Since     time.Time // when the connection was opened or lost
 	Error     string
+	// Inbound means that the peer has a connection to this node too. A firewall may block only one of the two.
+	Inbound bool
 }
 
 // Peers returns the state of the connection to each other node.
 func (m *Mesh) Peers() map[string]Status {
 	m.mu.Lock()
 	peers := slices.Collect(maps.Values(m.peers))
+	callers := slices.Collect(maps.Values(m.accepted))
 	m.mu.Unlock()
+
 	all := make(map[string]Status, len(peers))
 	for _, p := range peers {
-		all[p.node] = p.status()
+		s := p.status()
+		s.Inbound = slices.Contains(callers, p.node)
+		all[p.node] = s
 	}
 	return all
 }

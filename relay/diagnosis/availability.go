@@ -93,13 +93,14 @@ func spareNodes(c *client.Cluster) int {
 	return spare
 }
 
-// spareReplicas is spareNodes for one partition. Every node that is not ready counts, because it may vote in the
-// metadata group, which has at least as many voters as a partition.
+// spareReplicas is spareNodes for one partition. Every node that is not ready or has a broken link counts, because it
+// may vote in the metadata group, which has at least as many voters as a partition.
 func spareReplicas(c *client.Cluster, p *client.Partition) int {
 	missing, withSpace := 0, 0
 	for _, n := range c.Nodes {
+		cutOff, _ := splitByResponse(c, n.CannotReach)
 		switch {
-		case n.Status != "ready":
+		case n.Status != "ready", len(cutOff) > 0:
 			missing++
 		case slices.Contains(p.Replicas, n.ID) && !n.DiskFull:
 			withSpace++

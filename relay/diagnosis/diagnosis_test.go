@@ -139,6 +139,17 @@ func TestReplicaThatIsStillCopiedCannotStandIn(t *testing.T) {
 	}
 }
 
+func TestBrokenLinkIsNamedBeforeTheLagThatItCauses(t *testing.T) {
+	c := healthy(3, 3)
+	c.Nodes[0].Status = "starting"
+	c.Nodes[0].CannotReach = []string{"n2"}
+	c.Partitions[0].Behind = []string{"n1"}
+
+	if got := fmt.Sprint(diagnosis.Findings(c, time.Now())); !strings.Contains(got, "cannot reach n2") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestOneBrokenLinkIsNotTakenForADeadLeader(t *testing.T) {
 	c := healthy(3, 3)
 	c.MetaLeader = ""

@@ -73,6 +73,9 @@ func ClockSkew(n *client.Node) string {
 func (f *findings) status(c *client.Cluster, n *client.Node) {
 	free := fmt.Sprintf("%.1f GB", float64(n.DiskFreeBytes)/1e9)
 	cutOff, _ := splitByResponse(c, n.CannotReach) // a node that is down has its own finding
+	reportsLink := slices.ContainsFunc(n.Problems, func(p client.NodeProblem) bool {
+		return relay.NodeProblemKind(p.Kind) == relay.ProblemLink
+	})
 
 	var behind []string
 	for _, p := range c.Partitions {
@@ -93,15 +96,15 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 	case n.DiskShort:
 		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
+	case len(cutOff) > 0 && !reportsLink: // before its consequences
+		f.add(n.ID, relay.SeverityCritical, "cannot reach "+strings.Join(cutOff, ", "),
+			"check the network between them and --advertise-addr")
 	case n.Status != "ready" && len(behind) > 0 && !isCutOff(c):
 		f.add(n.ID, relay.SeverityCritical,
 			"is not ready, because it is behind in partition "+strings.Join(behind, ", "),
 			"let it catch up before you stop another node")
 	case n.Status != "ready":
 		f.add(n.ID, relay.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")
-	case len(cutOff) > 0:
-		f.add(n.ID, relay.SeverityCritical, "cannot reach "+strings.Join(cutOff, ", "),
-			"check the network between them and --advertise-addr")
 	case len(n.Problems) == 0:
 		f.add(n.ID, relay.SeverityOK, "ready, edgerelay "+n.Version+", "+free+" free", "")
 	}

@@ -13,7 +13,7 @@ var problemKinds = []relay.NodeProblemKind{
 	relay.ProblemLowDisk, relay.ProblemClock, relay.ProblemSlowDisk, relay.ProblemSecretKey, relay.ProblemEgress,
 	relay.ProblemDrained, relay.ProblemMismatch, relay.ProblemDamage, relay.ProblemConflict, relay.ProblemClone,
 	relay.ProblemDetour, relay.ProblemRefused, relay.ProblemUnreadable, relay.ProblemUnchecked,
-	relay.ProblemShortRetention, relay.ProblemOverLimit,
+	relay.ProblemShortRetention, relay.ProblemOverLimit, relay.ProblemLink,
 }
 
 // collectProblems sends one value for each kind, even if the node has several problems of it.

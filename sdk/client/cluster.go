@@ -111,7 +111,7 @@ type Utilization struct {
 
 // NodeProblem is something that is wrong with a running node.
 type NodeProblem struct {
-	Kind    string `json:"kind"` // low_disk clock slow_disk secret_key egress detour drained mismatch damage conflict clone
+	Kind    string `json:"kind"` // such as low_disk, clock, slow_disk, link, egress, drained or damage
 	Message string `json:"message"`
 	Advice  string `json:"advice"` // what the operator should do
 	Unfit   bool   `json:"unfit"`  // other nodes should lead while the problem lasts

@@ -62,7 +62,7 @@ groups:
           runbook_url: '{{ or $externalLabels.edgerelay_url "http://localhost:8080" }}/docs/alerts#edgerelaynoderestarts'
       - alert: EdgerelayNodeUnfit
         # The range covers the short returns of a node that stays sick. Disk space and clocks have their own alerts.
-        expr: 'max_over_time(edgerelay_node_problem{kind=~"slow_disk|secret_key|egress"}[3m]) == 1'
+        expr: 'max_over_time(edgerelay_node_problem{kind=~"slow_disk|secret_key|link|egress"}[3m]) == 1'
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -95,6 +95,7 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 		relay.WaitFailing:       {withFailures(1, "status_422", relay.DeliveryCounts{Failed: 1}), "problem", "has failed with HTTP 422."},
 		relay.WaitKeyBlocked:    {withObstacle(relay.Obstacle{Wait: relay.WaitKeyBlocked, EventID: "e", OrderingKey: "k"}), "problem", "blocks the ordering key k."},
 		relay.WaitFilterFailing: {withStreaks(relay.Streaks{Filter: relay.Streak{N: 1}}, relay.DeliveryCounts{}), "problem", "The filter fails"},
+		relay.WaitOwner:         {withObstacle(relay.Obstacle{Wait: relay.WaitOwner, Node: "a", Owner: "b"}), "notice", "a can't reach b"},
 		relay.WaitLeader:        {withStreaks(relay.Streaks{Leaderless: true}, relay.DeliveryCounts{Pending: 1}), "notice", "wait for a node"},
 		relay.WaitRetry:         {withFailures(1, "token: https://id.example answered 401", relay.DeliveryCounts{Pending: 1}), "notice", "there is no access token"},
 		relay.WaitLimit:         {withObstacle(relay.Obstacle{Wait: relay.WaitLimit, Limit: relay.LimitHost}), "notice", "--max-in-flight-per-host."},

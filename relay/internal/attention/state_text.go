@@ -123,6 +123,13 @@ var stateKinds = []StateKind{
 			return "The filter fails on events, and has let none pass" + c.SinceText() + ".",
 				"Correct the filter, for example with has() for optional fields, then resend the failed events."
 		}},
+	{wait: relay.WaitOwner, name: "no_leader", Summary: summaryDelayed, label: "Delayed",
+		Severity: relay.SeverityNotice, Waiting: WaitsQueued, forCustomer: senderDelay,
+		describe: func(_ *access.Principal, c *Condition) (string, string) {
+			reason := "Deliveries wait because " + c.Node + " can't reach " + c.Owner +
+				", which manages the webhook's limits."
+			return reason, "If this lasts, check that both nodes are running and can reach each other."
+		}},
 	{wait: relay.WaitLeader, Summary: summaryDelayed, label: "Delayed", Severity: relay.SeverityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
 		describe: says("Deliveries wait for a node to take them over.",

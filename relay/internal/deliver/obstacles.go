@@ -81,6 +81,10 @@ func (l *lane) heldUpBy(now time.Time) (none relay.Obstacle) {
 // slowedBy returns why the endpoint's deliveries have been waiting for slots. It names a limit only if a higher one
 // would let them arrive sooner.
 func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
+	if o := ep.limits.UnreachableOwner(); o.Wait != "" && ep.queued() > 0 {
+		return o
+	}
+
 	w := &ep.wait
 	pace := ep.limits.Pace()
 	found := pace.Found(now)

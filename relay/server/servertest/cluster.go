@@ -103,6 +103,9 @@ func (c *Cluster) Traffic() (bytes int) {
 // Freeze makes a node look like a stopped process to all others.
 func (n *Node) Freeze() { n.host.Freeze() }
 
+// SetBlocked sets whether a firewall drops the connections that the node opens to another one.
+func (n *Node) SetBlocked(other *Node, blocked bool) { n.host.SetBlocked(other.host.Host, blocked) }
+
 // SetRate limits the bytes per second that each connection brings to the node.
 func (n *Node) SetRate(perSecond int) { n.host.SetRate(perSecond) }
 
@@ -114,6 +117,16 @@ func (c *Cluster) RestartBehindLink(i, bytesPerSecond int) {
 	c.t.Helper()
 	n := c.Node(i).nextRun()
 	n.host.SetRate(bytesPerSecond)
+	testcheck.NoError(c.t, n.start())
+	c.nodes[i].Store(n)
+}
+
+// RestartCutFrom starts a node again that has no connection to or from another one. It doesn't wait until it is ready.
+func (c *Cluster) RestartCutFrom(i, other int) {
+	c.t.Helper()
+	n := c.Node(i).nextRun()
+	n.SetBlocked(c.Node(other), true)
+	c.Node(other).SetBlocked(n, true)
 	testcheck.NoError(c.t, n.start())
 	c.nodes[i].Store(n)
 }

@@ -353,7 +353,7 @@ components:
       required: [kind, message, advice, unfit]
       additionalProperties: false
       properties:
-        kind: {type: string, description: "`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds."}
+        kind: {type: string, description: "`low_disk`, `clock`, `slow_disk`, `secret_key`, `link`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds."}
         message: {type: string, description: What is wrong.}
         advice: {type: string, description: What the operator should do.}
         unfit: {type: boolean, description: Other nodes should lead while the problem lasts.}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
@@ -18,6 +19,7 @@ type ownerConn struct {
 	seq            uint64    // number of the last request
 	lastResponse   uint64    // number of the last response that arrived
 	validUntil     time.Time // borrowed quota may be used until then
+	failingSince   time.Time // when the first of the requests without a response was sent; zero: the last had one
 	lastRefresh    time.Time // last time that all wanted quota was requested again
 	pendingReports []*Limits
 	unconfirmed    []sentUsage   // usage sent in the current request
@@ -79,6 +81,23 @@ func (l *Limits) nextBorrowedStart(now time.Time) (time.Time, bool) {
 // quotaValid reports whether this node may use the quota that it borrowed.
 func (shard *ownerShard) quotaValid(now time.Time) bool {
 	return shard.owner != nil && shard.synced && now.Before(shard.owner.validUntil)
+}
+
+// UnreachableOwner returns an obstacle if the borrowed quota has expired because its owner doesn't answer.
+func (l *Limits) UnreachableOwner() (none relay.Obstacle) {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	if l.borrowed == nil || l.shard.owner == nil {
+		return none
+	}
+
+	owner := l.shard.owner
+	since := owner.failingSince
+	if since.IsZero() || l.m.opt.Now().Sub(since) < grantTime {
+		return none
+	}
+	self := l.m.opt.Peers.Self()
+	return relay.Obstacle{Wait: relay.WaitOwner, Since: since.UnixMilli(), Node: self, Owner: owner.node}
 }
 
 // requestQuota asks the owner of a webhook's quota for more.

@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -88,9 +89,12 @@ func (conn *ownerConn) finishExchange(response []byte, err error, sentAt time.Ti
 	defer conn.m.mu.Unlock()
 	now := conn.m.opt.Now()
 	if err != nil {
+		conn.failingSince = cmp.Or(conn.failingSince, sentAt)
 		conn.resendUsage(now)
 		return err
 	}
+
+	conn.failingSince = time.Time{}
 	return conn.handleResponse(response, sentAt, now)
 }
 

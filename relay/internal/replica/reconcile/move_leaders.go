@@ -65,18 +65,20 @@ func (s *Status) askOnce(ctx context.Context) statuses {
 // transferMisplaced transfers the groups that another node should lead.
 func (l *Leaders) transferMisplaced() {
 	nodes := l.status.askOnce(l.ctx)
+	successors := map[*partition.Partition]string{}
 	for _, p := range l.Partitions.All() {
 		if !p.Leads() {
 			continue
 		}
-		to := l.successor(p, nodes)
-		if to == "" {
-			continue
-		}
 
-		if err := p.TransferLeadership(l.ctx, to); err != nil {
-			l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "to", to, "error", err)
+		if to := l.successor(p, nodes); to != "" {
+			successors[p] = to
+			n := statusIn(nodes(), to)
+			n.Groups = append(n.Groups, relay.GroupStatus{Leader: true}) // so that countLed spreads the others
 		}
+	}
+	if len(successors) > 0 {
+		l.transferPartitions(l.ctx, successors)
 		nodes = l.status.askOnce(l.ctx) // a transfer can take seconds
 	}
 
@@ -88,13 +90,19 @@ func (l *Leaders) transferMisplaced() {
 	}
 }
 
-// successorIfUnfit returns the node that takes over a group because this node is set aside or drained, or "". A drained
+// successorIfUnfit returns the node that takes over a group because this node is unfit, or "". A node with a broken
+// link hands over to any fitter node, whoever is set aside, because both ends of the link must stop leading. A drained
 // node beyond the minority hands over only to nodes that are fit.
 func (l *Leaders) successorIfUnfit(g *cluster.Group, among []string, nodes statuses) string {
 	problems := l.status.Problems()
 	_, unfit := firstUnfit(problems)
+	isFitter := func(n *relay.NodeStatus) bool {
+		return n.Ready && unfitnessOf(n) < unfitnessOf(statusIn(nodes(), l.Self.ID))
+	}
 
 	switch {
+	case slices.ContainsFunc(problems, isBrokenLink):
+		return l.findSuccessor(g, among, nodes, isFitter)
 	case unfit && statusIn(nodes(), l.Self.ID).SetAside:
 		return l.findSuccessor(g, among, nodes, mayLead)
 	case slices.ContainsFunc(problems, isDrain):
@@ -210,24 +218,32 @@ func (l *Leaders) TransferAll(ctx context.Context) {
 		return l.bestSuccessor(g, nodes)
 	}
 
-	// The transfers run concurrently, because each may wait for its attempts in flight.
-	var transfers sync.WaitGroup
+	successors := map[*partition.Partition]string{}
 	for _, p := range l.Partitions.All() {
-		if !p.Leads() || len(p.Raft().Members()) < 2 {
-			continue
+		if p.Leads() && len(p.Raft().Members()) > 1 {
+			successors[p] = successor(p.Raft())
 		}
-		to := successor(p.Raft())
-		transfers.Go(func() {
-			if err := p.TransferLeadership(ctx, to); err != nil {
-				l.Logger.Warn("failed to transfer the leadership of a partition", "partition", p.ID, "error", err)
-			}
-		})
 	}
-	transfers.Wait()
+	l.transferPartitions(ctx, successors)
 
 	if l.Metadata.Leads() && len(l.Metadata.Raft().Members()) > 1 {
 		l.transferMetadata(ctx, successor(l.Metadata.Raft()))
 	}
+}
+
+// transferPartitions makes other nodes lead partitions: the given ones, or any for "". The transfers run concurrently,
+// because each may wait for its attempts in flight.
+func (l *Leaders) transferPartitions(ctx context.Context, successors map[*partition.Partition]string) {
+	var transfers sync.WaitGroup
+	for p, to := range successors {
+		transfers.Go(func() {
+			if err := p.TransferLeadership(ctx, to); err != nil {
+				l.Logger.Warn("failed to transfer the leadership of a partition",
+					"partition", p.ID, "to", to, "error", err)
+			}
+		})
+	}
+	transfers.Wait()
 }
 
 // transferMetadata makes another node lead the metadata group: the given one, or any if to is "".

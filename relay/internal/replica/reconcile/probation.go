@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// confirmAfter is how many checks in a row must find a problem. Nodes notice a common fault at different times.
-	confirmAfter = 3
+	// confirmAfter is how many checks in a row must find a problem. Nodes notice a common fault at different times, and
+	// after its end they connect again within three seconds of each other.
+	confirmAfter = 4
 	// A node leads again firstProbation after its problem has ended. Each relapse doubles that time, up to
 	// maxProbation. A node that has been fit for forgetAfter starts at firstProbation again.
 	firstProbation = 30 * time.Second
@@ -72,12 +73,15 @@ func (p *probation) problems() []relay.NodeProblem {
 	return []relay.NodeProblem{*p.reported}
 }
 
-// watchFitness checks the disk and the reach of receivers, and logs when this node becomes unfit or fit.
+// watchFitness checks the disk and the reach of nodes and receivers, and logs when this node becomes unfit or fit.
 func (s *Status) watchFitness() {
 	wasUnfit := false
 	for cluster.WaitAlignedTick(s.ctx, watchEvery) {
+		nodes := s.askOnce(s.ctx)
+		s.linkProbation.observe(linkProblem(s.Self.ID, s.Node.Peers(), nodes), time.Now())
+
 		syncs := relay.SyncTimes(s.Node.SyncTimes())
-		s.diskProbation.observe(slowDisk(s.Self.ID, syncs, s.askOnce(s.ctx)), time.Now())
+		s.diskProbation.observe(slowDisk(s.Self.ID, syncs, nodes), time.Now())
 		if s.Egress != nil {
 			s.egressProbation.observe(s.Egress(), time.Now())
 		}

@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"slices"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 )
@@ -13,7 +15,7 @@ func (s *Status) WatchProblems(source func() []relay.NodeProblem) {
 
 // Problems returns what is wrong with this node.
 func (s *Status) Problems() []relay.NodeProblem {
-	all := append(s.diskProbation.problems(), s.egressProbation.problems()...)
+	all := slices.Concat(s.linkProbation.problems(), s.diskProbation.problems(), s.egressProbation.problems())
 	if s.Disk.IsLow() {
 		all = append(all, relay.NodeProblem{
 			Kind:    relay.ProblemLowDisk,

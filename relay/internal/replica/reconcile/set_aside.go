@@ -65,7 +65,7 @@ func setAside(nodes []relay.NodeStatus) {
 		}
 
 		for i, p := range n.Problems {
-			if p.Unfit && !n.SetAside && len(nodes) > 1 {
+			if p.Unfit && !isLink(p) && !n.SetAside && len(nodes) > 1 {
 				n.Problems[i].Message += "; the node may still lead, because only a minority of the nodes is set aside"
 			}
 		}
@@ -73,9 +73,11 @@ func setAside(nodes []relay.NodeStatus) {
 }
 
 // isAvoided reports whether a node gets no partitions from nodes that can keep them. That includes a broken or drained
-// node that is not set aside, because it may stop at any time.
+// node that is not set aside, because it may stop at any time. It also includes both ends of a broken link, from before
+// they report it until their probation is over, because one end that leads is enough to stop events.
 func isAvoided(n *relay.NodeStatus) bool {
-	return n.SetAside || unfitnessOf(n) >= broken || slices.ContainsFunc(n.Problems, isDrain)
+	hasBadLink := len(n.BrokenLinks) > 0 || slices.ContainsFunc(n.Problems, isLink)
+	return n.SetAside || unfitnessOf(n) >= broken || slices.ContainsFunc(n.Problems, isDrain) || hasBadLink
 }
 
 func isDrain(p relay.NodeProblem) bool { return p.Kind == relay.ProblemDrained }

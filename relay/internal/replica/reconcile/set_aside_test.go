@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,4 +134,35 @@ func TestProbationStartsAtTheEndOfAProblemAndGrows(t *testing.T) {
 	}
 	now = now.Add(forgetAfter)
 	expect(confirmAfter, 30*time.Second)
+}
+
+func TestOnlyLinksToNodesOfTheMajorityAreBroken(t *testing.T) {
+	const silent = "?"
+	for name, test := range map[string]struct {
+		unreachable []string // by node, as the first one sees it
+		want        string   // the broken links of the first node
+	}{
+		"one link":                 {[]string{"2", silent, ""}, "2"},
+		"only towards this node":   {[]string{"", "1", ""}, "2"},
+		"a link between others":    {[]string{"", "3", "2"}, ""},
+		"a node is down":           {[]string{"2", silent, "2"}, ""},
+		"this node is cut off":     {[]string{"23", silent, silent}, ""},
+		"a link and a dead node":   {[]string{"25", silent, "5", "5", silent}, "2"},
+		"a node has one neighbour": {[]string{"5", "5", "5", "", silent}, ""},
+		"two of three zones":       {[]string{"34", "34", silent, silent, "", ""}, "34"},
+	} {
+		nodes := make([]relay.NodeStatus, len(test.unreachable))
+		for i, ids := range test.unreachable {
+			nodes[i].Node.ID = strconv.Itoa(i + 1)
+			if ids != silent {
+				nodes[i].Reachable = true
+				nodes[i].UnreachablePeers = strings.Split(ids, "")
+			}
+		}
+
+		findBrokenLinks(nodes)
+		if got := strings.Join(nodes[0].BrokenLinks, ""); got != test.want {
+			t.Errorf("%s: the links to %q are broken, want %q", name, got, test.want)
+		}
+	}
 }

@@ -42,6 +42,7 @@ type Status struct {
 
 	diskProbation   probation
 	egressProbation probation
+	linkProbation   probation
 	problemSources  []func() []relay.NodeProblem
 }
 
@@ -67,6 +68,7 @@ func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.
 	}
 	wg.Wait()
 	relativeToMedian(all)
+	findBrokenLinks(all)
 	setAside(all)
 	return all, s.Metadata.Members.Placement()
 }
