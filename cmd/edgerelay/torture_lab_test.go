@@ -292,6 +292,16 @@ func (l *lab) other(node int) int { return (node + 1 + l.rng.IntN(len(l.nodes)-1
 // partitions.
 func (l *lab) spread() {
 	l.Helper()
+
+	// After a broken link has failed several times, its ends wait longer than labQuiet before they lead again.
+	waitsForLink := func(n client.Node) bool {
+		return slices.ContainsFunc(n.Problems, func(p client.NodeProblem) bool { return p.Kind == "link" })
+	}
+	l.check(poll.Until(l.Context(), func() (bool, error) {
+		c := l.cluster(l.rng.IntN(len(l.nodes)))
+		return c == nil || !slices.ContainsFunc(c.Nodes, waitsForLink), nil
+	}))
+
 	l.until("a rebalance", func() bool {
 		_, err := l.api(l.rng.IntN(len(l.nodes))).Rebalance(l.Context())
 		return err == nil
