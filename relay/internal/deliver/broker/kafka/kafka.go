@@ -44,7 +44,9 @@ func Open(s *broker.Settings) (broker.Client, error) {
 	if c.shared, err = kgo.NewClient(options(s, c)...); err != nil {
 		return nil, err
 	}
-	if c.single, err = kgo.NewClient(append(options(s, c), kgo.ProducerBatchMaxBytes(maxRecord))...); err != nil {
+
+	alone := append(options(s, c), kgo.ProducerBatchMaxBytes(maxRecord), kgo.ProducerLinger(0))
+	if c.single, err = kgo.NewClient(alone...); err != nil {
 		c.shared.Close()
 		return nil, err
 	}

@@ -42,7 +42,8 @@ func options(s *broker.Settings, c *client) []kgo.Opt {
 		// The producer is idempotent, so a broker drops a copy of a record that it already has. After giving a record
 		// up, the producer starts a new epoch, and the broker drops what the network still delivers of the old one.
 		kgo.AllowIdempotentProduceCancellation(),
-		kgo.ProducerLinger(0),
+		// An idempotent producer has up to five requests in flight. Without a wait, their batches are small and costly.
+		kgo.ProducerLinger(2 * time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), // some services take none, and a topic can set its own
 
 		// One retry makes the client look for a new leader. Further ones are left to the pool, which keeps the cause.
