@@ -70,7 +70,6 @@ func (n *Node) inboundOptions() inbounds.Options {
 		URL:       n.config.InboundURL,
 		Cores:     n.cores,
 		Plugins:   n.plugins,
-		BodyBytes: n.memory.bodies,
 	}
 	if n.inboundListener != nil {
 		opt.Address = n.inboundListener.Addr().String()

@@ -60,12 +60,6 @@ func shareMemory(limit uint64, wantedCache int64) memoryShares {
 	return s
 }
 
-func setGCPercent() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
-}
-
 // memoryLimit returns how many bytes the container or machine has.
 func memoryLimit() (uint64, error) {
 	return memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
@@ -74,7 +68,9 @@ func memoryLimit() (uint64, error) {
 // useMemory determines how much memory the container or machine has, and limits the Go heap to its share. GOMEMLIMIT
 // and GOGC take precedence.
 func useMemory(wantedCache int64, log *slog.Logger) memoryShares {
-	setGCPercent()
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 
 	limit, err := memoryLimit()
 	if err != nil {

@@ -64,7 +64,7 @@ func newNode(opt *Options) *web.Node {
 	return &web.Node{
 		MaxEventBytes: opt.MaxEventBytes,
 
-		Bodies:         budget.New(max(opt.BodyBytes, opt.Inbound.BodyBytes)),
+		Bodies:         budget.New(opt.BodyBytes),
 		Registry:       opt.Registry,
 		Types:          opt.Types,
 		Inbound:        opt.Inbound.Endpoints,

@@ -49,7 +49,6 @@ type Options struct {
 	Inbound       *inbound.Endpoints
 	Meta          TypeWriter
 	Cores         *cputurn.Cores // on which batches and large events are checked
-	OnBurst       func()         // is not called
 }
 
 // Limits of a batch.

@@ -27,12 +27,11 @@ const Path = "/in"
 type Options struct {
 	Endpoints *inbound.Endpoints
 	// Requests returns the last requests of all nodes. metadata.Group.InboundRequests implements it.
-	Requests  func(ids []string, limit int) map[string][]inbound.Record
-	URL       string // under which providers reach the node; "": unknown
-	Address   string // at which the node serves only inbound endpoints; "": none
-	Cores     *cputurn.Cores
-	Plugins   PluginHost
-	BodyBytes int // the budget for the bodies of all requests
+	Requests func(ids []string, limit int) map[string][]inbound.Record
+	URL      string // under which providers reach the node; "": unknown
+	Address  string // at which the node serves only inbound endpoints; "": none
+	Cores    *cputurn.Cores
+	Plugins  PluginHost
 }
 
 // Service has what the handlers need besides the request.
