@@ -105,13 +105,15 @@ func (ep *endpoint) slowedBy(now time.Time) (none relay.Obstacle) {
 			}
 		}
 	}
+
 	o := relay.Obstacle{Wait: relay.WaitLimit, Since: w.since.UnixMilli()}
+	rampIsFull := ep.sending >= ep.ramp.Slots()
 	switch {
 	case !late:
 		return none
 	case 2*ep.sending < ep.inFlight: // attempts that wait for their plugin chain use the webhook's slots too
 		o.Wait = relay.WaitSlowPlugins
-	case ep.failed > 0 || ep.limits.Throttled(w.limit) || 2*hanging > inFlight:
+	case rampIsFull || ep.failed > 0 || ep.limits.Throttled(w.limit) || 2*hanging > inFlight:
 		o.Wait = relay.WaitSlowReceiver
 	default:
 		o.Limit, o.Share = ep.limits.Tighter(w.limit, w.took), !ep.engine.capacity.alone()

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -86,12 +85,6 @@ func (q *QuotaPeers) ZoneSizes() []int {
 		sizes[n.Zone]++
 	}
 	return slices.Collect(maps.Values(sizes))
-}
-
-// Upgrading reports whether the members run different releases.
-func (q *QuotaPeers) Upgrading() bool {
-	all := q.meta.Members.All()
-	return slices.ContainsFunc(all, func(n *relay.Node) bool { return n.Version != all[0].Version })
 }
 
 // Self returns the id of this node.

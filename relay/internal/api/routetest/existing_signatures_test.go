@@ -40,7 +40,10 @@ func TestSettingsOfRequests(t *testing.T) {
 		var rows []struct {
 			Request struct{ Headers map[string]string }
 		}
-		n.Must(t, 200, "GET", "/api/webhooks/"+hook.ID+"/logs", "").Into(t, &rows)
+		servertest.Eventually(t, "both attempts in the log", func() bool {
+			n.Must(t, 200, "GET", "/api/webhooks/"+hook.ID+"/logs", "").Into(t, &rows)
+			return len(rows) == 2
+		})
 		if shown := rows[0].Request.Headers; shown["Stripe-Signature"] != "***" || shown["X-Shop-ID"] != hook.ID || shown["User-Agent"] != "Shop/2" {
 			t.Errorf("the log shows %v", shown)
 		}

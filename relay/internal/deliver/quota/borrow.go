@@ -25,7 +25,6 @@ type ownerConn struct {
 	unconfirmed    []sentUsage   // usage sent in the current request
 	returned       []uint32      // webhooks whose quota this node returns
 	requestContact bool          // ask the other node to send a request to this one
-	readsPace      bool          // as its last response said
 	roundTrip      time.Duration // of the last request
 	kick           chan struct{}
 }
@@ -158,8 +157,6 @@ func (conn *ownerConn) buildRequest(now time.Time) []byte {
 		seq:            conn.seq,
 		acked:          conn.lastResponse,
 		requestContact: conn.requestContact,
-		readsPace:      true,
-		withPace:       conn.readsPace,
 	}
 	conn.requestContact = false
 	again := now.Sub(conn.lastRefresh) >= renewEvery
@@ -215,7 +212,7 @@ func (conn *ownerConn) buildRequest(now time.Time) []byte {
 }
 
 // returnsAll in usageReport.wants means that all quota is returned. With noWebhook as the webhook, the previous owner
-// reports that another node holds nothing. Then inFlight is hashNode of that node. Older releases ignore it.
+// reports that another node holds nothing. Then inFlight is hashNode of that node.
 const (
 	returnsAll = -1
 	noWebhook  = 0
@@ -316,7 +313,6 @@ func (conn *ownerConn) takeReport(limits *Limits) usageReport {
 
 // resendUsage queues the usage of a lost request again. Attempts may be counted twice.
 func (conn *ownerConn) resendUsage(now time.Time) {
-	conn.readsPace = false // the owner may run an older release by now
 	for _, t := range conn.unconfirmed {
 		limits := conn.m.webhooks[t.webhook]
 		if t.outcomes != (health.Outcomes{}) {
@@ -352,7 +348,6 @@ func (conn *ownerConn) handleResponse(b []byte, sentAt, now time.Time) error {
 		return err
 	}
 	conn.lastResponse, conn.validUntil, conn.unconfirmed = r.number, sentAt.Add(grantTime), conn.unconfirmed[:0]
-	conn.readsPace = r.withPace
 	conn.roundTrip = now.Sub(sentAt)
 	for _, rs := range r.shards {
 		shard := conn.m.shardOfPartition(rs.partition)
@@ -407,7 +402,7 @@ func (conn *ownerConn) applyGrant(shard *ownerShard, g *grant, sentAt, now time.
 		borrowed.permits.add(g.permits, now.Sub(sentAt))
 	}
 
-	ownerLacksSuccess := conn.readsPace && g.receiver.Degraded() && !limits.receiver.Degraded()
+	ownerLacksSuccess := g.receiver.Degraded() && !limits.receiver.Degraded()
 	if ownerLacksSuccess {
 		limits.queueReport(true)
 	}

@@ -26,7 +26,6 @@ type borrower struct {
 	incarnation         uint64
 	previousIncarnation uint64 // process that has ended; its requests are refused
 	seq                 uint64
-	readsPace           bool   // as its last request said
 	lastResponse        uint64 // number of the last response
 	ackedResponse       uint64 // last response that is known to have arrived
 	validUntil          time.Time
@@ -158,7 +157,6 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 		b.incarnation, b.previousIncarnation, b.ackedResponse = v.incarnation, b.incarnation, 0
 	}
 	b.seq, b.ackedResponse = v.seq, min(v.acked, b.lastResponse)
-	b.readsPace = v.readsPace
 	b.validUntil = now.Add(grantTime) // before the grants, which must not count this borrower as silent
 	for _, limits := range b.sentGrants {
 		if loan := limits.loanTo(b); loan.responseNumber > b.ackedResponse { // that response was lost
@@ -170,7 +168,7 @@ func (b *borrower) respond(v *request, now time.Time) (*response, error) {
 	if v.requestContact {
 		m.connTo(b.node).wake()
 	}
-	r := &response{seq: v.seq, number: b.lastResponse + 1, withPace: b.readsPace}
+	r := &response{seq: v.seq, number: b.lastResponse + 1}
 	for i := range v.shards {
 		r.shards = append(
 			r.shards,

@@ -16,6 +16,9 @@ import (
 // made, so that clocks need not agree.
 const messageVersion = 1
 
+// allFields are flags of every message. Without them, release 0.6.0 neither reads nor sends the later fields.
+const allFields = 2 | 4
+
 // Limits of reports in a request and grants in a response. Further ones follow in the next message, which is sent at
 // once.
 const (
@@ -26,8 +29,6 @@ const (
 type request struct {
 	incarnation, seq, acked uint64
 	requestContact          bool // the receiver of this request should send one too
-	readsPace               bool // the response may have withPace
-	withPace                bool // see fields.withPace
 	shards                  []shardRequest
 }
 
@@ -50,7 +51,6 @@ type usageReport struct {
 type response struct {
 	seq, number uint64
 	more        bool // more grants wait; send another request
-	withPace    bool // see fields.withPace; it also says that the owner reads these fields
 	shards      []shardResponse
 }
 
@@ -76,8 +76,6 @@ type fields struct {
 	now     time.Time
 	values  []int64
 	reading bool
-	// withPace includes the fields about the pace, the kind of hold and the class. Release 0.5.0 refuses them.
-	withPace bool
 }
 
 // numberOfFields is how many fields a report and a grant have at most.
@@ -98,37 +96,19 @@ func (r *usageReport) visit(f *fields) {
 	f.int((*int)(&o.Probed))
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
-	up := o.Rejected > 0 || o.Tested
-	f.bool(&up)
+	f.unused()
 	f.past(&r.claim.rank.Since)
 	f.int(&r.claim.permits)
 	f.duration(&r.claim.delay)
-
-	switch {
-	case f.withPace:
-		f.int((*int)(&r.claim.rank.Class))
-		f.int(&o.Rejected)
-		f.int((*int)(&o.Hold))
-		f.bool(&o.Tested)
-		f.signs(&o.Signs)
-		f.pace(&r.receiver)
-	case f.reading:
-		estimateNewFields(o, up)
-	}
+	f.int((*int)(&r.claim.rank.Class))
+	f.int(&o.Rejected)
+	f.int((*int)(&o.Hold))
+	f.bool(&o.Tested)
+	f.signs(&o.Signs)
+	f.pace(&r.receiver)
 
 	if !r.claim.rank.Class.Known() {
 		r.claim.rank.Class = turn.First
-	}
-}
-
-// estimateNewFields completes outcomes from a report without withPace. up tells of a rejection or a successful test.
-func estimateNewFields(o *health.Outcomes, up bool) {
-	if up {
-		o.Rejected = o.Failed
-		o.Tested = o.Failed == 0
-	}
-	if !o.Signs.Started.IsZero() {
-		o.Signs.Overloads = max(o.Failed, 1)
 	}
 }
 
@@ -145,9 +125,7 @@ func (g *grant) visit(f *fields) {
 	f.duration(&p.late)
 	f.bool(&g.clear)
 	f.receiver(&g.receiver)
-	if f.withPace {
-		f.pace(&g.receiver)
-	}
+	f.pace(&g.receiver)
 }
 
 func (f *fields) receiver(r *health.Receiver) {
@@ -159,15 +137,13 @@ func (f *fields) receiver(r *health.Receiver) {
 	f.duration(&b.Wait)
 	if b.Opened.IsZero() {
 		*b = health.Breaker{}
-	} else if f.reading {
-		b.Hold = health.HoldAll
 	}
 	f.int(&s.Failures)
 	f.past(&s.First)
 	f.past(&s.Last)
 	f.bool(&s.Raised)
 	f.thousandths(&r.Pace.Slots)
-	f.thousandths(new(r.Pace.Slots)) // release 0.5.0 raises the slots quickly up to this number
+	f.unused()
 }
 
 func (f *fields) pace(r *health.Receiver) {
@@ -211,7 +187,7 @@ func (f *fields) next(v int64) int64 {
 	return v
 }
 
-// unused keeps the place of a field that only release 0.6.0 sets.
+// unused keeps the place of a field that no node reads any more.
 func (f *fields) unused() { f.next(0) }
 
 func (f *fields) int(v *int)                { *v = int(f.next(int64(*v))) }
@@ -253,9 +229,9 @@ func (f *fields) offset(v *time.Time) {
 	}
 }
 
-func appendFields(b []byte, webhook uint32, visit func(*fields), withPace bool, now time.Time) []byte {
+func appendFields(b []byte, webhook uint32, visit func(*fields), now time.Time) []byte {
 	var room [numberOfFields]int64
-	f := fields{now: now, values: room[:0], withPace: withPace}
+	f := fields{now: now, values: room[:0]}
 	visit(&f)
 	mask := uint64(0)
 	for i, v := range f.values {
@@ -278,7 +254,7 @@ var errMessage = &relay.Error{
 }
 
 // readFields reads what appendFields has written after the webhook.
-func readFields(r *codec.Reader, visit func(*fields), withPace bool, now time.Time) {
+func readFields(r *codec.Reader, visit func(*fields), now time.Time) {
 	var values [numberOfFields]int64
 	mask := r.Uint()
 	for i := range values {
@@ -290,7 +266,7 @@ func readFields(r *codec.Reader, visit func(*fields), withPace bool, now time.Ti
 	if mask != 0 {
 		r.Fail()
 	}
-	visit(&fields{now: now, values: values[:], reading: true, withPace: withPace})
+	visit(&fields{now: now, values: values[:], reading: true})
 }
 
 // readCount reads the number of items that follow, which must not exceed most.
@@ -329,13 +305,13 @@ func (r *request) encode(now time.Time) []byte {
 		r.incarnation,
 		r.seq,
 		r.acked,
-		uint64(codec.Flags(r.requestContact, r.readsPace, r.withPace)),
+		uint64(codec.Flags(r.requestContact))|allFields,
 		uint64(len(r.shards)),
 	)
 	for _, s := range r.shards {
 		b = codec.AppendUints(b, s.partition, s.term, uint64(codec.Flags(s.fullSync, s.begin, s.more)), uint64(len(s.reports)))
 		for i := range s.reports {
-			b = appendFields(b, s.reports[i].webhook, s.reports[i].visit, r.withPace, now)
+			b = appendFields(b, s.reports[i].webhook, s.reports[i].visit, now)
 		}
 	}
 	return b
@@ -344,10 +320,7 @@ func (r *request) encode(now time.Time) []byte {
 func decodeRequest(b []byte, now time.Time) (v request, err error) {
 	n := readVersion(b)
 	v.incarnation, v.seq, v.acked = n.Uint(), n.Uint(), n.Uint()
-	flags := n.Uint()
-	v.requestContact = flags&1 != 0
-	v.readsPace = flags&2 != 0
-	v.withPace = flags&4 != 0
+	v.requestContact = n.Uint()&1 != 0
 	for range readCount(&n, maxShards) {
 		s := shardRequest{partition: n.Uint(), term: n.Uint()}
 		set := n.Uint()
@@ -355,7 +328,7 @@ func decodeRequest(b []byte, now time.Time) (v request, err error) {
 		s.reports = make([]usageReport, readCount(&n, maxReports))
 		for i := range s.reports {
 			s.reports[i].webhook = uint32(n.Uint())
-			readFields(&n, s.reports[i].visit, v.withPace, now)
+			readFields(&n, s.reports[i].visit, now)
 		}
 		v.shards = append(v.shards, s)
 	}
@@ -363,13 +336,12 @@ func decodeRequest(b []byte, now time.Time) (v request, err error) {
 }
 
 func (r *response) encode(now time.Time) []byte {
-	const readsClaims = true // release 0.5.0 sends none otherwise
-	flags := codec.Flags(r.more, readsClaims, r.withPace)
-	b := codec.AppendUints(nil, messageVersion, r.seq, r.number, uint64(flags), uint64(len(r.shards)))
+	flags := uint64(codec.Flags(r.more)) | allFields
+	b := codec.AppendUints(nil, messageVersion, r.seq, r.number, flags, uint64(len(r.shards)))
 	for _, s := range r.shards {
 		b = codec.AppendUints(b, s.partition, s.term, uint64(codec.Flags(s.synced)), uint64(len(s.grants)))
 		for i := range s.grants {
-			b = appendFields(b, s.grants[i].webhook, s.grants[i].visit, r.withPace, now)
+			b = appendFields(b, s.grants[i].webhook, s.grants[i].visit, now)
 		}
 	}
 	return b
@@ -378,15 +350,13 @@ func (r *response) encode(now time.Time) []byte {
 func decodeResponse(b []byte, now time.Time) (r response, err error) {
 	n := readVersion(b)
 	r.seq, r.number = n.Uint(), n.Uint()
-	flags := n.Uint()
-	r.more = flags&1 != 0
-	r.withPace = flags&4 != 0
+	r.more = n.Uint()&1 != 0
 	for range readCount(&n, maxShards) {
 		s := shardResponse{partition: n.Uint(), term: n.Uint(), synced: n.Uint()&1 != 0}
 		s.grants = make([]grant, readCount(&n, maxGrants))
 		for i := range s.grants {
 			s.grants[i].webhook = uint32(n.Uint())
-			readFields(&n, s.grants[i].visit, r.withPace, now)
+			readFields(&n, s.grants[i].visit, now)
 		}
 		r.shards = append(r.shards, s)
 	}

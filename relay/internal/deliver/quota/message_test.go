@@ -41,8 +41,6 @@ func TestMessagesRoundTrip(t *testing.T) {
 		Refused: 4, RefusedAgain: 5, Recovered: 6, Latest: h.Pace.Latest,
 	}}
 	v := request{
-		readsPace:      true,
-		withPace:       true,
 		incarnation:    1 << 63,
 		seq:            7,
 		acked:          3,
@@ -67,10 +65,9 @@ func TestMessagesRoundTrip(t *testing.T) {
 		t.Errorf("request decoded as %+v, %v", got, err)
 	}
 	r := response{
-		withPace: true,
-		seq:      7,
-		number:   4,
-		more:     true,
+		seq:    7,
+		number: 4,
+		more:   true,
 		shards: []shardResponse{
 			{
 				partition: 2,
@@ -93,46 +90,24 @@ func TestMessagesRoundTrip(t *testing.T) {
 	}
 }
 
-// Nodes of releases before the current one send these messages during a rolling upgrade, and must understand the same.
-func TestMessagesOfOlderReleases(t *testing.T) {
+// Release 0.6.0 has written these messages. It reads ours only if they are the same, apart from the unused fields.
+func TestMessagesOfThePreviousRelease(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	written, _ := hex.DecodeString("0180808080808080808001070301020209030205ffffff0102e0c508080c0480f882ad1680d0acf30e02" +
-		"068098dc9334020280a8d6b9078094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827882706020103000000")
+	written, _ := hex.DecodeString("010107000601020900010582808480c0888008e0c50828020c0e")
 	v, err := decodeRequest(written, now)
 	if err != nil || !bytes.Equal(v.encode(now), written) {
-		t.Errorf("request decoded as %+v, %v", v, err)
+		t.Fatalf("request decoded as %+v, %v", v, err)
 	}
-	if r := v.shards[0].reports[0]; r.wants != 70_000 || r.outcomes.First != now.Add(-3*time.Second) ||
-		!r.receiver.Breaker.Open() || r.receiver.Pace.Slots != 2.5 || v.shards[0].reports[1].wants != returnsAll {
-		t.Errorf("reports decoded as %+v", v.shards[0].reports)
+	if r := v.shards[0].reports[0]; r.wants != 70_000 || r.outcomes.Signs.Recovered != 6 || r.receiver.Pace.Patience != 7 {
+		t.Errorf("report decoded as %+v", r)
 	}
-	written, _ = hex.DecodeString("01070403010209010105ffff3f06020280c6868f01ff91f4010880b489138084af5f80dac4090280a8d6b907" +
-		"8094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b9070288278827")
+
+	written, _ = hex.DecodeString("01070406010209000105a1808180040608280e")
 	r, err := decodeResponse(written, now)
 	if err != nil || !bytes.Equal(r.encode(now), written) {
-		t.Errorf("response decoded as %+v, %v", r, err)
+		t.Fatalf("response decoded as %+v, %v", r, err)
 	}
-	if p := r.shards[0].grants[0].permits; p.first != now.Add(-2*time.Millisecond) || p.left != 4 {
-		t.Errorf("permits decoded as %+v", p)
-	}
-}
-
-func TestOlderNodesGetNoNewFields(t *testing.T) {
-	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
-	s.noFaults = true
-	s.run(time.Second)
-	conn := s.nodes[1].m.connTo("n1")
-
-	for _, current := range []bool{true, false} {
-		conn.seq += 10
-		asked := request{incarnation: conn.m.incarnation, seq: conn.seq, readsPace: current}
-		answer, _ := s.nodes[0].m.HandleRequest("n2", asked.encode(s.now))
-		if err := conn.handleResponse(answer, s.now, s.now); err != nil {
-			t.Fatal(err)
-		}
-
-		if next, err := decodeRequest(conn.buildRequest(s.now), s.now); err != nil || next.withPace != current {
-			t.Errorf("if the other node is current (%v), the next request is %+v, %v", current, next, err)
-		}
+	if g := r.shards[0].grants[0]; g.slots != 3 || g.permits.left != 4 || g.receiver.Pace.Patience != 7 {
+		t.Errorf("grant decoded as %+v", g)
 	}
 }

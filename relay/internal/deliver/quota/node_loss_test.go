@@ -85,23 +85,19 @@ func TestZoneThatMustNotFailCostsNoSlots(t *testing.T) {
 	}
 }
 
-func TestLargerShareOfThePreviousReleaseStaysReserved(t *testing.T) {
-	for _, stillUpgrading := range []bool{true, false} {
-		s := newSimulation(t, 1, 6, 1, &relay.Webhook{MaxInFlight: 64, TimeoutSeconds: 120})
-		s.zones = []int{2, 2, 2}
-		s.upgrading = true
-		h := s.webhooks[1]
-		h.respond = hang
-		s.nodes[0].publish(1, 100)
-		s.run(time.Second)
+func TestLargerShareStaysReservedAfterAChangeOfTheZones(t *testing.T) {
+	s := newSimulation(t, 1, 6, 1, &relay.Webhook{MaxInFlight: 64, TimeoutSeconds: 120})
+	h := s.webhooks[1]
+	h.respond = hang
+	s.nodes[0].publish(1, 100)
+	s.run(time.Second)
 
-		s.upgrading = stillUpgrading
-		s.isolate(s.nodes[0], time.Hour)
-		s.nodes[5].publish(1, 100)
-		s.run(10 * time.Second)
+	s.zones = []int{2, 2, 2}
+	s.isolate(s.nodes[0], time.Hour)
+	s.nodes[5].publish(1, 100)
+	s.run(10 * time.Second)
 
-		if h.by["n1"] != 56 || h.by["n6"] != 8 {
-			t.Errorf("attempts: %v, want 56 and 8", h.by)
-		}
+	if h.by["n1"] != 56 || h.by["n6"] != 8 {
+		t.Errorf("attempts: %v, want 56 and 8", h.by)
 	}
 }

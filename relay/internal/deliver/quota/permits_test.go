@@ -88,7 +88,6 @@ func TestSingleDeliveryOfTheOwnerStartsBesideABusyBorrower(t *testing.T) {
 	}
 }
 
-// A borrower of release 0.5.0 sends no claim in its first report, and after a lost request.
 func TestReportWithoutAClaimOvertakesNobody(t *testing.T) {
 	s := newSimulation(t, 1, 2, 1, &relay.Webhook{MaxInFlight: 1})
 	s.noFaults = true

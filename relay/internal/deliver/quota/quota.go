@@ -55,8 +55,6 @@ type Peers interface {
 	MayFail() int
 	// ZoneSizes returns the number of members in each zone. Members without a zone count as one zone.
 	ZoneSizes() []int
-	// Upgrading reports whether the members run different releases.
-	Upgrading() bool
 	// Self returns this node's name.
 	Self() string
 	// SendQuotaRequest sends a request to another node's Manager.HandleRequest and returns the response.
@@ -80,7 +78,6 @@ type Manager struct {
 	wake      chan struct{}
 
 	// refreshLayout sets these fields once the shards are known.
-	upgrading      bool
 	mayFail        int       // nodes that may fail at once
 	sharesShrankAt time.Time // when mayFail last rose
 }

@@ -34,7 +34,6 @@ type simulation struct {
 	latency    [2]float64 // the least and the most that a message takes, in ms
 	replicas   int
 	zones      []int // number of nodes in each zone
-	upgrading  bool
 }
 
 // simPeer is a node. After a restart another simPeer takes its place.
@@ -441,7 +440,6 @@ func (p *simPeer) Leader(partition int) string { return p.sim.leaders[partition]
 func (p *simPeer) Self() string                { return p.name }
 func (p *simPeer) MayFail() int                { return p.sim.replicas / 2 }
 func (p *simPeer) ZoneSizes() []int            { return p.sim.zones }
-func (p *simPeer) Upgrading() bool             { return p.sim.upgrading }
 
 func (p *simPeer) OtherNodes() (others []string) {
 	for _, o := range p.sim.nodes {

@@ -26,11 +26,9 @@ func (l *Limits) maxPerNode(mayFail int) int {
 
 // refreshLayout updates how many nodes may fail at once, alone or as a zone.
 func (m *Manager) refreshLayout(now time.Time) {
-	m.upgrading = m.opt.Peers.Upgrading()
 	mayFail := m.opt.Peers.MayFail()
 
 	switch zones := m.opt.Peers.ZoneSizes(); {
-	case m.upgrading: // all owners must compute the same share, and release 0.5.0 ignores zones
 	case len(zones) > 2:
 		mayFail = max(mayFail, slices.Max(zones))
 	case len(zones) == 2 && zones[0] != zones[1]: // the cluster can't survive without the larger one
