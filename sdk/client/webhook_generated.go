@@ -12,8 +12,8 @@ type Webhook struct {
 	// A name for people.
 	Name string `json:"name"`
 	// The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-	// mailto:ops@example.com, optionally with the fields to, cc, bcc and subject, or a message broker, such as
-	// kafka+ssl://broker:9093/orders.
+	// mailto:ops@example.com, optionally with the fields to, cc, bcc and subject, or a message broker, as
+	// kafka+ssl://HOSTS/TOPIC or amqps://HOSTS/VHOST/EXCHANGE.
 	URL string `json:"url"`
 	// The HTTP method of requests, unless a plugin sets another.
 	Method string `json:"method"`

@@ -19,7 +19,7 @@ interface WebhookContext<Config = any> {
   header(name: string): string | undefined;
   /** Adds a header to the request. Headers that edgerelay sets itself are refused. */
   setHeader(name: string, value: string): void;
-  /** Sets the method of the request. */
+  /** Sets the method of the request. For Kafka, DELETE makes the record a tombstone. */
   setMethod(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE'): void;
   /** Appends a path to the webhook's path, and a query to its query, such as /orders/4711?v=2. */
   setPath(path: string): void;

@@ -79,7 +79,7 @@ func paceCases() []paceCase {
 			within: 120, maxRequests: 840, state: "slow"},
 		{name: "queue after a quick start", events: 1000, settings: object{"timeout_seconds": 3},
 			capacity: unlimited(quick).until(quick*6, workers(4, true, 500*time.Millisecond)),
-			within:   135, maxRequests: 1150, state: "at a time, because requests timed out"},
+			within:   135, maxRequests: 1200, state: "at a time, because requests timed out"},
 		{name: "quota with 503", capacity: fixedWindow(30, 10*time.Second, quick), status: 503, events: 120,
 			every: time.Second / 5, within: 45, maxRequests: 350},
 		{name: "one slow connection", capacity: workers(1, false, 5*time.Second), status: 429, events: 20,

@@ -1529,8 +1529,9 @@ export interface NewWebhook {
   name: string;
   /**
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-   * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+   * `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+   * `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
    * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
    * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -1628,8 +1629,8 @@ export interface NewWebhook {
   give_up?: string | null | '';
   /**
    * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-   * doesn't see it.
+   * status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+   * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -1735,8 +1736,8 @@ export interface Node {
 
 export interface NodeProblem {
   /**
-   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-   * `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+   * `low_disk`, `clock`, `slow_disk`, `secret_key`, `link`, `egress`, `detour`, `drained`, `mismatch`, `damage`,
+   * `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
    */
   kind: string;
   /** What is wrong. */
@@ -3207,8 +3208,9 @@ export interface Webhook {
   name: string;
   /**
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-   * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+   * `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+   * `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
    * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
    * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3306,8 +3308,8 @@ export interface Webhook {
   give_up: string | null;
   /**
    * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-   * doesn't see it.
+   * status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+   * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -3387,8 +3389,9 @@ export interface WebhookChange {
   name?: string;
   /**
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-   * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+   * `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+   * `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
    * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
    * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3486,8 +3489,8 @@ export interface WebhookChange {
   give_up?: string | null | '';
   /**
    * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-   * doesn't see it.
+   * status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+   * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off?: string | null | '';
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
@@ -3571,8 +3574,9 @@ export interface WebhookWithSecret {
   name: string;
   /**
    * The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-   * `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+   * `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+   * `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+   * `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
    * percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
    * `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3670,8 +3674,8 @@ export interface WebhookWithSecret {
   give_up: string | null;
   /**
    * A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-   * status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-   * doesn't see it.
+   * status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+   * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */

@@ -1527,8 +1527,9 @@ class NewWebhook(TypedDict):
     """A name for people. At most 200 bytes."""
     url: str
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-    `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+    `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+    `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
     percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -1610,8 +1611,8 @@ class NewWebhook(TypedDict):
     """
     back_off: NotRequired[str | None | Literal[""]]
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-    doesn't see it.
+    status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+    applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -1707,8 +1708,8 @@ class Node(TypedDict):
 
 class NodeProblem(TypedDict):
     kind: str
-    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `egress`, `detour`, `drained`, `mismatch`, `damage`, `conflict`,
-    `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
+    """`low_disk`, `clock`, `slow_disk`, `secret_key`, `link`, `egress`, `detour`, `drained`, `mismatch`, `damage`,
+    `conflict`, `clone`, `unreadable`, `unchecked`, `short_retention` or `over_limit`. Later versions may add kinds.
     """
     message: str
     """What is wrong."""
@@ -3102,8 +3103,9 @@ class Webhook(TypedDict):
     """A name for people. At most 200 bytes."""
     url: str
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-    `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+    `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+    `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
     percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3185,8 +3187,8 @@ class Webhook(TypedDict):
     """
     back_off: str | None
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-    doesn't see it.
+    status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+    applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3258,8 +3260,9 @@ class WebhookChange(TypedDict):
     """A name for people. At most 200 bytes."""
     url: NotRequired[str]
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-    `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+    `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+    `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
     percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3341,8 +3344,8 @@ class WebhookChange(TypedDict):
     """
     back_off: NotRequired[str | None | Literal[""]]
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-    doesn't see it.
+    status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+    applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3419,8 +3422,9 @@ class WebhookWithSecret(TypedDict):
     """A name for people. At most 200 bytes."""
     url: str
     """The http or https URL that receives the events, without user name, password or fragment, or e-mail addresses as
-    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, such as
-    `kafka+ssl://broker:9093/orders`. Path and query are sent as given; only characters that a URL can't contain are
+    `mailto:ops@example.com`, optionally with the fields `to`, `cc`, `bcc` and `subject`, or a message broker, as
+    `kafka+ssl://HOSTS/TOPIC` or `amqps://HOSTS/VHOST/EXCHANGE`. The exchange `amq.default` is the default one, and
+    `/ROUTING_KEY` may follow. Path and query are sent as given; only characters that a URL can't contain are
     percent-encoded. Deliveries to private addresses fail unless the flag `--allow-destinations` allows them, or
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
@@ -3502,8 +3506,8 @@ class WebhookWithSecret(TypedDict):
     """
     back_off: str | None
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
-    status 503: the receiver is in trouble, and no event is at fault. The key of a portal link can't set this, and
-    doesn't see it.
+    status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
+    applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
