@@ -58,7 +58,7 @@ const (
 
 // Client sends requests and keeps connections for reuse. Its methods may be called from any number of goroutines.
 type Client struct {
-	ctx       context.Context // ends with Close
+	ctx       context.Context // ends with Close, and then closes every connection: see newConn
 	cancel    context.CancelFunc
 	policy    destination.Policy
 	dns       *dnsCache
@@ -66,6 +66,7 @@ type Client struct {
 	proxy     *Proxy
 	tls       *tls.Config // without ServerName: copied for each connection
 	idle      *pool
+	sweeping  sync.WaitGroup
 	maxOpen   int
 	attempts  atomic.Int64 // in progress
 	exchanges sync.Pool    // unused *exchange values
@@ -101,6 +102,7 @@ func New(o Options) *Client {
 		idle: newPool(cmp.Or(o.MaxIdlePerHost, defaultMaxIdlePerHost), o.MaxIdle, cmp.Or(o.IdleTimeout, defaultIdleTimeout), o.Now),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.sweeping.Go(func() { c.idle.sweep(c.ctx) })
 	c.exchanges.New = func() any { return newExchange() }
 	return c
 }
@@ -109,7 +111,7 @@ func New(o Options) *Client {
 // send nothing. Close may be called more than once.
 func (c *Client) Close() {
 	c.cancel()
-	c.idle.close()
+	c.sweeping.Wait()
 }
 
 // Do makes one attempt and fills resp. It blocks for at most req.Timeout. A nil result means that the receiver
@@ -178,7 +180,7 @@ func (c *Client) putOrClose(key hostKey, x *exchange) {
 func (c *Client) reuse(key hostKey, x *exchange) *conn {
 	whitelist := x.req.Whitelist
 	policy := c.policy.For(x.req.Scope)
-	for {
+	for c.ctx.Err() == nil { // after Close, a connection may still be open for a moment
 		kept := c.idle.take(key, func(addr netip.Addr) bool {
 			byName := !addr.IsValid() // the egress proxy knows the address
 			return byName && len(whitelist) == 0 || policy.Check(addr, whitelist) == nil
@@ -195,6 +197,7 @@ func (c *Client) reuse(key hostKey, x *exchange) *conn {
 			return nil
 		}
 	}
+	return nil
 }
 
 // addrStillValid reports whether a connection's address is still one of its host. If the DNS answer has expired, it

@@ -55,7 +55,7 @@ func (c *Client) dial(x *exchange) (*conn, *relay.AttemptError) {
 	if err != nil {
 		return nil, err
 	}
-	late := c.lateAddrs(x, host)
+	late := &lateAddrs{client: c, req: x.req, tried: host.addrs, lookup: host.pending}
 	addrs, first := c.allowed(host.addrs, x.req)
 	addrs = interleave(addrs)
 	addrs = addrs[:min(len(addrs), maxAddresses)]

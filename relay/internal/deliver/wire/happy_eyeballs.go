@@ -23,17 +23,10 @@ type lateAddrs struct {
 	client *Client
 	req    *Request
 	tried  []netip.Addr // addresses that were known before
-	lookup *lookup      // nil once its addresses were taken or are no longer needed
+	lookup *lookup      // nil: there is none, or its addresses were taken or are no longer needed
 }
 
-func (c *Client) lateAddrs(x *exchange, host hostAddrs) *lateAddrs {
-	if host.pending == nil {
-		return nil
-	}
-	return &lateAddrs{c, x.req, host.addrs, host.pending}
-}
-
-func (l *lateAddrs) pending() bool { return l != nil && l.lookup != nil }
+func (l *lateAddrs) pending() bool { return l.lookup != nil }
 
 // ready returns a channel that is closed when the addresses are known.
 func (l *lateAddrs) ready() <-chan struct{} {
@@ -82,7 +75,7 @@ func interleave(addrs []netip.Addr) []netip.Addr {
 // dialResult is the result of dialling one address.
 type dialResult struct {
 	addr netip.Addr
-	raw  net.Conn
+	conn *conn
 	err  *relay.AttemptError
 }
 
@@ -94,7 +87,7 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 	defer cancel()
 	if len(addrs) == 1 && !late.pending() { // the usual case needs no goroutine
 		r := c.dialAddr(ctx, addrs[0], port)
-		return c.connOf(r, port), nil, r.err
+		return r.conn, nil, r.err
 	}
 	ends := make(chan dialResult)
 	started, running := 0, 0
@@ -131,12 +124,12 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 		case r := <-ends:
 			running--
 			switch {
-			case r.raw != nil && won == nil:
-				won = c.connOf(r, port)
+			case r.conn != nil && won == nil:
+				won = r.conn
 				started = len(addrs) // do not start any more
 				cancel()
-			case r.raw != nil:
-				_ = r.raw.Close()
+			case r.conn != nil:
+				r.conn.close()
 				continue
 			case won != nil:
 				continue // cancelled, which is not a failure of the address
@@ -157,23 +150,21 @@ func (c *Client) race(addrs []netip.Addr, late *lateAddrs, port string, deadline
 // dialAddr connects to one address, through the proxy if there is one.
 func (c *Client) dialAddr(ctx context.Context, addr netip.Addr, port string) dialResult {
 	to := net.JoinHostPort(addr.String(), port)
-	if c.proxy != nil {
-		raw, err := c.proxy.dial(ctx, c.connect, to)
-		if err != nil && err.Status == http.StatusForbidden {
-			err = withDetail(err, " to CONNECT: if it allows port 443 only, or checks host names, start the nodes with --egress-proxy-resolves")
+	if c.proxy == nil {
+		raw, err := c.connect(ctx, "tcp", to)
+		if err != nil {
+			return dialResult{addr, nil, ioError(err, "connecting")}
 		}
-		return dialResult{addr, raw, err}
+		return dialResult{addr, c.newConn(raw, addr, to), nil}
 	}
-	raw, err := c.connect(ctx, "tcp", to)
-	if err != nil {
-		return dialResult{addr, nil, ioError(err, "connecting")}
-	}
-	return dialResult{addr, raw, nil}
-}
 
-func (c *Client) connOf(r dialResult, port string) *conn {
-	if r.raw == nil {
-		return nil
+	raw, err := c.proxy.dial(ctx, c.connect, to)
+	if err == nil {
+		return dialResult{addr, c.newConn(raw, addr, to), nil}
 	}
-	return c.newConn(r.raw, r.addr, net.JoinHostPort(r.addr.String(), port))
+	if err.Status == http.StatusForbidden {
+		err = withDetail(err, " to CONNECT: if it allows port 443 only, or checks host names, "+
+			"start the nodes with --egress-proxy-resolves")
+	}
+	return dialResult{addr, nil, err}
 }

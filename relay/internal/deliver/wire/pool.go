@@ -2,6 +2,7 @@ package wire
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
 
@@ -28,11 +30,8 @@ type pool struct {
 	maxTotal int // limit of total; 0: none
 	timeout  time.Duration
 	now      func() time.Time
-	stop     chan struct{}
-	swept    sync.WaitGroup
 
 	mu         sync.Mutex
-	closed     bool
 	total      int     // number of connections in hosts and peerCloses
 	peerCloses []*conn // connections that the receivers are about to close, oldest first
 	// hosts has the idle connections, oldest first. The newest is used first, so that surplus connections after a burst
@@ -41,12 +40,7 @@ type pool struct {
 }
 
 func newPool(perHost, most int, timeout time.Duration, now func() time.Time) *pool {
-	p := &pool{
-		perHost: perHost, maxTotal: most, timeout: timeout, now: now,
-		stop: make(chan struct{}), hosts: map[hostKey][]*conn{},
-	}
-	p.swept.Go(p.sweep)
-	return p
+	return &pool{perHost: perHost, maxTotal: most, timeout: timeout, now: now, hosts: map[hostKey][]*conn{}}
 }
 
 // tlsLifetime is how long a TLS connection may be idle. It is below the minute after which many load balancers close
@@ -87,7 +81,7 @@ func (p *pool) take(key hostKey, allowed func(netip.Addr) bool) *conn {
 	return nil
 }
 
-// put keeps c for another request. It returns false if the pool is closed or full. If the pool is full, c can replace a
+// put keeps c for another request. It returns false if the pool is full. If the pool is full, c can replace a
 // connection that the receiver is about to close.
 func (p *pool) put(key hostKey, c *conn) bool {
 	now := p.now()
@@ -96,7 +90,7 @@ func (p *pool) put(key hostKey, c *conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	full := p.maxTotal > 0 && p.total >= p.maxTotal
-	if p.closed || full && len(p.peerCloses) == 0 {
+	if full && len(p.peerCloses) == 0 {
 		return false
 	}
 	if len(p.hosts[key]) >= p.perHost {
@@ -151,7 +145,7 @@ func (p *pool) letPeerClose(c *conn) bool {
 	now := p.now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed || p.total >= cmp.Or(p.maxTotal, maxPeerCloses) {
+	if p.total >= cmp.Or(p.maxTotal, maxPeerCloses) {
 		return false
 	}
 	c.idleSince, c.lifetime = now, peerCloseTimeout
@@ -160,17 +154,10 @@ func (p *pool) letPeerClose(c *conn) bool {
 	return true
 }
 
-// sweep closes expired connections. It runs four times per idle timeout.
-func (p *pool) sweep() {
-	tick := time.NewTicker(max(p.timeout/4, time.Millisecond))
-	defer tick.Stop()
-	for {
-		select {
-		case <-p.stop:
-			return
-		case <-tick.C:
-			closeAll(p.expired())
-		}
+// sweep closes expired connections four times per idle timeout, until ctx ends.
+func (p *pool) sweep(ctx context.Context) {
+	for sleep.For(ctx, max(p.timeout/4, time.Millisecond)) {
+		closeAll(p.expired())
 	}
 }
 
@@ -209,19 +196,4 @@ func (p *pool) removeOldest(conns *[]*conn, n int) []*conn {
 	*conns = slices.Delete(*conns, 0, n)
 	p.total -= n
 	return removed
-}
-
-func (p *pool) close() {
-	p.mu.Lock()
-	hosts, leaving, already := p.hosts, p.peerCloses, p.closed
-	p.hosts, p.peerCloses, p.closed = map[hostKey][]*conn{}, nil, true
-	p.mu.Unlock()
-	closeAll(leaving)
-	for _, conns := range hosts {
-		closeAll(conns)
-	}
-	if !already {
-		close(p.stop)
-	}
-	p.swept.Wait()
 }

@@ -119,11 +119,7 @@ func (r *Response) header(name string) []byte {
 }
 
 func (r *Response) reset() {
-	r.Status, r.Body, r.Truncated = 0, r.Body[:0], false
-	r.Remote, r.Reused, r.RetryAfter = "", false, ""
-	r.DialFailed = false
-	r.DNS, r.Connect, r.TLS, r.FirstByte, r.Duration = 0, 0, 0, 0, 0
-	r.clearHeader()
+	*r = Response{Body: r.Body[:0], fields: r.fields[:0], ends: r.ends[:0]}
 	if cap(r.fields) > 2*readBuffer || cap(r.ends) > 2*readBuffer/16 {
 		r.fields, r.ends = nil, nil // do not keep the memory of an unusually long header
 	}
