@@ -128,13 +128,12 @@ func (s *Scheduler) HasRun(q *Queue) bool {
 // Run runs a chain on the caller's goroutine, or reuses the result of another delivery of the event. It returns false
 // if the delivery has to wait for a slot; the caller then calls Wait. The result may use the memory of out.
 func (s *Scheduler) Run(q *Queue, c *Call, out *relay.ChainResult) (r Result, ok bool) {
-	known := c.Shared.find(c.Plugins)
-	s.mu.Lock()
-	switch {
-	case known != nil:
-		defer s.mu.Unlock()
+	if known := c.Shared.find(c.Plugins); known != nil {
 		return Result{ChainResult: known}, true
-	case !s.mayRunNow(q):
+	}
+
+	s.mu.Lock()
+	if !s.mayRunNow(q) {
 		s.mu.Unlock()
 		return Result{}, false
 	}

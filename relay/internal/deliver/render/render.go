@@ -5,15 +5,14 @@ package render
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// Formats of a webhook's request body. The body of JSON, the default, is the event itself.
+// Formats of a webhook's request body. With the default, json, the body is the event itself.
 const (
-	JSON  = "json"
 	Slack = "slack"
 	Teams = "teams"
 	Text  = "text"
@@ -52,17 +51,8 @@ func Body(w *relay.Webhook, event []byte, ui string) []byte {
 }
 
 // Text returns the message as plain text.
-func (m *Message) Text() string { return m.Title + "\n" + m.Details() }
-
-// Details returns the plain text after the title.
-func (m *Message) Details() string {
-	lines := m.Lines
-	if m.Link != "" {
-		lines = append(lines[:len(lines):len(lines)], m.Link)
-	}
-	if len(lines) == 0 {
-		return ""
-	}
+func (m *Message) Text() string {
+	lines := slices.Concat([]string{m.Title}, m.Lines, nonEmpty(m.Link))
 	return strings.Join(lines, "\n") + "\n"
 }
 
@@ -181,9 +171,5 @@ func shorten(text string) string {
 	if len(text) <= maxValue {
 		return text
 	}
-	end := maxValue
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + "…"
+	return strings.ToValidUTF8(text[:maxValue], "") + "…"
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -127,13 +128,8 @@ func countOf(n int) string {
 	return fmt.Sprintf("%d deliveries have failed", n)
 }
 
-func nonEmpty(lines ...string) (left []string) {
-	for _, l := range lines {
-		if l != "" {
-			left = append(left, l)
-		}
-	}
-	return left
+func nonEmpty(lines ...string) []string {
+	return slices.DeleteFunc(lines, func(l string) bool { return l == "" })
 }
 
 func after(label, text string) string {
@@ -170,17 +166,15 @@ func Duration(d time.Duration) string {
 		name string
 		size time.Duration
 	}{{"d", 24 * time.Hour}, {"h", time.Hour}, {"min", time.Minute}, {"s", time.Second}}
-	for i, u := range units {
-		if d < u.size && i < len(units)-1 {
+	for i, u := range units[:len(units)-1] {
+		if d < u.size {
 			continue
 		}
 		text := fmt.Sprintf("%d %s", d/u.size, u.name)
-		if i < len(units)-1 {
-			if next := units[i+1]; d%u.size >= next.size {
-				text += fmt.Sprintf(" %d %s", d%u.size/next.size, next.name)
-			}
+		if next := units[i+1]; d%u.size >= next.size {
+			text += fmt.Sprintf(" %d %s", d%u.size/next.size, next.name)
 		}
 		return text
 	}
-	return ""
+	return fmt.Sprintf("%d s", d/time.Second)
 }
