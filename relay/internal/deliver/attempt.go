@@ -42,13 +42,8 @@ var errNotLoaded = relay.AttemptError{
 // a webhook, the caller completes the attempt. Otherwise the outcome is final, or nil if the plugin chain has to wait.
 func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	e := w.engine
-	o := &relay.Outcome{
-		Sequence:   dl.sequence,
-		Webhook:    dl.lane.webhook,
-		EventType:  dl.eventType,
-		AcceptedAt: dl.acceptedAt,
-		Node:       e.opt.NodeID,
-	}
+	o := dl.newOutcome()
+	o.Node = e.opt.NodeID
 	a, webhook := attempt{dl, o}, e.opt.Registry.Webhook(dl.lane.webhook)
 	if w.prevented(a, webhook, dl.chain.ChainResult != nil) {
 		return o, nil

@@ -90,6 +90,7 @@ func BenchmarkDeliver(b *testing.B) {
 				DetailBytesPerSecond: 4096,
 				Logger:               slog.New(slog.DiscardHandler),
 				Now:                  time.Now,
+				Abort:                func() {},
 			})
 			partition := memoryPartition{outcomes: make(chan *relay.Outcome, pending)}
 			d := e.StartDispatcher(partition, 1)

@@ -179,7 +179,7 @@ func (withoutSubscribers) ApplyFilters([]relay.Target, string, []byte) ([]relay.
 // effectsOf delivers one event with a new engine. opt has the engine's Client and Mail.
 func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got effects, o *relay.Outcome) {
 	t.Helper()
-	opt := Options{Preparer: sending}
+	opt := Options{Preparer: sending, Down: func(*relay.Webhook, time.Time) {}, Abort: func() {}}
 	w.Store, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
 	w.TimeoutSeconds, w.MaxRetries, w.MaxInFlight = 600, 1, 2
 	var now atomic.Int64 // in unix seconds
@@ -201,7 +201,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got eff
 	d.Applied(&partitionstate.Result{Events: []*relay.Event{event}})
 	o = <-partition.outcomes
 	d.Stop()
-	<-d.empty
+	e.awaitAttempts(t.Context(), func(*delivery) bool { return true })
 
 	got.succeeds, got.replays = o.State == relay.Succeeded, o.AwaitsResend
 	got.outage = relay.Unavailable(o.StatusCode, o.Error)

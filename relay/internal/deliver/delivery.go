@@ -145,6 +145,15 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 	return dl
 }
 
+func (dl *delivery) newOutcome() *relay.Outcome {
+	return &relay.Outcome{
+		Sequence:   dl.sequence,
+		Webhook:    dl.lane.webhook,
+		EventType:  dl.eventType,
+		AcceptedAt: dl.acceptedAt,
+	}
+}
+
 // resentByID reports whether a user has named the delivery's event, so that no newer state may replace it.
 func (dl *delivery) resentByID() bool { return dl.replayed && !dl.inJob && !dl.failed }
 

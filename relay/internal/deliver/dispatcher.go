@@ -56,7 +56,7 @@ type Dispatcher struct {
 	parkedBytes     int64         // of the deliveries in memory that have a row
 	inFlight        int           // deliveries that workers have taken and not returned
 	stopped         bool          // set by Stop; no attempt starts any more
-	empty           chan struct{} // closed when stopped and nothing is in flight
+	empty           chan struct{} // has a value when stopped and nothing is in flight
 
 	// releases has the arguments for partitionstate.Leader.MakeDue. It is nil unless commitReleases runs.
 	releases     map[uint32]int64
@@ -93,7 +93,7 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 		erasures:        erasures{recent: map[uint64]bool{}},
 		past:            map[deliveryKey]*pastAttempts{},
 		kick:            make(chan struct{}, 1),
-		empty:           make(chan struct{}),
+		empty:           make(chan struct{}, 1),
 		timers:          retryTimers{nextDue: math.MaxInt64},
 	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())

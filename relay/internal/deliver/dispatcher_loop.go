@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -25,9 +26,7 @@ func (d *Dispatcher) run() {
 		again, err := d.runRound(&started)
 		if err != nil {
 			d.engine.opt.Logger.Error("dispatcher failed to read the partition", "error", err)
-			select {
-			case <-time.After(time.Second): // lanes would ask for the same read again at once
-			case <-d.ctx.Done():
+			if !sleep.For(d.ctx, time.Second) { // lanes would ask for the same read again at once
 				return
 			}
 		}

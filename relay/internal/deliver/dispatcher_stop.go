@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
 
 // stopTime is how long a partition starts nothing while it waits for attempts in flight. So a slow receiver delays
@@ -32,7 +33,7 @@ func (d *Dispatcher) persistInFlight() {
 	e := d.engine
 	rows := map[*delivery]*relay.Outcome{}
 	e.mu.Lock()
-	if !d.isEmpty() {
+	if d.inFlight > 0 {
 		e.handedOver[d] = true
 	}
 	for _, l := range d.lanes {
@@ -40,7 +41,7 @@ func (d *Dispatcher) persistInFlight() {
 			if dl.stage == stageAttempting {
 				dl.beginRow()
 				dl.handedOver = true
-				row := backlogOutcome(dl, l.webhook, dl.parked)
+				row := dl.backlogOutcome()
 				row.State, row.NextAt = relay.Retrying, d.clock.now().Add(l.endpoint.timeout+transferSlack).UnixMilli()
 				rows[dl] = row
 			}
@@ -69,11 +70,9 @@ func (d *Dispatcher) shutdown(left func()) {
 		e.mu.Unlock()
 		d.cancel()
 		d.wg.Wait()
-		enough := time.NewTimer(stopTime)
-		defer enough.Stop()
 		select {
 		case <-d.empty:
-		case <-enough.C:
+		case <-time.After(stopTime):
 			left()
 		}
 		e.mu.Lock()
@@ -86,19 +85,10 @@ func (d *Dispatcher) shutdown(left func()) {
 	})
 }
 
-// signalIfEmpty closes empty if the dispatcher is stopped and nothing is in flight.
+// signalIfEmpty ends the wait of shutdown if the dispatcher is stopped and nothing is in flight.
 func (d *Dispatcher) signalIfEmpty() {
-	if d.stopped && d.inFlight == 0 && !d.isEmpty() {
+	if d.stopped && d.inFlight == 0 {
 		delete(d.engine.handedOver, d)
-		close(d.empty)
-	}
-}
-
-func (d *Dispatcher) isEmpty() bool {
-	select {
-	case <-d.empty:
-		return true
-	default:
-		return false
+		queue.Wake(d.empty)
 	}
 }

@@ -81,11 +81,11 @@ type Options struct {
 	DetailBytesPerSecond int
 	// MaxRetryAfter is the longest pause that a receiver can ask for.
 	MaxRetryAfter time.Duration
-	// Down is called when webhook.failing is raised for a webhook; nil: nothing is. It must not block.
+	// Down is called when webhook.failing is raised for a webhook. It must not block.
 	Down func(w *relay.Webhook, since time.Time)
 	// Quarantine pauses a webhook until its plugins are changed or the crashing version is released.
 	Quarantine func(w *relay.Webhook, q relay.Quarantine)
-	// CrashesElsewhere returns the Engine.PluginCrashes of the other nodes that answer quickly; nil: there are none.
+	// CrashesElsewhere returns the Engine.PluginCrashes of the other nodes that answer quickly.
 	CrashesElsewhere func(webhook uint32) []relay.PluginCrashes
 	// Peers are the other nodes of the cluster. If it is nil, this node owns the quota of every webhook.
 	Peers quota.Peers
@@ -93,7 +93,7 @@ type Options struct {
 	EgressPeers egress.Peers
 	// Logins stores refresh tokens. Only webhooks that have one need it.
 	Logins token.Logins
-	// Abort makes the calls of Client, Mail, Brokers and Plugins fail at once. Close calls it; nil: Close waits.
+	// Abort makes the calls of Client, Mail, Brokers and Plugins fail at once. Close calls it.
 	Abort func()
 	// Metrics observes the results of attempts; nil: nothing does.
 	Metrics Metrics
@@ -129,7 +129,6 @@ type Engine struct {
 	unwatch func()
 	stats   counters
 
-	preparer        sender.Preparer
 	chains          *pluginchain.Scheduler
 	pluginErrors    pluginchain.Errors
 	costlyRules     ruleSlots
@@ -170,8 +169,7 @@ func New(opt Options) *Engine {
 	e.capacity = capacity{opt: &e.opt, hosts: map[string]*slots{}}
 	e.workers.spare.New = func() any { return &worker{engine: e} }
 	e.Tokens = token.NewCache(opt.Client.Do, opt.MaxRetryAfter, opt.Logins)
-	e.preparer = opt.Preparer
-	e.preparer.Tokens = e.Tokens
+	e.opt.Tokens = e.Tokens
 	e.Quotas = quota.New(quota.Options{
 		Peers:   opt.Peers,
 		Webhook: opt.Registry.Webhook,
@@ -182,7 +180,7 @@ func New(opt Options) *Engine {
 	e.Egress = egress.New(egress.Options{
 		Peers:    opt.EgressPeers,
 		Registry: opt.Registry,
-		Preparer: &e.preparer,
+		Preparer: &e.opt.Preparer,
 		Logger:   opt.Logger,
 	})
 	e.unwatch = opt.Registry.Watch(e.webhookChanged)
@@ -200,9 +198,7 @@ func (e *Engine) Close() {
 	e.workers.work.Broadcast()
 	e.mu.Unlock()
 	e.Egress.Abort()
-	if e.opt.Abort != nil {
-		e.opt.Abort()
-	}
+	e.opt.Abort()
 	e.Tokens.Close()
 	e.stopping.Wait()
 	e.Egress.Close()

@@ -133,14 +133,9 @@ func (d *Dispatcher) cancelErased() {
 	d.erasures.cancels = nil
 	d.engine.mu.Unlock()
 	for _, dl := range deliveries {
-		o := &relay.Outcome{
-			Sequence:   dl.sequence,
-			Webhook:    dl.lane.webhook,
-			EventType:  dl.eventType,
-			AcceptedAt: dl.acceptedAt,
-			State:      relay.Cancelled,
-			HadRow:     dl.parked,
-		}
+		o := dl.newOutcome()
+		o.State = relay.Cancelled
+		o.HadRow = dl.parked
 		if dl.givenUp {
 			o.State, o.Error = relay.Dead, relay.GivenUp
 		}

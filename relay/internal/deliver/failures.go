@@ -22,9 +22,7 @@ func (w *worker) onFailure(o *relay.Outcome, webhook *relay.Webhook, dl *deliver
 
 	if s := health.Streak; health.RaiseFailing {
 		addSystemEvent(o, systemevent.Failing(e.opt.Registry, webhook, o, s.Failures, s.First, now))
-		if e.opt.Down != nil {
-			e.opt.Down(webhook, s.First)
-		}
+		e.opt.Down(webhook, s.First)
 	}
 	if o.Fails() && !dl.failed {
 		reason := fmt.Sprintf("the last of %d attempts failed", o.Attempt)

@@ -59,6 +59,9 @@ func newEngine(opt *replica.Options, using *replica.Consumers, change func(*Opti
 		Logger:               opt.Logger,
 		Now:                  opt.Clock.Now,
 		Quarantine:           func(*relay.Webhook, relay.Quarantine) {},
+		CrashesElsewhere:     func(uint32) []relay.PluginCrashes { return nil },
+		Down:                 func(*relay.Webhook, time.Time) {},
+		Abort:                func() {},
 	}
 	change(&o)
 	e := New(o)

@@ -301,16 +301,9 @@ const (
 	failingPace  = 5 * time.Millisecond
 )
 
-// finish frees the slots that a delivery holds, and ends all attempts that have used them.
+// finish frees the webhook's slot that a delivery holds, and ends all attempts that have used it.
 func (l *lane) finish(dl *delivery) {
 	l.endpoint.finish(dl)
-	l.d.engine.capacity.release(l.endpoint, dl)
-	l.endAttempts(dl)
-	l.dropIfDeleted()
-}
-
-// endAttempts removes a delivery, and the others of its batch, from those in flight.
-func (l *lane) endAttempts(dl *delivery) {
 	l.endAttempt(dl)
 	if b := dl.batch; b != nil {
 		l.closeBatch(b)
@@ -319,6 +312,12 @@ func (l *lane) endAttempts(dl *delivery) {
 			l.endAttempt(a.dl)
 		}
 	}
+	l.dropIfDeleted()
+
+	for _, other := range l.endpoint.lanes { // other partitions may use the slot
+		l.d.engine.schedule(other)
+	}
+	l.d.signalIfEmpty()
 }
 
 func (l *lane) endAttempt(dl *delivery) {
@@ -335,11 +334,11 @@ func (l *lane) endAttempt(dl *delivery) {
 
 // prepare returns the webhook ready for sending, and prepares it again if it has changed. It returns nil if that fails.
 func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
-	if ready := l.prepared.Load(); ready != nil && l.d.engine.preparer.Current(ready, w.Version) {
+	e := l.d.engine
+	if ready := l.prepared.Load(); ready != nil && e.opt.Preparer.Current(ready, w.Version) {
 		return ready
 	}
-	e := l.d.engine
-	ready, err := e.preparer.Prepare(w)
+	ready, err := e.opt.Preparer.Prepare(w)
 	if err != nil {
 		if bad := l.badVersion.Swap(w); bad == nil || bad.Version != w.Version {
 			e.opt.Logger.Error("failed to load a webhook: its deliveries wait", "webhook", w.ID, "error", err)

@@ -68,7 +68,7 @@ func (e *Engine) leadPartition() *Dispatcher {
 		kick:            make(chan struct{}, 1),
 		ctx:             context.Background(),
 		cancel:          func() {},
-		empty:           make(chan struct{}),
+		empty:           make(chan struct{}, 1),
 	}
 }
 

@@ -85,7 +85,7 @@ func (w *worker) stoppedByNewerState(a attempt, webhook *relay.Webhook) bool {
 
 // supersededOutcome returns the outcome of a delivery that the event with an id replaces.
 func supersededOutcome(dl *delivery, id string) *relay.Outcome {
-	o := backlogOutcome(dl, dl.lane.webhook, dl.parked)
+	o := dl.backlogOutcome()
 	o.State = relay.Superseded
 	o.SupersededBy = id
 	return o

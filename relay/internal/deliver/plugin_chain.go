@@ -129,29 +129,20 @@ func (dl *delivery) ChainDone(r pluginchain.Result) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if dl.chain = r; dl.lane.d.stopped {
-		dl.lane.abandonDelivery(dl)
+		dl.lane.finish(dl)
 		return
 	}
 	dl.lane.chainsDone.Push(dl)
 	e.schedule(dl.lane)
 }
 
-// abandonDelivery gives up a delivery that has not sent a request. The next dispatcher delivers it.
-func (l *lane) abandonDelivery(dl *delivery) {
-	l.endAttempts(dl)
-	l.endpoint.finish(dl)
-	for _, other := range l.endpoint.lanes { // other partitions may use the slot
-		l.d.engine.schedule(other)
-	}
-	l.d.signalIfEmpty()
-}
-
-// abandon gives up the lane's deliveries that wait for their chain, or for a worker after it.
+// abandon gives up the lane's deliveries that wait for their chain, or for a worker after it. The next
+// dispatcher delivers them.
 func (l *lane) abandon() {
 	for _, dl := range l.d.engine.chains.Clear(&l.chains) {
-		l.abandonDelivery(dl.(*delivery))
+		l.finish(dl.(*delivery))
 	}
 	for l.chainsDone.Len() > 0 {
-		l.abandonDelivery(l.chainsDone.Pop())
+		l.finish(l.chainsDone.Pop())
 	}
 }

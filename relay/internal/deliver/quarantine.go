@@ -71,10 +71,7 @@ func (e *Engine) maybeQuarantine(webhook uint32) {
 	}
 
 	own := e.pluginErrors.Crashes(w, e.opt.Now())
-	var others []relay.PluginCrashes
-	if e.opt.CrashesElsewhere != nil {
-		others = e.opt.CrashesElsewhere(webhook)
-	}
+	others := e.opt.CrashesElsewhere(webhook)
 	if current := e.opt.Registry.Webhook(webhook); current == nil || current.Version != w.Version || e.aborted() {
 		return
 	}

@@ -47,7 +47,7 @@ func (d *Dispatcher) checkLanes() {
 	e.mu.Unlock()
 
 	for _, dl := range inFlight {
-		d.spillInFlight(dl, backlogOutcome(dl, dl.lane.webhook, false))
+		d.spillInFlight(dl, dl.backlogOutcome())
 	}
 }
 
@@ -138,7 +138,7 @@ func (d *Dispatcher) writeSpills() {
 	d.engine.mu.Unlock()
 
 	for _, dl := range deliveries {
-		d.partition.RecordOutcome(backlogOutcome(dl, dl.lane.webhook, dl.parked))
+		d.partition.RecordOutcome(dl.backlogOutcome())
 	}
 }
 
@@ -173,14 +173,11 @@ func (d *Dispatcher) spillInFlight(dl *delivery, row *relay.Outcome) {
 	}
 }
 
-func backlogOutcome(dl *delivery, webhook uint32, parked bool) *relay.Outcome {
-	return &relay.Outcome{
-		Sequence:      dl.sequence,
-		Webhook:       webhook,
-		EventType:     dl.eventType,
-		AcceptedAt:    dl.acceptedAt,
-		State:         relay.Backlog,
-		OrderingGroup: dl.orderingGroup,
-		HadRow:        parked,
-	}
+// backlogOutcome returns the outcome that gives a delivery a backlog row.
+func (dl *delivery) backlogOutcome() *relay.Outcome {
+	o := dl.newOutcome()
+	o.State = relay.Backlog
+	o.OrderingGroup = dl.orderingGroup
+	o.HadRow = dl.parked
+	return o
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
 )
 
-// Test sends an event once, outside of any queue, and returns the outcome. The TestPath of the returned details is not
-// masked.
+// Test sends an event once, outside of any queue and whatever the state of the webhook, and returns the outcome. The
+// TestPath of the returned details is not masked.
 func (e *Engine) Test(
 	ctx context.Context,
-	w *relay.Webhook,
+	webhook *relay.Webhook,
 	eventType, eventID string,
 	data []byte,
 ) (*relay.Outcome, *relay.AttemptDetails, error) {
@@ -28,22 +28,8 @@ func (e *Engine) Test(
 	if closed {
 		return nil, nil, errShuttingDown()
 	}
-	return (&worker{engine: e}).test(ctx, w, eventType, eventID, data)
-}
 
-func errShuttingDown() error {
-	return relay.TryAgain(1, "this node is shutting down")
-}
-
-// test sends a test event. It makes one attempt, whatever the state of the webhook.
-func (w *worker) test(
-	ctx context.Context,
-	webhook *relay.Webhook,
-	eventType, eventID string,
-	data []byte,
-) (*relay.Outcome, *relay.AttemptDetails, error) {
-	e := w.engine
-	ready, err := e.preparer.Prepare(webhook)
+	ready, err := e.opt.Preparer.Prepare(webhook)
 	if err != nil {
 		return nil, nil, fmt.Errorf("prepare webhook: %w", err)
 	}
@@ -72,6 +58,7 @@ func (w *worker) test(
 		Test:       true,
 		EventID:    eventID,
 	}
+	w := &worker{engine: e}
 	result := w.send(ready, attempt{dl, o})
 	if e.aborted() {
 		return nil, nil, errShuttingDown()
@@ -96,6 +83,10 @@ func (w *worker) test(
 	return o, v, nil
 }
 
+func errShuttingDown() error {
+	return relay.TryAgain(1, "this node is shutting down")
+}
+
 // ReplayChain runs the plugin chain of an event again, at a revision and with the time of an attempt (unix ms), because
 // the requests of attempts are not stored. It returns nil if the webhook had no plugins.
 func (e *Engine) ReplayChain(
@@ -106,7 +97,7 @@ func (e *Engine) ReplayChain(
 	attemptAt int64,
 	bodies bool,
 ) (*relay.ChainResult, error) {
-	ready, err := e.preparer.Prepare(w)
+	ready, err := e.opt.Preparer.Prepare(w)
 	if err != nil {
 		return nil, fmt.Errorf("prepare webhook: %w", err)
 	}

@@ -128,9 +128,6 @@ func (e *Engine) takeTurn(l *lane) (dl *delivery) {
 // finishDelivery frees the slots of a delivery whose attempt has ended. Endpoints that wait for them come before the
 // delivery's own. The caller holds mu.
 func (e *Engine) finishDelivery(dl *delivery) {
+	e.capacity.release(dl.lane.endpoint, dl)
 	dl.lane.finish(dl)
-	for _, l := range dl.lane.endpoint.lanes {
-		e.schedule(l)
-	}
-	dl.lane.d.signalIfEmpty()
 }
