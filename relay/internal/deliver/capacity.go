@@ -62,6 +62,7 @@ func (ep *endpoint) prove(o *relay.Outcome, timedOut bool) {
 func (c *capacity) acquire(ep *endpoint, dl *delivery) {
 	dl.slot = slot{ep.host, ep.owner, ep.sending >= ep.proven}
 	c.count(ep, dl.slot, 1)
+	ep.ramp.Sent(ep.sending, c.opt.Now())
 }
 
 // release frees the slot of a request, and wakes endpoints that wait for it.

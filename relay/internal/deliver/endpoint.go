@@ -302,7 +302,6 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 	}
 	ep.inFlight++
 	ep.engine.capacity.acquire(ep, dl)
-	ep.ramp.Sent(ep.sending, now)
 	if ep.failed >= failingAfter {
 		ep.failurePacing = now.Add(min(failingPace*time.Duration(ep.engine.capacity.failing), health.ProbeFirst))
 	}
@@ -359,7 +358,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 // learn applies a request that has ended to the ramp and the host.
 func (ep *endpoint) learn(a *health.Attempt, accepted bool) {
 	if !accepted {
-		ep.ramp.Failed(a, ep.limits.Pace().Latest)
+		ep.ramp.Failed(a, ep.limits.Pace().Latest, ep.queued())
 		return
 	}
 

@@ -25,6 +25,8 @@ type smallServer struct {
 	perRequest time.Duration
 	perEvent   atomic.Int64 // a time.Duration
 
+	stallsUntil atomic.Int64 // unix ns
+
 	answered atomic.Int64 // events whose sender has waited for the answer
 }
 
@@ -33,6 +35,8 @@ func (s *smallServer) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	events := bytes.Count(body, []byte(`"data"`))
 
 	s.workers <- struct{}{}
+	time.Sleep(time.Until(time.Unix(0, s.stallsUntil.Load())))
+
 	work := s.perRequest + time.Duration(events)*time.Duration(s.perEvent.Load())
 	const steps = 8
 	for range steps {
@@ -53,6 +57,7 @@ type importCase struct {
 	settings             object
 	// before is the traffic that the receiver has answered quickly, until just before the import.
 	before func(*importTest)
+	stall  time.Duration // at the start of the import
 
 	least int // events in importTime; 0: 80 % of what the cores can do
 }
@@ -80,6 +85,9 @@ func importCases() []importCase {
 		{name: "shared cores, 4 s", workers: many, cores: 2, perEvent: 4 * time.Second},
 		{name: "shared cores after orders", workers: many, cores: 2, perEvent: 4 * time.Second, before: orders},
 		{name: "shared cores after a burst", workers: many, cores: 2, perEvent: 4 * time.Second, before: burstAndOrders},
+		{name: "shared cores after a stall", workers: many, cores: 2, perEvent: 4 * time.Second, before: orders,
+			stall: 35 * time.Second, least: 100},
+		{name: "one core, 7 s", workers: many, cores: 1, perEvent: 7 * time.Second, least: 20},
 		{name: "shared cores, batches", workers: many, cores: 2, perEvent: time.Second, settings: batches},
 		{name: "four workers, batches, 0.5 s", workers: 4, cores: 4, perEvent: time.Second / 2, settings: batches},
 
@@ -87,6 +95,8 @@ func importCases() []importCase {
 		{name: "10 s at any load", workers: many, cores: many, perRequest: 10 * time.Second, least: 1500},
 		{name: "20 s at any load", workers: many, cores: many, perRequest: 20 * time.Second, least: 150},
 		{name: "10 s for any batch", workers: many, cores: many, perRequest: 10 * time.Second, least: 3000,
+			settings: object{"batch": object{}, "max_in_flight": 2}},
+		{name: "14 s for any batch", workers: many, cores: many, perRequest: 14 * time.Second, least: 1000,
 			settings: object{"batch": object{}, "max_in_flight": 2}},
 	}
 	for _, seconds := range []time.Duration{1, 3, 8} {
@@ -179,11 +189,12 @@ func (c importCase) run(t *testing.T, nodes []servertest.API, channel string) {
 	}
 
 	server.perEvent.Store(int64(c.perEvent))
+	server.stallsUntil.Store(time.Now().Add(c.stall).UnixNano())
 	least := c.least
 	if least == 0 {
 		least = c.cores * int(importTime/c.perEvent) * 8 / 10
 	}
-	i.publish(least * 3 / 2)
+	i.publish(max(least*3/2, 200))
 	time.Sleep(importTime)
 
 	answered, failed := int(server.answered.Load()), i.failures()

@@ -64,7 +64,9 @@ func NewPool(kinds map[*destination.Kind]Open) *Pool {
 func (p *Pool) Publish(s *Settings, m *Message, deadline time.Time) (Receipt, *Error) {
 	receipt, err := p.publish(s, m, deadline)
 	if err != nil && err.Lasting { // the cause may have ended already
-		return p.publish(s, m, deadline)
+		repeated := receipt.Repeated
+		receipt, err = p.publish(s, m, deadline)
+		receipt.Repeated = receipt.Repeated || repeated
 	}
 	return receipt, err
 }
@@ -98,7 +100,7 @@ func (p *Pool) publish(s *Settings, m *Message, deadline time.Time) (receipt Rec
 			return receipt, nil
 		case err.Lasting:
 			p.retire(client)
-			return Receipt{}, err
+			return Receipt{Repeated: receipt.Repeated || err.Unconfirmed}, err
 		case clientCtx.Err() != nil && err.Answer() == 0:
 			return Receipt{}, cmp.Or(transient, timeoutOf(err))
 		}

@@ -27,6 +27,14 @@ const (
 	// startSlots are few enough for a small server that divides its time among all requests.
 	startSlots = 4
 
+	// A batch may take these shares of the timeout. While further slots may follow, it needs time to wait in the
+	// receiver's queue.
+	busyShare, idleShare, longestShare = 0.25, 2.0 / 3, 0.9
+	// queuedFrom is the factor by which an answer must be slower than the quickest one to have waited behind others.
+	queuedFrom = 1.5
+	// shortQueue is how many deliveries for each slot of the start may wait behind events that hang. More are an import.
+	shortQueue = 8
+
 	quietAfter = 30 * time.Second
 	// hangsFor is how long an answer shows that the receiver works while some events make it hang.
 	hangsFor = 2 * time.Minute
@@ -47,7 +55,7 @@ func (r *Ramp) start() int {
 }
 
 // Slots returns how many requests the node may have in flight.
-func (r *Ramp) Slots() int { return r.start() + int(r.gained) }
+func (r *Ramp) Slots() int { return r.start() + int(math.Floor(r.gained)) }
 
 // Events returns how many events a batch may have. The first ones are small, because their work is lost if they time
 // out.
@@ -77,23 +85,26 @@ func (r *Ramp) Accepted(a *Attempt) {
 		r.perEvent = each
 	}
 
-	// While further slots may follow, batches leave them time to wait in the receiver's queue.
-	target := r.timeout / 4
-	if a.Events >= r.Events() && !r.wasBusy(a) {
-		target = r.timeout * 2 / 3
+	eventsIn := func(share float64) float64 {
+		return min(float64(a.Events)*share*float64(r.timeout)/float64(took), math.MaxInt32)
 	}
-	fitting := min(time.Duration(a.Events)*target/took, math.MaxInt32)
+
+	fitting := eventsIn(busyShare)
+	if a.Events >= r.Events() && !r.wasBusy(a) { // rounded up, or a small batch that is slow at any size would stay small
+		fitting = min(math.Ceil(eventsIn(idleShare)), eventsIn(longestShare))
+	}
 	r.events = max(r.Events(), int(fitting))
 
 	r.answered(a)
 }
 
-// Failed counts an unsuccessful request. last has the answers of all nodes.
-func (r *Ramp) Failed(a *Attempt, last Latest) {
+// Failed counts an unsuccessful request. last has the answers of all nodes, and waiting counts the requests that
+// wait on this one.
+func (r *Ramp) Failed(a *Attempt, last Latest, waiting int) {
 	switch {
 	case a.SlowDown == relay.SlowDownTimeout:
 		r.events = min(r.Events(), max(a.Events/4, 1))
-		r.timedOut(a, last)
+		r.timedOut(a, last, waiting)
 	case a.SlowDown == 0 && a.Answered:
 		r.answered(a)
 	}
@@ -106,10 +117,11 @@ func (r *Ramp) answered(a *Attempt) {
 	}
 
 	// At worst, the answers slow down by the same factor as the slots rise, and that shows only a round later.
+	// So they use only a third of the time that is left.
 	timesLeft := float64(r.timeout-a.Took) / float64(max(a.Took, 1))
 	gain := min(max(timesLeft/3, 0), 1)
 
-	queued := gain < 1 && r.perEvent > 0 && a.Took > r.perEvent*time.Duration(a.Events)*3/2
+	queued := gain < 1 && r.perEvent > 0 && float64(a.Took) > queuedFrom*float64(r.perEvent)*float64(a.Events)
 	if queued {
 		gain /= float64(r.Slots())
 	}
@@ -117,9 +129,11 @@ func (r *Ramp) answered(a *Attempt) {
 }
 
 // timedOut starts again if nothing was answered during the request, unless events are the likelier cause.
-func (r *Ramp) timedOut(a *Attempt, last Latest) {
-	overtaken := last.Answered.After(a.Started.Add(a.Took / 4))
-	hadLittleLoad := r.Slots() <= 2*startSlots && last.Answered.After(r.restartedAt)
+func (r *Ramp) timedOut(a *Attempt, last Latest, waiting int) {
+	inProgress := a.Started.Add(a.Took / 4) // a request that started with it may just have been the last good one
+	overtaken := last.Answered.After(inProgress)
+	hadLittleLoad := r.Slots() <= 2*startSlots && waiting <= shortQueue*r.start() && last.Answered.After(r.restartedAt)
+
 	mayHang := !a.TooFast && a.Events == 1
 	if mayHang && (overtaken || hadLittleLoad) {
 		r.hangsUntil = last.Answered.Add(hangsFor)
@@ -130,8 +144,11 @@ func (r *Ramp) timedOut(a *Attempt, last Latest) {
 		if r.wasBusy(a) { // good events wait behind those that hang
 			r.gained += startSlots
 		}
-	case last.Answered.Add(last.Took).Before(a.Started.Add(a.Took / 4)):
+	case last.Answered.Add(last.Took).Before(inProgress):
 		r.Restart()
 		r.restartedAt = a.Started
+		if r.clustered && r.wasBusy(a) { // two from each node may have been too many
+			r.gained = -1
+		}
 	}
 }

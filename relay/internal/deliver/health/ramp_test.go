@@ -12,8 +12,9 @@ const rampTimeout = 30 * time.Second
 // rampTest sends rounds of requests through a ramp.
 type rampTest struct {
 	Ramp
-	now  time.Time
-	last Latest
+	now     time.Time
+	last    Latest
+	waiting int
 }
 
 func newRampTest() *rampTest {
@@ -37,7 +38,7 @@ func (r *rampTest) round(requests int, took time.Duration) {
 			continue
 		}
 		a.SlowDown = relay.SlowDownTimeout
-		r.Failed(&a, r.last)
+		r.Failed(&a, r.last, r.waiting)
 	}
 }
 
@@ -66,6 +67,11 @@ func TestSlotsOfTheRamp(t *testing.T) {
 			r.round(1, quick)
 			r.fullRounds(rampTimeout)
 		}, 20},
+		"the same timeouts add none in an import": {func(r *rampTest) {
+			r.round(1, quick)
+			r.waiting = 100
+			r.fullRounds(rampTimeout, rampTimeout)
+		}, 4},
 		"single requests add none": {func(r *rampTest) {
 			for range 100 {
 				r.round(1, quick)

@@ -149,6 +149,9 @@ func (f *fields) receiver(r *health.Receiver) {
 func (f *fields) pace(r *health.Receiver) {
 	p := &r.Pace
 	f.int((*int)(&r.Breaker.Hold))
+	if !r.Breaker.Opened.IsZero() && !r.Breaker.Open() { // after a lost request, release 0.6.0 leaves these fields out
+		r.Breaker.Hold = health.HoldAll
+	}
 	f.int(&r.Streak.Uncounted)
 	f.past(&r.Streak.DownSince)
 	f.thousandths(&p.Rate.PerSecond)

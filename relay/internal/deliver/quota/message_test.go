@@ -111,3 +111,13 @@ func TestMessagesOfThePreviousRelease(t *testing.T) {
 		t.Errorf("grant decoded as %+v", g)
 	}
 }
+
+func TestShortRequestOfThePreviousReleaseKeepsItsHold(t *testing.T) {
+	written, _ := hex.DecodeString("0180808080808080808001070301020209030205ffffff0102e0c508080c0480f882ad1680d0acf30e02" +
+		"068098dc9334020280a8d6b9078094ebdc038094ebdc0380a8d6b9072880e0ba84bf0380a8d6b907028827882706020103000000")
+
+	v, err := decodeRequest(written, time.Unix(1_700_000_000, 0))
+	if err != nil || v.shards[0].reports[0].receiver.Breaker.Hold != health.HoldAll {
+		t.Errorf("request decoded as %+v, %v", v, err)
+	}
+}

@@ -123,7 +123,7 @@ func (r *Rules) ApplyToItem(request Result, response *filter.Response) Result {
 }
 
 // CountedItems returns the indexes of the items that count for the receiver's health. A receiver works if it has
-// accepted any item. If it has throttled one too, it gets too many. Otherwise throttled is -1.
+// accepted any item, and it gets too many if it has throttled any. throttled is -1 if there is no such item.
 func CountedItems(items []Result) (counted, throttled int) {
 	counted = slices.IndexFunc(items, func(item Result) bool { return item.Class.Has(relay.ClassAccepted) })
 	throttled = slices.IndexFunc(items, func(item Result) bool { return item.Error.BackedOff() })
