@@ -19,6 +19,7 @@ type Ramp struct {
 	perEvent time.Duration // the least time for an event since the last quiet time; 0: not known
 
 	usedAt      time.Time // when more than half of the slots were last in use
+	timedOutAt  time.Time // start of the last request that has timed out
 	restartedAt time.Time // when all requests last timed out
 	hangsUntil  time.Time // requests that start earlier and time out are blamed on their events
 }
@@ -30,6 +31,8 @@ const (
 	// A batch may take these shares of the timeout. While further slots may follow, it needs time to wait in the
 	// receiver's queue.
 	busyShare, idleShare, longestShare = 0.25, 2.0 / 3, 0.9
+	// cautiousFor is how long after a timeout only busyShare applies.
+	cautiousFor = 5 * time.Minute
 	// queuedFrom is the factor by which an answer must be slower than the quickest one to have waited behind others.
 	queuedFrom = 1.5
 	// shortQueue is how many deliveries for each slot of the start may wait behind events that hang. More are an import.
@@ -90,7 +93,8 @@ func (r *Ramp) Accepted(a *Attempt) {
 	}
 
 	fitting := eventsIn(busyShare)
-	if a.Events >= r.Events() && !r.wasBusy(a) { // rounded up, or a small batch that is slow at any size would stay small
+	hasRoom := !r.wasBusy(a) && a.Started.Sub(r.timedOutAt) > cautiousFor
+	if hasRoom && a.Events >= r.Events() { // rounded up, or a small batch that is slow at any size would stay small
 		fitting = min(math.Ceil(eventsIn(idleShare)), eventsIn(longestShare))
 	}
 	r.events = max(r.Events(), int(fitting))
@@ -104,6 +108,7 @@ func (r *Ramp) Failed(a *Attempt, last Latest, waiting int) {
 	switch {
 	case a.SlowDown == relay.SlowDownTimeout:
 		r.events = min(r.Events(), max(a.Events/4, 1))
+		r.timedOutAt = a.Started
 		r.timedOut(a, last, waiting)
 	case a.SlowDown == 0 && a.Answered:
 		r.answered(a)
