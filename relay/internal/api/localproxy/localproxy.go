@@ -86,8 +86,8 @@ func ownerOf(proxies map[procfs.Proc]string, inode, uid uint64) string {
 		}
 
 		status, err := p.NewStatus()
-		if err != nil {
-			continue // it has ended
+		if err != nil || status.VmSize == 0 {
+			continue // it has ended, although its parent may not have noticed yet
 		}
 
 		user := status.UIDs[1]

@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
+
 	"github.com/omnisales/edgerelay/cluster/testcheck"
 )
 
@@ -51,5 +54,26 @@ func TestOnlyTheConnectionOfAProxyIsNamed(t *testing.T) {
 		if got := d.Find(accepted); got != c.want {
 			t.Errorf("the connection of %s comes from %q", c.program, got)
 		}
+	}
+}
+
+func TestProxyThatHasEndedIsNotNamed(t *testing.T) {
+	self, err := os.Executable()
+	testcheck.NoError(t, err)
+	link := filepath.Join(t.TempDir(), "ended")
+	testcheck.NoError(t, os.Symlink(self, link))
+
+	ended := exec.Command(link)
+	ended.Env = []string{connectTo + "=nowhere"}
+	testcheck.NoError(t, ended.Start())
+	defer func() { testcheck.NoError(t, ended.Wait()) }()
+
+	// The process stays in the table until Wait.
+	testcheck.NoError(t, unix.Waitid(unix.P_PID, ended.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil))
+	process, err := procfs.NewProc(ended.Process.Pid)
+	testcheck.NoError(t, err)
+
+	if got := ownerOf(map[procfs.Proc]string{process: "socat"}, 1, uint64(os.Geteuid())); got != "" {
+		t.Errorf("the connection comes from %q", got)
 	}
 }
