@@ -262,6 +262,9 @@ func (l *lane) take() *delivery {
 	if l.sendsLatestOnly() && (l.skipIfReplaced() || l.beginTurns()) {
 		return nil
 	}
+	if l.endpoint.ramp.Silent() && !l.sendsLatestOnly() {
+		l.preferNewest()
+	}
 
 	dl, now := l.queue.At(0), l.d.engine.opt.Now()
 	expired := l.isExpired(dl)

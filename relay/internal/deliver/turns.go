@@ -57,6 +57,18 @@ func (l *lane) arrange() {
 	l.queue.Arrange(&l.endpoint.order, l.rankOf)
 }
 
+// preferNewest lets the newest delivery go next, if it is the turn of first attempts.
+func (l *lane) preferNewest() {
+	source := l.queue.At(0).source
+	if source.Class() != turn.First || l.queue.LenOf(source) == 1 {
+		return
+	}
+
+	newest := l.queue.LastOf(source)
+	l.queue.Remove(func(dl *delivery) bool { return dl == newest })
+	l.queue.PushFront(source, newest)
+}
+
 // nextLane returns the lane that gets the turn of l, which can start. Otherwise one partition could take all that the
 // webhook's limits allow.
 func (ep *endpoint) nextLane(l *lane) *lane {

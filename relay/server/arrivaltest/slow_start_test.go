@@ -250,24 +250,71 @@ func TestE2E_ReceiverThatStopsAnsweringGetsFewRequests(t *testing.T) {
 	})
 }
 
+// hangsForUpdates returns a receiver that answers only order.created, and how long each of these events has waited.
+func hangsForUpdates(t *testing.T) (url string, waits chan time.Duration) {
+	waits = make(chan time.Duration, many)
+	receiver := servertest.NewServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var e struct {
+			Event string
+			Data  struct{ At time.Time }
+		}
+		body, _ := io.ReadAll(r.Body)
+		_ = json.Unmarshal(body, &e)
+
+		if e.Event == "order.created" {
+			waits <- time.Since(e.Data.At)
+			return
+		}
+		<-r.Context().Done()
+	}))
+	return receiver.URL, waits
+}
+
+func TestE2E_OrdersPassABurstOfEventsThatHang(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, nodes []servertest.API) {
+		var bursts sync.WaitGroup
+		for n, c := range []struct {
+			hanging, orders int
+			every, within   time.Duration
+		}{
+			{12, 10, 10 * time.Second, time.Minute + slack},
+			{40, 10, 10 * time.Second, time.Minute + slack},
+			{40, 260, 0, time.Minute + slack},
+		} {
+			bursts.Go(func() {
+				url, waits := hangsForUpdates(t)
+				i := newImportTest(t, nodes, fmt.Sprint("burst-", n), url, nil)
+
+				i.publishType("order.updated", c.hanging)
+				for range c.orders {
+					time.Sleep(c.every)
+					i.publish(1)
+				}
+				time.Sleep(c.within)
+				nodes[0].Must(t, 200, "PATCH", i.path, `{"paused":true}`)
+
+				arrived := len(waits)
+				var longest time.Duration
+				for range arrived {
+					longest = max(longest, <-waits)
+				}
+
+				report := t.Logf
+				if arrived < c.orders || longest > c.within {
+					report = t.Errorf
+				}
+				report("%+v: %d orders arrived, after up to %v", c, arrived, longest)
+			})
+		}
+		bursts.Wait()
+		time.Sleep(time.Minute)
+	})
+}
+
 func TestE2E_OrdersPassATypeThatHangs(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, nodes []servertest.API) {
-		waits := make(chan time.Duration, 100)
-		receiver := servertest.NewServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			var e struct {
-				Event string
-				Data  struct{ At time.Time }
-			}
-			body, _ := io.ReadAll(r.Body)
-			_ = json.Unmarshal(body, &e)
-
-			if e.Event == "order.created" {
-				waits <- time.Since(e.Data.At)
-				return
-			}
-			<-r.Context().Done()
-		}))
-		i := newImportTest(t, nodes, "hangs", receiver.URL, nil)
+		url, waits := hangsForUpdates(t)
+		i := newImportTest(t, nodes, "hangs", url, nil)
 
 		const orders = 10
 		for range orders {

@@ -17,8 +17,10 @@ type Ramp struct {
 	gained   float64       // slots beyond those of the start
 	events   int           // in a batch; 0: nothing is known yet
 	perEvent time.Duration // the least time for an event since the last quiet time; 0: not known
+	silent   bool          // all requests have timed out, and none was answered since
 
 	usedAt      time.Time // when more than half of the slots were last in use
+	raisedAt    time.Time // when slots were last added, which may be long after the start of the request
 	timedOutAt  time.Time // start of the last request that has timed out
 	restartedAt time.Time // when all requests last timed out
 	hangsUntil  time.Time // requests that start earlier and time out are blamed on their events
@@ -35,6 +37,8 @@ const (
 	cautiousFor = 5 * time.Minute
 	// queuedFrom is the factor by which an answer must be slower than the quickest one to have waited behind others.
 	queuedFrom = 1.5
+	// probedSlots are added after a silence, if the receiver could answer that many in time one after the other.
+	probedSlots = 16
 	// shortQueue is how many deliveries for each slot of the start may wait behind events that hang. More are an import.
 	shortQueue = 8
 
@@ -64,6 +68,10 @@ func (r *Ramp) Slots() int { return r.start() + int(math.Floor(r.gained)) }
 // out.
 func (r *Ramp) Events() int { return cmp.Or(r.events, r.start()) }
 
+// Silent reports whether the last requests have all timed out. The next ones should then be other events than those
+// that have waited longest, which may all make the receiver hang.
+func (r *Ramp) Silent() bool { return r.silent }
+
 // Restart returns to the slots of the start.
 func (r *Ramp) Restart() { r.gained = 0 }
 
@@ -75,7 +83,7 @@ func (r *Ramp) Sent(inFlight int, now time.Time) {
 	switch {
 	case 2*inFlight > r.Slots():
 		r.usedAt = now
-	case now.Sub(r.usedAt) > quietAfter:
+	case now.Sub(Later(r.usedAt, r.raisedAt)) > quietAfter:
 		r.gained = float64(max(2*inFlight-r.start(), 0))
 		r.perEvent = 0
 	}
@@ -117,6 +125,12 @@ func (r *Ramp) Failed(a *Attempt, last Latest, waiting int) {
 
 // answered adds up to one slot. With one for each answer, the slots double in each round of requests.
 func (r *Ramp) answered(a *Attempt) {
+	if r.silent && a.Took < r.timeout/probedSlots { // the receiver has room, so the events have caused the timeouts
+		r.hangsUntil = a.Started.Add(hangsFor)
+		r.raise(probedSlots, a)
+	}
+	r.silent = false
+
 	if !r.wasBusy(a) {
 		return
 	}
@@ -130,7 +144,13 @@ func (r *Ramp) answered(a *Attempt) {
 	if queued {
 		gain /= float64(r.Slots())
 	}
-	r.gained += gain
+	r.raise(gain, a)
+}
+
+// raise adds slots at the end of a request.
+func (r *Ramp) raise(slots float64, a *Attempt) {
+	r.gained += slots
+	r.raisedAt = a.Started.Add(a.Took)
 }
 
 // timedOut starts again if nothing was answered during the request, unless events are the likelier cause.
@@ -147,11 +167,12 @@ func (r *Ramp) timedOut(a *Attempt, last Latest, waiting int) {
 	switch {
 	case mayHang && a.Started.Before(r.hangsUntil):
 		if r.wasBusy(a) { // good events wait behind those that hang
-			r.gained += startSlots
+			r.raise(startSlots, a)
 		}
 	case last.Answered.Add(last.Took).Before(inProgress):
 		r.Restart()
 		r.restartedAt = a.Started
+		r.silent = true
 		if r.clustered && r.wasBusy(a) { // two from each node may have been too many
 			r.gained = -1
 		}

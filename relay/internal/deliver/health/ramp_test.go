@@ -72,6 +72,10 @@ func TestSlotsOfTheRamp(t *testing.T) {
 			r.waiting = 100
 			r.fullRounds(rampTimeout, rampTimeout)
 		}, 4},
+		"a quick answer after timeouts adds many": {func(r *rampTest) {
+			r.fullRounds(rampTimeout)
+			r.round(1, quick)
+		}, 20},
 		"single requests add none": {func(r *rampTest) {
 			for range 100 {
 				r.round(1, quick)
@@ -84,7 +88,7 @@ func TestSlotsOfTheRamp(t *testing.T) {
 		}, 16},
 		"a quiet time starts again": {func(r *rampTest) {
 			r.fullRounds(quick, quick)
-			r.now = r.now.Add(quietAfter)
+			r.now = r.now.Add(quietAfter + quick)
 			r.round(1, quick)
 		}, 4},
 	} {

@@ -52,6 +52,9 @@ func (q *Queue[T]) Ready() int { return q.ready }
 // LenOf returns the number of deliveries from a source.
 func (q *Queue[T]) LenOf(s Source) int { return q.bySource[s].Len() }
 
+// LastOf returns the newest delivery from a source, which must have one.
+func (q *Queue[T]) LastOf(s Source) T { return q.bySource[s].At(q.LenOf(s) - 1) }
+
 // FirstOf returns the next delivery from a source, which must have one.
 func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].At(0) }
 

@@ -126,6 +126,9 @@ func (c *client) notRouted(ctx context.Context, eventType string) *broker.Error 
 	}
 
 	detail := "no queue is bound to the exchange for the routing key " + eventType + "; add a binding"
+	if c.exchange == "" {
+		detail = "no queue has the name " + eventType + "; add it, or end url with the name of a queue"
+	}
 	return broker.Refusal(status, detail, "")
 }
 
