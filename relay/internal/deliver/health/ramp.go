@@ -32,7 +32,10 @@ const (
 
 	// A batch may take these shares of the timeout. While further slots may follow, it needs time to wait in the
 	// receiver's queue.
-	busyShare, idleShare, longestShare = 0.25, 2.0 / 3, 0.9
+	busyShare    = 0.25
+	idleShare    = 2.0 / 3
+	longestShare = 0.9
+
 	// cautiousFor is how long after a timeout only busyShare applies.
 	cautiousFor = 5 * time.Minute
 	// queuedFrom is the factor by which an answer must be slower than the quickest one to have waited behind others.

@@ -16,7 +16,7 @@ import (
 // made, so that clocks need not agree.
 const messageVersion = 1
 
-// allFields are flags of every message. Without them, release 0.6.0 neither reads nor sends the later fields.
+// allFields are flags of every message. Without them, release 0.6.0 doesn't read or send the later fields.
 const allFields = 2 | 4
 
 // Limits of reports in a request and grants in a response. Further ones follow in the next message, which is sent at

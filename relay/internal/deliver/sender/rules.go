@@ -109,8 +109,8 @@ func (r *Rules) JudgeItems(request Result) bool {
 	return r.item != ruleSet{} && request.Class.Has(relay.ClassAccepted)
 }
 
-// ApplyToItem returns the result of the response's current item. The rule back_off decides for an item that is neither
-// accepted nor given up.
+// ApplyToItem returns the result of the response's current item. The rule back_off decides for an item that would
+// otherwise be retried.
 func (r *Rules) ApplyToItem(request Result, response *filter.Response) Result {
 	item := request
 	item.ofItem = true

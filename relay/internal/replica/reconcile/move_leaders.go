@@ -91,7 +91,7 @@ func (l *Leaders) transferMisplaced() {
 }
 
 // successorIfUnfit returns the node that takes over a group because this node is unfit, or "". A node with a broken
-// link hands over to any fitter node, whoever is set aside, because both ends of the link must stop leading. A drained
+// link hands over to any fitter node, even a drained one, because both ends of the link must stop leading. A drained
 // node beyond the minority hands over only to nodes that are fit.
 func (l *Leaders) successorIfUnfit(g *cluster.Group, among []string, nodes statuses) string {
 	problems := l.status.Problems()

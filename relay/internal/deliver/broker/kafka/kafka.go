@@ -41,12 +41,14 @@ func Open(s *broker.Settings) (broker.Client, error) {
 	c := &client{topic: s.Path[0], singleInUse: make(chan struct{}, 1)}
 
 	var err error
-	if c.shared, err = kgo.NewClient(options(s, c)...); err != nil {
+	c.shared, err = kgo.NewClient(options(s, c)...)
+	if err != nil {
 		return nil, err
 	}
 
 	alone := append(options(s, c), kgo.ProducerBatchMaxBytes(maxRecord), kgo.ProducerLinger(0))
-	if c.single, err = kgo.NewClient(alone...); err != nil {
+	c.single, err = kgo.NewClient(alone...)
+	if err != nil {
 		c.shared.Close()
 		return nil, err
 	}
