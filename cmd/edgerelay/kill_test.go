@@ -178,10 +178,10 @@ func TestGracefulStop(t *testing.T) {
 		return 200
 	})
 	w := apiOf(n).Subscribe(t, rc.URL, "")
-	for range 5 {
+	for range 4 {
 		apiOf(n).Must(t, 202, "POST", "/api/events", servertest.Order)
 	}
-	for range 5 {
+	for range 4 {
 		<-entered
 	}
 	stopped := make(chan struct{})
@@ -200,11 +200,11 @@ func TestGracefulStop(t *testing.T) {
 		t.Fatal("the node does not stop")
 	}
 	n = startNode(t, dir)
-	if s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t); s["succeeded"] != 5.0 || s["pending"] != 0.0 {
+	if s := apiOf(n).Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/stats", "").Object(t); s["succeeded"] != 4.0 || s["pending"] != 0.0 {
 		t.Errorf("after the restart: %v", s)
 	}
-	if got := len(rc.Wait(t, 5)); got != 5 {
-		t.Errorf("%d requests for 5 deliveries", got)
+	if got := len(rc.Wait(t, 4)); got != 4 {
+		t.Errorf("%d requests for 4 deliveries", got)
 	}
 }
 

@@ -47,6 +47,19 @@ func (q *troubledQueue) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (q *troubledQueue) send(t *testing.T, n *servertest.Node, settings string) string {
 	q.got = map[int]bool{}
 	id := n.Subscribe(t, servertest.NewServer(t, q).URL, `,"batch":{"max_events":200}`+backOff+settings).ID
+
+	// A quick success ends the small batches of the slow start.
+	status := q.status
+	q.repair()
+	n.PublishOrder(t)
+	awaitText(t, n, "/api/webhooks/"+id+"/stats", `"succeeded":1,`)
+
+	q.mu.Lock()
+	q.status = status
+	q.requests = 0
+	clear(q.got)
+	q.mu.Unlock()
+
 	n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(200, func(int) string { return "" }))
 	return "/api/webhooks/" + id
 }
@@ -139,10 +152,10 @@ func TestBackOffRepeatsOnlyTheThrottledItems(t *testing.T) {
 		}}
 		n := servertest.Start(t)
 		id := n.Subscribe(t, servertest.NewServer(t, api).URL, bulkSettings+`,"back_off":"text.contains('429')"`).ID
-		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(10, func(int) string { return "" }))
+		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(4, func(int) string { return "" }))
 
-		awaitText(t, n, "/api/webhooks/"+id+"/stats", `"succeeded":10,`)
-		same(t, "requests", api.sizes, []int{10, 3})
+		awaitText(t, n, "/api/webhooks/"+id+"/stats", `"succeeded":4,`)
+		same(t, "requests", api.sizes, []int{4, 3})
 		awaitText(t, n, "/api/webhooks/"+id+"/logs", `"rule":"back_off"`)
 	})
 }

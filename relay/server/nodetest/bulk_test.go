@@ -23,7 +23,9 @@ type bulkAPI struct {
 	arrivals map[int]int
 }
 
-const bulkSettings = `,"headers":{"X-Key":"the-secret-key"},"batch":{"body":"{\"records\":{items}}",` +
+// With one slot, only the first batch is small.
+const bulkSettings = `,"max_in_flight":1,"headers":{"X-Key":"the-secret-key"},` +
+	`"batch":{"body":"{\"records\":{items}}",` +
 	`"item_success":"body[index].code == 200","item_give_up":"body[index].code == 400"}`
 
 func (b *bulkAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -62,7 +64,7 @@ func awaitText(t *testing.T, n *servertest.Node, path, text string) {
 	servertest.Eventually(t, text, func() bool { return strings.Contains(n.Must(t, 200, "GET", path, "").Raw, text) })
 }
 
-func TestThousandProductsWithThreeBadOnesTakeTenRequests(t *testing.T) {
+func TestThousandProductsWithThreeBadOnesTakeElevenRequests(t *testing.T) {
 	servertest.OnOneNode(t, servertest.BatchPerPartition)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -73,7 +75,7 @@ func TestThousandProductsWithThreeBadOnesTakeTenRequests(t *testing.T) {
 			return 200
 		}}
 		path := api.deliver(t, n, 1000, 3)
-		same(t, "requests", api.sizes, slices.Repeat([]int{100}, 10))
+		same(t, "requests", api.sizes, slices.Concat([]int{4}, slices.Repeat([]int{100}, 9), []int{96}))
 		same(t, "products", len(api.arrivals), 1000)
 
 		awaitText(t, n, "/api/failures", "product 400 for ***")
@@ -124,10 +126,10 @@ func TestOnlyFailedItemsAreRetried(t *testing.T) {
 			}
 			return 200
 		}}
-		api.deliver(t, servertest.Start(t), 5, 1)
+		api.deliver(t, servertest.Start(t), 4, 1)
 
-		same(t, "requests", api.sizes, []int{5, 3, 1})
-		same(t, "arrivals", api.arrivals, map[int]int{0: 3, 1: 1, 2: 2, 3: 1, 4: 2})
+		same(t, "requests", api.sizes, []int{4, 2, 1})
+		same(t, "arrivals", api.arrivals, map[int]int{0: 3, 1: 1, 2: 2, 3: 1})
 	})
 }
 
@@ -153,9 +155,9 @@ func TestBatchShrinksIfItsResponseIsTooLong(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		api := &bulkAPI{padding: 150_000, status: func(int, int) int { return 200 }}
-		path := api.deliver(t, n, 9, 0)
+		path := api.deliver(t, n, 4+9, 0) // the first batch is small
 
-		same(t, "requests", len(api.sizes), 4)
+		same(t, "requests", len(api.sizes), 1+4)
 		awaitText(t, n, path+"/logs", "the limit is 1 MiB")
 	})
 }

@@ -160,7 +160,7 @@ func TestStateThatMayBeInProgressIsSentAgainBeforeANewerOne(t *testing.T) {
 					`{"name":"Market","url":"`+receiver.URL+`","events":["*"]`+latestOnly("")+`}`)
 
 				publishUpdates(t, api, priceFrom(1, 0))
-				receiver.Wait(t, 1)
+				servertest.Eventually(t, "the first request to hang", func() bool { return len(slow) == 0 })
 				publishUpdates(t, api, priceFrom(2, 0), priceFrom(3, 0))
 				if killed {
 					cluster.Node(0).Kill()

@@ -265,11 +265,11 @@ func TestBatchWaitsWholeForANewLogin(t *testing.T) {
 		path := "/api/webhooks/" + subscribeOnce(t, n, p.URL, p.LogIn()+`,"batch":{}`)
 
 		p.LogIn() // revokes the grant
-		publishOrders(t, n, 8)
+		publishOrders(t, n, 4)
 		awaitText(t, n, path, "login_needed")
 
 		n.Must(t, 200, "PATCH", path, `{"auth":`+p.LogIn()+`}`)
-		awaitText(t, n, path+"/stats", `"succeeded":8,`)
+		awaitText(t, n, path+"/stats", `"succeeded":4,`)
 		same(t, "requests", len(p.Stats().Deliveries), 1)
 	})
 }

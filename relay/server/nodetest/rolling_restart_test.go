@@ -29,6 +29,7 @@ func TestClusterRestarts(t *testing.T) {
 			if ctx := hold.Load(); ctx != nil {
 				<-(*ctx).Done()
 			}
+			time.Sleep(100 * time.Millisecond)
 			return 200
 		})
 		quick := servertest.Receive(t, servertest.OK)
@@ -36,8 +37,8 @@ func TestClusterRestarts(t *testing.T) {
 		c.Node(0).Subscribe(t, quick.URL, "")
 
 		published := 0
-		publish := func() {
-			for range 12 {
+		publish := func(events int) {
+			for range events {
 				published++
 				publishWithOneRetry(t, c, published)
 			}
@@ -50,10 +51,11 @@ func TestClusterRestarts(t *testing.T) {
 			name := fmt.Sprint("node-", i+1)
 			other := c.Node((i + 1) % 3)
 			before := c.Node(i).Balanced(t)
+			publish(150) // so that the slow start allows all the requests that are held
 
 			held, respond := context.WithCancel(t.Context())
 			hold.Store(&held)
-			publish()
+			publish(12)
 			synctest.Wait() // until each of these requests is held
 			hold.Store(nil)
 
@@ -65,11 +67,11 @@ func TestClusterRestarts(t *testing.T) {
 					return p.Leader == "" || p.Leader == name
 				})
 			})
-			publish()
+			publish(12)
 
 			respond()
 			stopping.Wait()
-			publish()
+			publish(12)
 
 			wantOnlyHandover(t, name, before, other.Cluster(t))
 			c.Restart(i)

@@ -121,7 +121,7 @@ func (q *queue) checkTrouble() {
 	q.mu.Unlock()
 
 	var ids, events []string
-	for i := range 10 {
+	for i := range 4 { // as many as a first batch takes
 		ids = append(ids, fmt.Sprint("t", i))
 		events = append(events, order(ids[i], ids[i], ""))
 	}
