@@ -112,7 +112,7 @@ func (ep *endpoint) configure(w *relay.Webhook) {
 	}
 	ep.url, ep.timeout, ep.owner = w.URL, w.Timeout(), w.Owner()
 	ep.maxInFlight = w.MaxInFlight
-	ep.ramp.Configure(w.Timeout(), ep.engine.Quotas.Clustered())
+	ep.ramp.Configure(w, ep.engine.Quotas.Clustered())
 	ep.autoReplay = w.AutoReplay
 	ep.resentAt = time.Time{}   // the change may have repaired the webhook
 	ep.wait.since = time.Time{} // its limits may have changed

@@ -12,7 +12,7 @@ import (
 func rampUp(e *Engine, w *relay.Webhook) {
 	ep := e.endpointOf(w.Ordinal)
 	ep.configure(w)
-	ep.ramp.Configure(max(w.Timeout(), time.Second), false)
+	ep.ramp.Configure(&relay.Webhook{URL: w.URL, TimeoutSeconds: max(w.TimeoutSeconds, 1)}, false)
 
 	now := e.opt.Now()
 	for ep.ramp.Slots() < w.MaxInFlight {

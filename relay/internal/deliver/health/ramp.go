@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/destination"
 )
 
 // Ramp is the slow start of one node towards one receiver. It begins with few requests and small batches, and raises
 // both as far as the answers leave time before the timeout. Pace applies in addition, to all nodes together.
 type Ramp struct {
 	clustered bool
+	isHTTP    bool
 	timeout   time.Duration
 
 	gained   float64       // slots beyond those of the start
@@ -29,6 +31,7 @@ type Ramp struct {
 const (
 	// startSlots are few enough for a small server that divides its time among all requests.
 	startSlots = 4
+	unlimited  = 1 << 20
 
 	// A batch may take these shares of the timeout. While further slots may follow, it needs time to wait in the
 	// receiver's queue.
@@ -50,15 +53,19 @@ const (
 	hangsFor = 2 * time.Minute
 )
 
-// Configure applies the webhook's timeout, and whether other nodes send to the receiver too.
-func (r *Ramp) Configure(timeout time.Duration, clustered bool) {
-	r.timeout = timeout
+// Configure applies the webhook, and whether other nodes send to its receiver too.
+func (r *Ramp) Configure(w *relay.Webhook, clustered bool) {
+	r.timeout = w.Timeout()
+	r.isHTTP = destination.KindOf(w.URL).Requests
 	r.clustered = clustered
 }
 
 // start returns the node's part of startSlots. With only one, a single event that hangs would stop the others.
 func (r *Ramp) start() int {
-	if r.clustered {
+	switch {
+	case !r.isHTTP: // a broker or a mail server only stores a message, so few slots would save it no work
+		return unlimited
+	case r.clustered:
 		return startSlots / 2
 	}
 	return startSlots

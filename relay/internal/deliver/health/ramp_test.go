@@ -19,7 +19,7 @@ type rampTest struct {
 
 func newRampTest() *rampTest {
 	r := &rampTest{now: start}
-	r.Configure(rampTimeout, false)
+	r.Configure(&relay.Webhook{URL: "https://example.com", TimeoutSeconds: int(rampTimeout.Seconds())}, false)
 	return r
 }
 
@@ -109,5 +109,16 @@ func TestEventsThatHangAreBlamedOnlyForAWhile(t *testing.T) {
 
 	if got := r.Slots(); got != startSlots {
 		t.Errorf("%d slots", got)
+	}
+}
+
+func TestBrokersAndMailGetAllSlotsAtOnce(t *testing.T) {
+	for _, url := range []string{"amqps://example.com/%2F/shop", "kafka+ssl://example.com/orders", "mailto:a@example.com"} {
+		r := newRampTest()
+		r.Configure(&relay.Webhook{URL: url, TimeoutSeconds: 30}, true)
+		r.round(200, rampTimeout)
+		if r.Slots() < 1000 {
+			t.Errorf("%s: %d slots after timeouts", url, r.Slots())
+		}
 	}
 }
