@@ -35,9 +35,16 @@ var machineCodeError = sync.OnceValue(func() error {
 // checked.
 const interpretedFile = "wazero-interpreter/tried"
 
+// openingCache is held while a cache is opened, because wazero stores its version in an unguarded variable the first
+// time.
+var openingCache sync.Mutex
+
 // runtimeConfig returns the configuration for compiling modules in the child process, and for loading the result from
 // dir. Debug information is off, because it was not checked.
 func runtimeConfig(dir string) (wazero.CompilationCache, wazero.RuntimeConfig, error) {
+	openingCache.Lock()
+	defer openingCache.Unlock()
+
 	config := wazero.NewRuntimeConfigInterpreter()
 	cache := wazero.NewCompilationCache()
 	if machineCodeError() == nil {
