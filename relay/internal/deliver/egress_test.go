@@ -244,7 +244,17 @@ func TestPlannedStopWaitsForTheDetoursOfOtherNodes(t *testing.T) {
 		failOn(refuse, "n2", "n3")(r, o)
 	}
 	withDetours(t, change, func(r *testCluster) {
-		r.publish(r.subscribe("orders", func(h *watchedWebhook) { h.TimeoutSeconds = 30 }), 1)
+		h := r.subscribe("orders", func(h *watchedWebhook) {
+			h.MaxRetries = 1
+			h.TimeoutSeconds = 30
+		})
+		for _, e := range r.engines {
+			e.mu.Lock()
+			rampUp(e, h.Webhook)
+			e.mu.Unlock()
+		}
+		r.publish(h, orderCount/3)
+
 		n1 := r.engines["n1"]
 		r.WaitFor("only detours are in flight", func() bool {
 			return n1.Egress.Serving() && !n1.anyInFlight(func(*delivery) bool { return true })
