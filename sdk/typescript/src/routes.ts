@@ -433,6 +433,11 @@ export interface Delivery {
    * `superseded`.
    */
   superseded_by?: string;
+  /**
+   * The name of the key or user that skipped the delivery, whose status is then `cancelled`. Absent for the key of a
+   * portal link.
+   */
+  skipped_by?: string;
   /** Present if the delivery has failed and was dismissed. */
   dismissed?: true;
   /**
@@ -1046,22 +1051,27 @@ export interface InboundTestResultResponse {
 }
 
 /**
- * A replay or resend that runs in the background. If a node stops, the job continues where it left off and queues
+ * Resends or skips deliveries in the background. If a node stops, the job continues where it left off and queues
  * nothing twice. Events with the same ordering key keep their order.
  */
 export interface Job {
   id: string;
   /** Null if the job is for all webhooks. */
   webhook_id: string | null;
-  /** `replay`: failed deliveries. `resend`: the events of a time range. */
-  kind: 'replay' | 'resend';
+  /** `replay` sends failed deliveries, and `resend` the events of a time range. `skip` ends waiting deliveries. */
+  kind: 'replay' | 'resend' | 'skip';
+  /** `finished`: all deliveries are queued or skipped. The job can be cancelled until `results.waiting` is 0. */
   status: 'running' | 'finished' | 'cancelled';
+  /** The name of the key or user. Absent if it is not known, or hidden from a customer. */
+  started_by?: string;
   /** The number of deliveries when the job started; null until they are counted. */
   count: number | null;
   /** The number processed so far. */
   done: number;
   /** The number queued for delivery. The others were already waiting, or have expired. */
   replayed: number;
+  /** Only with the kind `skip`: the number skipped so far. */
+  skipped?: number;
   /** Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`. */
   waiting?: true;
   /**
@@ -1099,7 +1109,10 @@ export interface JobResults {
   succeeded: number;
   /** They used up their attempts. */
   failed: number;
-  /** A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted. */
+  /**
+   * A plugin or the filter skipped them, their event was replaced or erased, their webhook was deleted, or the job was
+   * cancelled.
+   */
   dropped: number;
   /** They wait for an attempt or are being sent. */
   waiting: number;
@@ -1667,6 +1680,11 @@ export interface NewWebhook {
   plugins?: PluginUseInput[] | null;
   /** Your own secret: `whsec_` and the Base64 of 24 to 64 bytes. Leave it out to have one generated. */
   secret?: string;
+  /**
+   * Also send the stored events that were published from this time on. New events of an ordering key wait for its
+   * earlier ones. It is not a setting, and the key of a portal link can't use it.
+   */
+  since?: string | Date | number;
 }
 
 export interface Node {
@@ -1887,6 +1905,7 @@ export interface PlanConfigurationRequest {
   /** Without this field, `prune` deletes no inbound endpoint. */
   inbound?: PlannedInbound[];
   plugins?: PlannedPlugin[];
+  /** `since` is not allowed here. */
   webhooks?: NewWebhook[];
   /** Also plans to delete what the configuration doesn't have, except the webhooks of customers. */
   prune?: boolean;
@@ -2493,6 +2512,13 @@ export interface Replayed {
   count?: number;
   /** With the `dry_run` of a resend: what has become of these events so far. */
   by_status?: ReplayedByStatus;
+  /**
+   * With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that
+   * each ordering key ends with its newest event.
+   */
+  repeated?: number;
+  /** With `dry_run`: how many of `count` are not sent, because `latest_only` has a newer event. */
+  replaced?: number;
   /** With `dry_run`: counting stopped after 10 s, and there are more than `count`. */
   at_least?: true;
 }
@@ -2689,6 +2715,36 @@ export interface Signature {
    * for webhooks.
    */
   secret?: string;
+}
+
+export interface SkipDeliveriesRequest {
+  /** The id of one event. */
+  event_id?: string;
+  /** Only needed if several events have the same id with different ordering keys. */
+  ordering_key?: string;
+  /** Skip events that were published from this time on. */
+  since?: string | Date | number;
+  /** By default the current time. */
+  until?: string | Date | number;
+  /** Only events of this type, or of all types that match a pattern such as `order.*`. */
+  event?: string;
+  /** Maximum number of deliveries to skip per second. */
+  per_second?: number;
+  /** If true, only counts the deliveries. */
+  dry_run?: boolean;
+}
+
+export interface Skipped {
+  /** The number of deliveries that were skipped; with `job_id`, the number so far. */
+  skipped: number;
+  /** Present if the job continues in the background. `GET /api/jobs/{id}` shows the progress. */
+  job_id?: string;
+  /** The job, also if it has ended. Absent with `dry_run`. */
+  job?: Job;
+  /** With `dry_run`: the number of deliveries that would be skipped. */
+  count?: number;
+  /** With `dry_run`: counting stopped after 10 s, and there are more than `count`. */
+  at_least?: true;
 }
 
 /**
@@ -3349,6 +3405,8 @@ export interface Webhook {
    * signed with the whole string, `webhook-signature` with the decoded Base64 part.
    */
   secret?: string;
+  /** Only in the response to a creation with `since`: the job that sends the earlier events. */
+  job_id?: string;
   /** Only with `v1a`. */
   public_key?: string;
   /**
@@ -3715,6 +3773,8 @@ export interface WebhookWithSecret {
    * signed with the whole string, `webhook-signature` with the decoded Base64 part.
    */
   secret: string;
+  /** Only in the response to a creation with `since`: the job that sends the earlier events. */
+  job_id?: string;
   /** Only with `v1a`. */
   public_key?: string;
   /**
@@ -4204,8 +4264,8 @@ export class Routes extends Caller {
   /**
    * List a webhook's jobs.
    *
-   * Lists the webhook's replays and resends that run in the background, newest first. The newest 100 are kept until the
-   * webhook is deleted.
+   * Lists the webhook's jobs that resend or skip deliveries in the background, newest first. The newest 100 are kept
+   * until the webhook is deleted.
    */
   listJobs(id: string, query?: ListQuery, options?: CallOptions): AsyncGenerator<Job> {
     return this.list(path`/api/webhooks/${id}/jobs`, query, options);
@@ -4233,8 +4293,9 @@ export class Routes extends Caller {
   /**
    * Cancel a job.
    *
-   * Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
-   * deliveries that are being queued, to count them too. Returns 409 if the job has finished.
+   * Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before, and
+   * count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none of its
+   * deliveries wait.
    */
   cancelJob(id: string, options?: CallOptions): Promise<Job> {
     return this.one('DELETE', path`/api/jobs/${id}`, {}, options);
@@ -4248,6 +4309,9 @@ export class Routes extends Caller {
    * that match the webhook, including those that it already got. `missing` leaves those out. A time range skips
    * dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook` if it
    * includes events from before the webhook was created.
+   * In an ordered webhook, the events of an ordering key go in their original order. If the receiver already has later
+   * events of a key, a time range sends them again after the old ones, so that the key ends with its newest event. A
+   * resend with `event_id` doesn't. Both cases have the warning `out_of_order`.
    * The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a
    * plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a
    * delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time
@@ -4262,6 +4326,20 @@ export class Routes extends Caller {
    */
   resendEvents(id: string, body: ResendEventsRequest, options?: CallOptions): Promise<Replayed> {
     return this.one('POST', path`/api/webhooks/${id}/resend`, {body}, options);
+  }
+
+  /**
+   * Skip waiting deliveries.
+   *
+   * Ends waiting deliveries without sending them, including failed ones that await an automatic resend. They get the
+   * status `cancelled` and `skipped_by`, and raise no alarm. A resend with `missing` or `event_id` sends them after
+   * all.
+   * A request that is in progress can't be stopped. If it succeeds, the delivery is shown as delivered.
+   *
+   * Use either `event_id`, or at least one of `since`, `until` and `event`.
+   */
+  skipDeliveries(id: string, body: SkipDeliveriesRequest, options?: CallOptions): Promise<Skipped> {
+    return this.one('POST', path`/api/webhooks/${id}/skip`, {body}, options);
   }
 
   /**
@@ -4750,8 +4828,8 @@ export class Routes extends Caller {
   /**
    * Create a webhook.
    *
-   * The webhook receives every matching event that is published after this response. Save the `secret`: the receiver
-   * needs it to verify signatures, and it is shown only here and after a rotation.
+   * The webhook receives every matching event that is published after this response, and with `since` the earlier ones
+   * too. Save the `secret`: the receiver needs it to verify signatures, and it is shown only here and after a rotation.
    */
   createWebhook(body: NewWebhook, options?: CallOptions): Promise<WebhookWithSecret> {
     return this.one('POST', '/api/webhooks', {body}, options);

@@ -307,7 +307,7 @@ paths:
       operationId: listJobs
       tags: [Deliveries]
       summary: List a webhook's jobs
-      description: "Lists the webhook's replays and resends that run in the background, newest first. The newest 100 are kept until the webhook is deleted."
+      description: "Lists the webhook's jobs that resend or skip deliveries in the background, newest first. The newest 100 are kept until the webhook is deleted."
       parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
       responses:
         "200":
@@ -345,8 +345,9 @@ paths:
       tags: [Deliveries]
       summary: Cancel a job
       description: >-
-        Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
-        deliveries that are being queued, to count them too. Returns 409 if the job has finished.
+        Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before,
+        and count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none
+        of its deliveries wait.
       responses:
         "200":
           description: The job.
@@ -360,6 +361,7 @@ paths:
       summary: Resend events
       description: |
         Delivers events again, with the full retry schedule and the webhook's current settings. Choose either one event (`event_id`), whatever its state and even if it never matched this webhook, or all events of a time range (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook` if it includes events from before the webhook was created.
+        In an ordered webhook, the events of an ordering key go in their original order. If the receiver already has later events of a key, a time range sends them again after the old ones, so that the key ends with its newest event. A resend with `event_id` doesn't. Both cases have the warning `out_of_order`.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets 409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed since. A time range leaves out the deliveries from before such a change, with the warning `webhook_changed`.
         With `event_id`, a delivery that waits for its retry, a `Retry-After` or the circuit breaker is attempted now, without using up an attempt. If it waits for something else, the warning `delivery_waits` says for what. Other waiting deliveries are left alone and not counted. Events that are past their retention or erased can't be resent: with `event_id` this returns 409. If the webhook is paused or switched off, the events wait until it is active, and the response has the warning `webhook_held`.
       requestBody:
@@ -397,6 +399,43 @@ paths:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Replayed'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
               example: {success: true, data: {replayed: 1}}
+        "409": {$ref: '#/components/responses/Conflict'}
+  /api/webhooks/{id}/skip:
+    parameters: [{$ref: '#/components/parameters/WebhookId'}]
+    post:
+      operationId: skipDeliveries
+      tags: [Deliveries]
+      summary: Skip waiting deliveries
+      description: |
+        Ends waiting deliveries without sending them, including failed ones that await an automatic resend. They get the status `cancelled` and `skipped_by`, and raise no alarm. A resend with `missing` or `event_id` sends them after all.
+        A request that is in progress can't be stopped. If it succeeds, the delivery is shown as delivered.
+      requestBody:
+        required: true
+        description: "Use either `event_id`, or at least one of `since`, `until` and `event`. At most 64 KiB."
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                event_id: {type: string, maxLength: 128, description: The id of one event.}
+                ordering_key: {type: string, maxLength: 128, description: Only needed if several events have the same id with different ordering keys.}
+                since: {$ref: '#/components/schemas/TimeOrSeconds', description: Skip events that were published from this time on.}
+                until: {$ref: '#/components/schemas/TimeOrSeconds', description: By default the current time.}
+                event: {$ref: '#/components/schemas/JobEvent'}
+                per_second: {type: integer, minimum: 1, maximum: 10000, description: Maximum number of deliveries to skip per second.}
+                dry_run: {type: boolean, description: "If true, only counts the deliveries."}
+              oneOf:
+                - {required: [event_id], properties: {since: false, until: false, event: false}}
+                - {anyOf: [{required: [since]}, {required: [until]}, {required: [event]}], properties: {event_id: false, ordering_key: false}}
+            example: {since: '2025-01-16T10:30:00Z', event: product.*}
+      responses:
+        "200":
+          description: The number of deliveries that were skipped.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Skipped'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              example: {success: true, data: {skipped: 1}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/webhooks/{id}/try-now:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
@@ -544,6 +583,18 @@ components:
             waiting: {type: integer, minimum: 0}
             skipped: {type: integer, minimum: 0}
             delivered: {type: integer, minimum: 0}
+        repeated: {type: integer, minimum: 0, description: "With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that each ordering key ends with its newest event."}
+        replaced: {type: integer, minimum: 0, description: "With `dry_run`: how many of `count` are not sent, because `latest_only` has a newer event."}
+        at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}
+    Skipped:
+      type: object
+      required: [skipped]
+      additionalProperties: false
+      properties:
+        skipped: {type: integer, minimum: 0, description: "The number of deliveries that were skipped; with `job_id`, the number so far."}
+        job_id: {type: string, pattern: '^job_[0-9a-f]{32}$', description: "Present if the job continues in the background. `GET /api/jobs/{id}` shows the progress."}
+        job: {$ref: '#/components/schemas/Job', description: "The job, also if it has ended. Absent with `dry_run`."}
+        count: {type: integer, minimum: 0, description: "With `dry_run`: the number of deliveries that would be skipped."}
         at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}
     Tried:
       type: object
@@ -576,17 +627,19 @@ components:
     CountOnly: {type: boolean, description: "If true, only counts the deliveries and sends nothing."}
     Job:
       type: object
-      description: "A replay or resend that runs in the background. If a node stops, the job continues where it left off and queues nothing twice. Events with the same ordering key keep their order."
+      description: "Resends or skips deliveries in the background. If a node stops, the job continues where it left off and queues nothing twice. Events with the same ordering key keep their order."
       required: [id, webhook_id, kind, status, count, done, replayed, results, since, until, as_accepted, automatic, per_second, created_at, ended_at]
       additionalProperties: false
       properties:
         id: {type: string, pattern: '^job_[0-9a-f]{32}$'}
         webhook_id: {type: [string, 'null'], format: uuid, description: Null if the job is for all webhooks.}
-        kind: {enum: [replay, resend], description: "`replay`: failed deliveries. `resend`: the events of a time range."}
-        status: {enum: [running, finished, cancelled]}
+        kind: {enum: [replay, resend, skip], description: "`replay` sends failed deliveries, and `resend` the events of a time range. `skip` ends waiting deliveries."}
+        status: {enum: [running, finished, cancelled], description: "`finished`: all deliveries are queued or skipped. The job can be cancelled until `results.waiting` is 0."}
+        started_by: {type: string, description: "The name of the key or user. Absent if it is not known, or hidden from a customer."}
         count: {type: [integer, 'null'], minimum: 0, description: "The number of deliveries when the job started; null until they are counted."}
         done: {type: integer, minimum: 0, description: The number processed so far.}
         replayed: {type: integer, minimum: 0, description: "The number queued for delivery. The others were already waiting, or have expired."}
+        skipped: {type: integer, minimum: 0, description: "Only with the kind `skip`: the number skipped so far."}
         waiting: {const: true, description: "Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`."}
         results:
           type: [object, 'null']
@@ -596,7 +649,7 @@ components:
           properties:
             succeeded: {type: integer, minimum: 0, description: They arrived.}
             failed: {type: integer, minimum: 0, description: They used up their attempts.}
-            dropped: {type: integer, minimum: 0, description: "A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted."}
+            dropped: {type: integer, minimum: 0, description: "A plugin or the filter skipped them, their event was replaced or erased, their webhook was deleted, or the job was cancelled."}
             waiting: {type: integer, minimum: 0, description: They wait for an attempt or are being sent.}
         left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}, description: Present if a replay for all webhooks leaves some out.}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}

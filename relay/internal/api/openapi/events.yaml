@@ -347,6 +347,7 @@ components:
         webhook_id: {type: string, format: uuid}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled, superseded], description: "`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."}
         superseded_by: {type: string, description: "The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is `superseded`."}
+        skipped_by: {type: string, description: "The name of the key or user that skipped the delivery, whose status is then `cancelled`. Absent for the key of a portal link."}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}
         will_resend: {const: true, description: "Present if the delivery has failed and edgerelay will resend it by itself. Later events with its ordering key wait for that."}
         plugin_failed: {const: true, description: "Present if the delivery has failed because a plugin had an error. Not in lists."}

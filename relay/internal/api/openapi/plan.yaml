@@ -21,7 +21,7 @@ paths:
                 event_types: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/PlannedEventType'}}
                 inbound: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/PlannedInbound'}, description: "Without this field, `prune` deletes no inbound endpoint."}
                 plugins: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/PlannedPlugin'}}
-                webhooks: {type: array, maxItems: 10000, items: {$ref: '#/components/schemas/NewWebhook'}}
+                webhooks: {type: array, maxItems: 10000, items: {allOf: [{$ref: '#/components/schemas/NewWebhook'}, {properties: {since: false}}]}, description: "`since` is not allowed here."}
                 prune: {type: boolean, default: false, description: "Also plans to delete what the configuration doesn't have, except the webhooks of customers."}
                 skip_trials: {type: boolean, default: false, description: "Accepts changed plugins and configs without a test."}
                 preview: {type: boolean, default: false, description: "Also previews the webhooks that would get other events or bodies."}

@@ -213,7 +213,7 @@ components:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {enum: [conflict, id_conflict]}}}}}]}
           example: {success: false, error: {code: conflict, message: this Idempotency-Key was used for a different request in the last 24 hours; use a new one, field: Idempotency-Key}}
     Unconfirmed:
-      description: "Nothing was changed. Show the message to your user, then repeat the request with the header `Edgerelay-Ask-First: false`. A change gets this response if it removes a plugin while deliveries wait or have failed. With `Edgerelay-Ask-First: true`, so does a resend that would get the warning `out_of_order` (old events with ordering keys go to an ordered webhook) or `before_webhook` (it gets events from before it was created)."
+      description: "Nothing was changed. Show the message to your user, then repeat the request with the header `Edgerelay-Ask-First: false`. A change gets this response if it removes a plugin while deliveries wait or have failed. With `Edgerelay-Ask-First: true`, so does a resend that would get the warning `out_of_order` (an ordered webhook gets old events after newer ones of their ordering keys) or `before_webhook` (it gets events from before it was created)."
       content:
         application/json:
           schema: {allOf: [{$ref: '#/components/schemas/Failed'}, {properties: {error: {properties: {code: {const: unconfirmed}}}}}]}

@@ -23,7 +23,7 @@ paths:
       operationId: createWebhook
       tags: [Webhooks]
       summary: Create a webhook
-      description: "The webhook receives every matching event that is published after this response. Save the `secret`: the receiver needs it to verify signatures, and it is shown only here and after a rotation."
+      description: "The webhook receives every matching event that is published after this response, and with `since` the earlier ones too. Save the `secret`: the receiver needs it to verify signatures, and it is shown only here and after a rotation."
       requestBody:
         required: true
         description: At most 256 KiB.
@@ -243,6 +243,7 @@ components:
       properties:
         id: {type: string, format: uuid}
         secret: {type: string, pattern: '^whsec_[A-Za-z0-9+/]+=*$', description: "`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature` is signed with the whole string, `webhook-signature` with the decoded Base64 part."}
+        job_id: {type: string, pattern: '^job_[0-9a-f]{32}$', description: "Only in the response to a creation with `since`: the job that sends the earlier events."}
         public_key: {type: string, pattern: '^whpk_', description: "Only with `v1a`."}
         quarantined:
           type: array
@@ -293,6 +294,7 @@ components:
       unevaluatedProperties: false
       properties:
         secret: {type: string, pattern: '^whsec_[A-Za-z0-9+/]+=*$', maxLength: 200, description: "Your own secret: `whsec_` and the Base64 of 24 to 64 bytes. Leave it out to have one generated."}
+        since: {$ref: '#/components/schemas/TimeOrSeconds', description: "Also send the stored events that were published from this time on. New events of an ordering key wait for its earlier ones. It is not a setting, and the key of a portal link can't use it."}
     WebhookChange:
       allOf: [{$ref: '#/components/schemas/Settings'}]
       type: object

@@ -33,13 +33,13 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus",
 "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
-"SchemaPreviewReason", "SecretKeys", "SetLeaderZonesRequest", "SetReplicasRequest", "Signature", "StateName",
-"StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries", "Store", "StoreSettings",
-"StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest", "TestPluginRequest",
-"TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore", "TotalsBacklog",
-"TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "Utilization", "Verification",
-"VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning", "Webhook",
-"WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"SchemaPreviewReason", "SecretKeys", "SetLeaderZonesRequest", "SetReplicasRequest", "Signature",
+"SkipDeliveriesRequest", "Skipped", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries",
+"Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
+"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore",
+"TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "Utilization",
+"Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning",
+"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -474,6 +474,10 @@ class Delivery(TypedDict):
     superseded_by: NotRequired[str]
     """The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is
     `superseded`.
+    """
+    skipped_by: NotRequired[str]
+    """The name of the key or user that skipped the delivery, whose status is then `cancelled`. Absent for the key of a
+    portal link.
     """
     dismissed: NotRequired[Literal[True]]
     """Present if the delivery has failed and was dismissed."""
@@ -1065,22 +1069,27 @@ class InboundTestResultResponse(TypedDict):
 
 
 class Job(TypedDict):
-    """A replay or resend that runs in the background. If a node stops, the job continues where it left off and queues
+    """Resends or skips deliveries in the background. If a node stops, the job continues where it left off and queues
     nothing twice. Events with the same ordering key keep their order.
     """
 
     id: str
     webhook_id: str | None
     """Null if the job is for all webhooks."""
-    kind: Literal["replay", "resend"]
-    """`replay`: failed deliveries. `resend`: the events of a time range."""
+    kind: Literal["replay", "resend", "skip"]
+    """`replay` sends failed deliveries, and `resend` the events of a time range. `skip` ends waiting deliveries."""
     status: Literal["running", "finished", "cancelled"]
+    """`finished`: all deliveries are queued or skipped. The job can be cancelled until `results.waiting` is 0."""
+    started_by: NotRequired[str]
+    """The name of the key or user. Absent if it is not known, or hidden from a customer."""
     count: int | None
     """The number of deliveries when the job started; null until they are counted."""
     done: int
     """The number processed so far."""
     replayed: int
     """The number queued for delivery. The others were already waiting, or have expired."""
+    skipped: NotRequired[int]
+    """Only with the kind `skip`: the number skipped so far."""
     waiting: NotRequired[Literal[True]]
     """Present if a resend includes waiting deliveries. They count in `done`, but not in `replayed` and `results`."""
     results: JobResults | None
@@ -1117,7 +1126,9 @@ class JobResults(TypedDict):
     failed: int
     """They used up their attempts."""
     dropped: int
-    """A plugin or the filter skipped them, their event was replaced or erased, or their webhook was deleted."""
+    """A plugin or the filter skipped them, their event was replaced or erased, their webhook was deleted, or the job
+    was cancelled.
+    """
     waiting: int
     """They wait for an attempt or are being sent."""
 
@@ -1644,6 +1655,10 @@ class NewWebhook(TypedDict):
     """
     secret: NotRequired[str]
     """Your own secret: `whsec_` and the Base64 of 24 to 64 bytes. Leave it out to have one generated."""
+    since: NotRequired[str | datetime | int]
+    """Also send the stored events that were published from this time on. New events of an ordering key wait for its
+    earlier ones. It is not a setting, and the key of a portal link can't use it.
+    """
 
 
 class Node(TypedDict):
@@ -1856,6 +1871,7 @@ class PlanConfigurationRequest(TypedDict):
     """Without this field, `prune` deletes no inbound endpoint."""
     plugins: NotRequired[list[PlannedPlugin]]
     webhooks: NotRequired[list[NewWebhook]]
+    """`since` is not allowed here."""
     prune: NotRequired[bool]
     """Also plans to delete what the configuration doesn't have, except the webhooks of customers."""
     skip_trials: NotRequired[bool]
@@ -2438,6 +2454,12 @@ class Replayed(TypedDict):
     """With `dry_run`: the number of deliveries that would be queued."""
     by_status: NotRequired[ReplayedByStatus]
     """With the `dry_run` of a resend: what has become of these events so far."""
+    repeated: NotRequired[int]
+    """With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that
+    each ordering key ends with its newest event.
+    """
+    replaced: NotRequired[int]
+    """With `dry_run`: how many of `count` are not sent, because `latest_only` has a newer event."""
     at_least: NotRequired[Literal[True]]
     """With `dry_run`: counting stopped after 10 s, and there are more than `count`."""
 
@@ -2627,6 +2649,36 @@ class Signature(TypedDict):
     """The secret to sign with, if it is not the webhook's own. Responses have `***`, which keeps the stored secret.
     Only for webhooks.
     """
+
+
+class SkipDeliveriesRequest(TypedDict):
+    event_id: NotRequired[str]
+    """The id of one event."""
+    ordering_key: NotRequired[str]
+    """Only needed if several events have the same id with different ordering keys."""
+    since: NotRequired[str | datetime | int]
+    """Skip events that were published from this time on."""
+    until: NotRequired[str | datetime | int]
+    """By default the current time."""
+    event: NotRequired[str]
+    """Only events of this type, or of all types that match a pattern such as `order.*`."""
+    per_second: NotRequired[int]
+    """Maximum number of deliveries to skip per second."""
+    dry_run: NotRequired[bool]
+    """If true, only counts the deliveries."""
+
+
+class Skipped(TypedDict):
+    skipped: int
+    """The number of deliveries that were skipped; with `job_id`, the number so far."""
+    job_id: NotRequired[str]
+    """Present if the job continues in the background. `GET /api/jobs/{id}` shows the progress."""
+    job: NotRequired[Job]
+    """The job, also if it has ended. Absent with `dry_run`."""
+    count: NotRequired[int]
+    """With `dry_run`: the number of deliveries that would be skipped."""
+    at_least: NotRequired[Literal[True]]
+    """With `dry_run`: counting stopped after 10 s, and there are more than `count`."""
 
 
 class Stats(TypedDict):
@@ -3222,6 +3274,8 @@ class Webhook(TypedDict):
     """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
     is signed with the whole string, `webhook-signature` with the decoded Base64 part.
     """
+    job_id: NotRequired[str]
+    """Only in the response to a creation with `since`: the job that sends the earlier events."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
     quarantined: list[WebhookQuarantined]
@@ -3541,6 +3595,8 @@ class WebhookWithSecret(TypedDict):
     """`whsec_` and the Base64 of 24 to 64 bytes. Only in the responses to creation and rotation. `X-Webhook-Signature`
     is signed with the whole string, `webhook-signature` with the decoded Base64 part.
     """
+    job_id: NotRequired[str]
+    """Only in the response to a creation with `since`: the job that sends the earlier events."""
     public_key: NotRequired[str]
     """Only with `v1a`."""
     quarantined: list[WebhookQuarantined]
@@ -3948,8 +4004,8 @@ class Routes(Runner):
     def list_jobs(self, id: str, /, **query: Unpack[ListQuery]) -> Iterator[Job]:
         """List a webhook's jobs.
 
-        Lists the webhook's replays and resends that run in the background, newest first. The newest 100 are kept until
-        the webhook is deleted.
+        Lists the webhook's jobs that resend or skip deliveries in the background, newest first. The newest 100 are kept
+        until the webhook is deleted.
         """
         return self._each(self._pages(path("/api/webhooks/{id}/jobs", id), query=query))
 
@@ -3971,8 +4027,9 @@ class Routes(Runner):
     def cancel_job(self, id: str, /) -> Job:
         """Cancel a job.
 
-        Stops the job. Deliveries that it has already queued are still made. The response waits up to a second for
-        deliveries that are being queued, to count them too. Returns 409 if the job has finished.
+        Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before,
+        and count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none
+        of its deliveries wait.
         """
         return cast("Job", self._run(self._one("DELETE", path("/api/jobs/{id}", id))))
 
@@ -3984,6 +4041,9 @@ class Routes(Runner):
         (`since`) that match the webhook, including those that it already got. `missing` leaves those out. A time range
         skips dismissed deliveries, and has the warning `past_retention` if it begins too long ago, or `before_webhook`
         if it includes events from before the webhook was created.
+        In an ordered webhook, the events of an ordering key go in their original order. If the receiver already has
+        later events of a key, a time range sends them again after the old ones, so that the key ends with its newest
+        event. A resend with `event_id` doesn't. Both cases have the warning `out_of_order`.
         The key of a portal link gets no events of hidden types, from before the webhook was created, or that a filter
         or a plugin kept from it. With `event_id`, it gets 404 unless the event has a delivery to the webhook. It gets
         409 for a delivered event that no longer matches the webhook, or if one of its plugins was removed or changed
@@ -3997,6 +4057,18 @@ class Routes(Runner):
         Use either `event_id`, `since`, or `missing` with `while_switched_off`.
         """
         return cast("Replayed", self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
+
+    def skip_deliveries(self, id: str, /, **body: Unpack[SkipDeliveriesRequest]) -> Skipped:
+        """Skip waiting deliveries.
+
+        Ends waiting deliveries without sending them, including failed ones that await an automatic resend. They get the
+        status `cancelled` and `skipped_by`, and raise no alarm. A resend with `missing` or `event_id` sends them after
+        all.
+        A request that is in progress can't be stopped. If it succeeds, the delivery is shown as delivered.
+
+        Use either `event_id`, or at least one of `since`, `until` and `event`.
+        """
+        return cast("Skipped", self._run(self._one("POST", path("/api/webhooks/{id}/skip", id), body=body)))
 
     def try_now(self, id: str, /) -> Tried:
         """Attempt waiting deliveries now.
@@ -4400,8 +4472,9 @@ class Routes(Runner):
     def create_webhook(self, **body: Unpack[NewWebhook]) -> WebhookWithSecret:
         """Create a webhook.
 
-        The webhook receives every matching event that is published after this response. Save the `secret`: the receiver
-        needs it to verify signatures, and it is shown only here and after a rotation.
+        The webhook receives every matching event that is published after this response, and with `since` the earlier
+        ones too. Save the `secret`: the receiver needs it to verify signatures, and it is shown only here and after a
+        rotation.
         """
         return cast("WebhookWithSecret", self._run(self._one("POST", "/api/webhooks", body=body)))
 
@@ -4626,6 +4699,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def resend_events(self, id: str, /, **body: Unpack[ResendEventsRequest]) -> Replayed:
         return cast("Replayed", await self._run(self._one("POST", path("/api/webhooks/{id}/resend", id), body=body)))
+
+    async def skip_deliveries(self, id: str, /, **body: Unpack[SkipDeliveriesRequest]) -> Skipped:
+        return cast("Skipped", await self._run(self._one("POST", path("/api/webhooks/{id}/skip", id), body=body)))
 
     async def try_now(self, id: str, /) -> Tried:
         return cast("Tried", await self._run(self._one("POST", path("/api/webhooks/{id}/try-now", id))))

@@ -33,6 +33,7 @@ func applySchema(doc *openapi.Object) (string, error) {
 	webhook := schemas.At("Settings").Merge(schemas.At("NewWebhook"))
 	webhook.Delete("allOf", "unevaluatedProperties")
 	webhook.Set("additionalProperties", false)
+	webhook.At("properties").Delete("since") // not a setting
 	schemas.Set("NewWebhook", webhook)
 
 	text := applySchemaStart
