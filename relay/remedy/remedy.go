@@ -15,13 +15,18 @@ func Limit(webhookID, tenant, flag string) string {
 // Resend returns the command line that sends a webhook's failed and skipped events. since is when the first of them
 // was accepted (unix ms), and not when it failed.
 func Resend(webhookID, tenant string, since int64) string {
-	return "edgerelay webhooks resend " + webhookID + " --missing --since " + relay.FormatTime(since/1000) +
-		tenantFlag(tenant)
+	return resendSince(webhookID, tenant, "--missing", since)
 }
 
-// ResendUnsent returns the command line that sends only a webhook's unsent events.
-func ResendUnsent(webhookID, tenant string) string {
-	return "edgerelay webhooks unsent " + webhookID + " --resend" + tenantFlag(tenant)
+// ResendUnsent returns the command line that sends only the events that a webhook skipped while it was off, from a time
+// on (unix ms).
+func ResendUnsent(webhookID, tenant string, since int64) string {
+	return resendSince(webhookID, tenant, "--while-switched-off", since)
+}
+
+func resendSince(webhookID, tenant, flag string, since int64) string {
+	return "edgerelay webhooks resend " + webhookID + " " + flag + " --since " + relay.FormatTime(since/1000) +
+		tenantFlag(tenant)
 }
 
 // DismissRefused returns the command line that dismisses a tenant's refused events.
@@ -44,9 +49,9 @@ func Problems(tenant string) string {
 	return "edgerelay webhooks list --status problem" + tenantFlag(tenant)
 }
 
-// Replay returns the command line that replays a webhook's failures since a time (unix ms).
+// Replay returns the command line that sends a webhook's failures since a time (unix ms).
 func Replay(webhookID, tenant string, since int64) string {
-	return "edgerelay webhooks replay " + webhookID + " --since " + relay.FormatTime(since/1000) + tenantFlag(tenant)
+	return resendSince(webhookID, tenant, "--failed", since)
 }
 
 // Failures returns the command line that lists a webhook's failures.
@@ -69,7 +74,7 @@ func GiveUp(webhookID, tenant, eventID string) string {
 
 // TryNow returns the command line that attempts a webhook's waiting deliveries at once.
 func TryNow(webhookID, tenant string) string {
-	return "edgerelay webhooks try-now " + webhookID + tenantFlag(tenant)
+	return "edgerelay webhooks resend " + webhookID + " --waiting" + tenantFlag(tenant)
 }
 
 // Release returns the command line that ends the quarantine of a webhook's plugin.

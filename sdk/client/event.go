@@ -146,6 +146,7 @@ type Delivery struct {
 	WebhookID     string    `json:"webhook_id"`
 	Status        string    `json:"status"`        // pending retrying succeeded dead filtered cancelled superseded
 	SupersededBy  string    `json:"superseded_by"` // the id of the event that has replaced this one
+	SkippedBy     string    `json:"skipped_by"`    // the name of the key or user that has cancelled it
 	Dismissed     bool      `json:"dismissed"`
 	WillResend    bool      `json:"will_resend"`   // it is dead, and edgerelay will resend it by itself
 	PluginFailed  bool      `json:"plugin_failed"` // it is filtered because a plugin had an error

@@ -158,8 +158,12 @@ type Replayed struct {
 	JobID    string `json:"job_id"` // set if the rest continues in the background; see GetJob
 	Count    int    `json:"count"`  // with DryRun: the number of failures or events
 	AtLeast  bool   `json:"at_least"`
-	// ByStatus divides the Count of a resend. It is nil for a replay, and from nodes before 0.6.0.
+	// ByStatus divides the Count of a resend. It is nil for a replay.
 	ByStatus *ResendCounts `json:"by_status"`
+	// Repeated is the part of Count that the receiver has, and gets again so that each key ends with its newest event.
+	Repeated int `json:"repeated"`
+	// Replaced is the part of Count that is not sent, because latest_only has a newer event.
+	Replaced int `json:"replaced"`
 
 	Job     *Job      `json:"job"` // also if it has ended; nil if none was started
 	LeftOut []LeftOut `json:"left_out"`
@@ -259,6 +263,34 @@ func (c *Client) Resend(ctx context.Context, webhookID string, r ResendRequest) 
 		span
 	}{plain(r), spanOf(r.Since, r.Until)}
 	return one[Replayed](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/resend")}, in)
+}
+
+// SkipRequest selects the waiting deliveries to skip: of one event, or by when the events were published and by type.
+type SkipRequest struct {
+	EventID string `json:"event_id,omitzero"`
+	// OrderingKey selects one of several events with the same id; "" selects any.
+	OrderingKey string    `json:"ordering_key,omitzero"`
+	Since       time.Time `json:"since,omitzero"`
+	Until       time.Time `json:"until,omitzero"`
+	Event       string    `json:"event,omitzero"`      // only this type, or order.*
+	PerSecond   int       `json:"per_second,omitzero"` // maximum rate; 0: no limit
+	DryRun      bool      `json:"dry_run,omitzero"`    // only count the deliveries
+}
+
+// Skipped is the result of Skip.
+type Skipped struct {
+	Answer `json:"-"`
+
+	Skipped int    `json:"skipped"`
+	JobID   string `json:"job_id"` // set if the rest continues in the background; see GetJob
+	Job     *Job   `json:"job"`    // also if it has ended; nil with DryRun
+	Count   int    `json:"count"`  // with DryRun: the number of deliveries
+	AtLeast bool   `json:"at_least"`
+}
+
+// Skip ends waiting deliveries without sending them. They raise no alarm, and Resend can still send them.
+func (c *Client) Skip(ctx context.Context, webhookID string, r SkipRequest) (*Skipped, error) {
+	return one[Skipped](ctx, c, call{method: http.MethodPost, path: webhookPath(webhookID, "/skip")}, r)
 }
 
 // GivenUp is a delivery that was given up.

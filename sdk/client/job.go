@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Job is a replay or resend of many deliveries in the background.
+// Job sends or skips many deliveries in the background.
 type Job struct {
 	Answer `json:"-"`
 
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"` // "": all webhooks
-	Kind      string `json:"kind"`       // replay resend
+	Kind      string `json:"kind"`       // replay resend skip
 	Status    string `json:"status"`     // running finished cancelled
 	Delivered bool   `json:"delivered"`  // a resend includes the events that the webhook already got
 	Dismissed bool   `json:"dismissed"`  // a replay selects dismissed failures
@@ -21,6 +21,8 @@ type Job struct {
 	Count     *int   `json:"count"`      // number of deliveries at the start; nil until they are counted
 	Done      int    `json:"done"`       // how many of them the job has processed
 	Replayed  int    `json:"replayed"`   // how many of them it has sent again
+	Skipped   int    `json:"skipped"`    // how many of them it has skipped
+	StartedBy string `json:"started_by"` // the name of a key or user, if it is known
 
 	Results *JobResults `json:"results"` // nil if they are not known
 	LeftOut []LeftOut   `json:"left_out"`
@@ -43,7 +45,7 @@ type Job struct {
 type JobResults struct {
 	Succeeded int `json:"succeeded"`
 	Failed    int `json:"failed"`
-	Dropped   int `json:"dropped"` // by a plugin, or because the event was erased or the webhook deleted
+	Dropped   int `json:"dropped"` // by a plugin, or because the event was erased or the job cancelled
 	Waiting   int `json:"waiting"`
 }
 
@@ -59,7 +61,7 @@ type LeftOut struct {
 	} `json:"webhooks"`
 }
 
-// Running reports whether the job is still in progress.
+// Running reports whether the job is still queueing or skipping deliveries. Results says how many wait after that.
 func (j *Job) Running() bool { return j.Status == "running" }
 
 // ListJobs lists a webhook's jobs, newest first.
@@ -77,7 +79,7 @@ func (c *Client) GetJob(ctx context.Context, id string) (*Job, error) {
 	return one[Job](ctx, c, call{method: http.MethodGet, path: "/api/jobs/" + segment(id)}, nil)
 }
 
-// CancelJob cancels a job. Deliveries that it has already started continue.
+// CancelJob stops a job and takes back its deliveries that still wait, also if the job has finished.
 func (c *Client) CancelJob(ctx context.Context, id string) (*Job, error) {
 	return one[Job](ctx, c, call{method: http.MethodDelete, path: "/api/jobs/" + segment(id)}, nil)
 }

@@ -93,6 +93,12 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`GET /api/webhooks/w/stats?since=2025-01-16T10%3A30%3A00Z `: func(ctx context.Context, c *Client) error {
 			return second(c.GetStatsBetween(ctx, "w", at, time.Time{}))
 		},
+		`POST /api/webhooks/w/skip {"since":"2025-01-16T10:30:00Z"}`: func(ctx context.Context, c *Client) error {
+			return second(c.Skip(ctx, "w", SkipRequest{Since: at}))
+		},
+		`POST /api/webhooks {"name":"n","since":"2025-01-16T10:30:00Z"}`: func(ctx context.Context, c *Client) error {
+			return second(c.CreateWebhookSince(ctx, WebhookFields{Name: "n"}, at))
+		},
 		`POST /api/webhooks/w/try-now {}`: func(ctx context.Context, c *Client) error {
 			return second(c.TryNow(ctx, "w"))
 		},

@@ -189,7 +189,17 @@ func webhookPath(id, sub string) string { return "/api/webhooks/" + segment(id) 
 
 // CreateWebhook creates a webhook. Only this response contains its Secret.
 func (c *Client) CreateWebhook(ctx context.Context, f WebhookFields) (*Webhook, error) {
-	return one[Webhook](ctx, c, call{method: http.MethodPost, path: "/api/webhooks"}, f)
+	return c.CreateWebhookSince(ctx, f, time.Time{})
+}
+
+// CreateWebhookSince creates a webhook that also gets the stored events since a time, unless that is zero. The JobID of
+// the result names the job that sends them.
+func (c *Client) CreateWebhookSince(ctx context.Context, f WebhookFields, since time.Time) (*Webhook, error) {
+	in := struct {
+		WebhookFields
+		Since time.Time `json:"since,omitzero"`
+	}{f, since}
+	return one[Webhook](ctx, c, call{method: http.MethodPost, path: "/api/webhooks"}, in)
 }
 
 // ListWebhooks lists the tenant's webhooks.

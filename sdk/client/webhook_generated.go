@@ -103,6 +103,8 @@ type Webhook struct {
 	SwitchedOnAt time.Time `json:"switched_on_at"`
 	// Locked has the fields that the customer can't change, because the tenant has set them: is_active, paused.
 	Locked []string `json:"locked"`
+	// JobID is set only in the response to CreateWebhookSince.
+	JobID string `json:"job_id"`
 }
 
 // WebhookFields are the settings to create a webhook with, or to change. A field with its zero value is omitted. To

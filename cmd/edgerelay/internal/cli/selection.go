@@ -34,10 +34,9 @@ var selectors = map[string]selector{
 	"filter":   {emptyIn: []string{"webhooks create", "webhooks update", "webhooks filter"}},
 	"ordering-key": {emptyIn: []string{
 		"publish", "events get", "inbound create", "inbound update", "plugins test",
-		"webhooks give-up", "webhooks resend", "webhooks filter",
+		"webhooks give-up", "webhooks resend", "webhooks skip", "webhooks filter",
 	}},
 
-	"failure":       {form: regexp.MustCompile(`^fail_\w+$`), rule: "an id that webhooks failures lists (fail_…)"},
 	"response-code": {form: regexp.MustCompile(`^[1-9]\d\d$`), rule: "an HTTP status code, such as 500"},
 }
 

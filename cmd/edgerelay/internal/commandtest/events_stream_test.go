@@ -54,7 +54,7 @@ func startCanned(t testing.TB) *cannedAPI {
 			return
 		}
 		c.asked = append(c.asked, r.Method+" "+r.URL.RequestURI()+" "+string(body))
-		data := `{"id":"x","name":"a.b","replayed":3,"job_id":"job_1","count":7}`
+		data := `{"id":"x","name":"a.b","replayed":3,"job_id":"job_1","job":{"id":"job_1","status":"running"},"count":7}`
 		if strings.HasPrefix(r.URL.Path, "/api/jobs/") {
 			data = `{"id":"job_1","status":"finished","count":50,"done":50,"replayed":40}`
 		}
@@ -212,13 +212,13 @@ func TestRequestsOfCommands(t *testing.T) {
 			{"DELETE /api/events/evt_1/data ", "erased evt_1", "events erase evt_1"},
 			{`PUT /api/event-types/a.b {"description":"d","sample":{"x":1},"schema":{"type":"object"}}`, "a.b", `event-types put a.b --description d --sample {"x":1} --schema {"type":"object"}`},
 			{"DELETE /api/event-types/a.b ", "deleted a.b", "event-types delete a.b"},
-			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/resend {"event_id":"evt_1"}`, "resent 3\nthe rest continues in the background. To watch it, run edgerelay jobs get job_1 --watch", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 evt_1"},
+			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/resend {"event_id":"evt_1"}`, "resent 3\nthe rest continues in the background\nto see the result, run edgerelay jobs get job_1 --wait", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 evt_1"},
 			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/resend {"missing":true,"waiting":true,"since":"2025-01-16T10:30:00Z","until":"2025-01-17T10:30:00Z"}`, "resent 3", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 --missing --since 2025-01-16T10:30:00Z --until 2025-01-17T10:30:00Z"},
 			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/resend {"event_id":"evt_1","as_accepted":true}`, "resent 3", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 evt_1 --as-accepted"},
-			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/replay {"all":true,"as_accepted":true}`, "replayed", "webhooks replay 5a1e0000-0000-4000-8000-000000000001 --all --as-accepted"},
-			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/replay {"all":true,"event":"order.*","per_second":50}`, "replayed", "webhooks replay 5a1e0000-0000-4000-8000-000000000001 --all --event order.* --per-second 50"},
+			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/replay {"all":true,"as_accepted":true}`, "resent", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 --failed --as-accepted"},
+			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/replay {"all":true,"event":"order.*","per_second":50}`, "resent", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 --failed --event order.* --per-second 50"},
 			{`POST /api/webhooks/5a1e0000-0000-4000-8000-000000000001/resend {"missing":true,"dry_run":true,"waiting":true,"since":"2025-01-16T10:30:00Z","until":"2025-01-17T10:30:00Z"}`, "7 deliveries would be resent\n", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 --missing --since 2025-01-16T10:30:00Z --until 2025-01-17T10:30:00Z --dry-run"},
-			{"GET /api/jobs/job_1 ", "40 of 50", "webhooks replay 5a1e0000-0000-4000-8000-000000000001 --all --watch"},
+			{"GET /api/jobs/job_1 ", "40 of 50", "webhooks resend 5a1e0000-0000-4000-8000-000000000001 --failed --watch"},
 			{"GET /api/webhooks/5a1e0000-0000-4000-8000-000000000001/jobs?limit=100 ", "finished", "jobs list 5a1e0000-0000-4000-8000-000000000001"},
 			{"GET /api/jobs/job_1 ", "40 of 50", "jobs get job_1"},
 			{"DELETE /api/jobs/job_1 ", "finished", "jobs cancel job_1"},

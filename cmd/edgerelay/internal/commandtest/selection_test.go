@@ -126,17 +126,19 @@ func TestSelectionIsWhatWasTyped(t *testing.T) {
 			{[]string{"--since=0", "--event=order.*", "--event", "order.*"}, 0, "1 delivery"},
 			{[]string{"--all", "--response-code", "0"}, 2, "not an HTTP status"},
 			{[]string{"--all", "--event="}, 2, "--event is empty"},
-			{[]string{id, ""}, 2, "<failure> is empty"},
+			{[]string{id, ""}, 2, "> is empty"},
 			{[]string{id, "e1"}, 2, `"e1" is not an id`},
 			{[]string{"--", id, id, "fail_0"}, 0, "ignored 1 of 2 ids"},
 		} {
-			for _, verb := range []string{"replay", "dismiss"} {
-				args := append([]string{"webhooks", verb, w.ID, "--dry-run"}, c.args...)
-				clitest.Run(t, n.URL, args...).Want(t, c.code, c.want)
-			}
+			dismiss := append([]string{"webhooks", "dismiss", w.ID, "--dry-run"}, c.args...)
+			clitest.Run(t, n.URL, dismiss...).Want(t, c.code, c.want)
+
+			resend := append([]string{"webhooks", "resend", w.ID, "--failed", "--dry-run"}, c.args...)
+			resend = slices.DeleteFunc(resend, func(arg string) bool { return arg == "--all" })
+			clitest.Run(t, n.URL, resend...).Want(t, c.code, c.want)
 		}
 
-		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "", "--since", "1h").Want(t, 2, "<event-id> is empty")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "", "--since", "1h").Want(t, 2, "<id> is empty")
 		clitest.Run(t, n.URL, "events", "get", "e1", "--ordering-key", "").Want(t, 0)
 		if r := clitest.Run(t, n.URL, "events", "list", "--since", "1h", "-ojson").Want(t, 0); r.Err != "" {
 			t.Errorf("JSON comes with %q", r.Err)

@@ -28,15 +28,15 @@ func TestFailuresOfAllWebhooks(t *testing.T) {
 		run("failures", "--causes", "-o", "json").Want(t, 0, `"webhook_count":3`)
 
 		// A script whose variable is empty replays nothing, with or without quotes.
-		run("replay", "--all").Want(t, 2, "--all-webhooks")
-		run("replay", "", "--all").Want(t, 2, "is empty")
-		run("replay", off.ID, "--all", "--all-webhooks").Want(t, 2, "either")
+		run("resend", "--failed").Want(t, 2, "--all-webhooks")
+		run("resend", "", "--failed").Want(t, 2, "is empty")
+		run("resend", off.ID, "--failed", "--all-webhooks").Want(t, 2, "either")
 
 		rc.Repaired.Store(true)
 		const leftOut = "left out 1 delivery to a webhook that is off: Old shop"
-		run("replay", "--all-webhooks", "--since", "12h", "--dry-run").Want(t, 0, "2 deliveries would be replayed", leftOut)
+		run("resend", "--failed", "--all-webhooks", "--dry-run").Want(t, 0, "2 deliveries would be resent", leftOut)
 		const results = "1 delivered, 1 failed, 0 waiting"
-		run("replay", "--all-webhooks", "--since", "12h", "--wait").Want(t, 0, results, leftOut)
+		run("resend", "--failed", "--all-webhooks", "--since", "12h", "--wait").Want(t, 0, results, leftOut)
 		clitest.Run(t, n.URL, "jobs", "list").Want(t, 0, results)
 	})
 }

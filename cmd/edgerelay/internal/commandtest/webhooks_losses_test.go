@@ -126,17 +126,3 @@ func TestUnsetVariableKeepsNoSecretForAnotherHost(t *testing.T) {
 		apply("2/v2").Want(t, 0)
 	})
 }
-
-func TestReplayWarnsOfOldEvents(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Must(t, 201, "POST", "/api/webhooks",
-			`{"name":"erp","url":"http://127.0.0.1:1/","events":["*"],"auto_replay":false,"max_retries":1}`)
-
-		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","ordering_key":"7","data":{}}`)
-		servertest.Eventually(t, "the failure", func() bool {
-			return strings.Contains(clitest.Run(t, n.URL, "webhooks", "failures", "erp").Out, "fail_")
-		})
-		clitest.Run(t, n.URL, "webhooks", "replay", "erp", "--all", "--wait").Want(t, 0, `"erp" are ordered`)
-	})
-}

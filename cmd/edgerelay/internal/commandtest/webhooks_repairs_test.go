@@ -29,10 +29,10 @@ func TestDismissResendAndTryNow(t *testing.T) {
 		run("events get "+event, "failed, dismissed")
 
 		rc.Repaired.Store(true)
-		run("webhooks replay test --all --dismissed", "replayed 1")
+		run("webhooks resend test --failed --dismissed", "resent 1")
 		run("webhooks resend test --since 30d --dry-run", "past their retention")
 		run("webhooks resend test --since 1h", "resent 1")
-		run("webhooks try-now test", "no deliveries are waiting")
+		run("webhooks resend test --waiting", "no deliveries are waiting")
 	})
 }
 
@@ -50,7 +50,7 @@ func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 			{"publish order.created --sample --tenant shop", "skipped"},
 			{"webhooks get other --tenant=shop", "erp"},
 			{"webhooks update erp --active --store shop", "resent 1"},
-			{"webhooks try-now erp --tenant shop", "503"},
+			{"webhooks resend erp --waiting --tenant shop", "503"},
 			{"cluster pause", "resumed"},
 		} {
 			time.Sleep(time.Second)

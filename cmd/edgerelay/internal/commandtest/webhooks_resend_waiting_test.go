@@ -29,7 +29,7 @@ func TestResendAttemptsTheWaitingEventsThatItSelects(t *testing.T) {
 
 		status.Store(200)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--event", "order.created").
-			Want(t, 0, "resent 2\n2 waiting events were brought forward", "to resend: 2 events (2 waiting)")
+			Want(t, 0, "resent 2\n2 waiting events were brought forward", "to resend: 2 deliveries (2 waiting)")
 
 		<-time.After(time.Second)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--since", "1h", "--dry-run").
@@ -65,7 +65,7 @@ func TestStartInTheFutureIsRefused(t *testing.T) {
 		id := n.Subscribe(t, servertest.Respond(t, 200, ""), "").ID
 		later := time.Now().Add(2 * time.Hour).UTC().Format(time.RFC3339)
 
-		for _, command := range [][]string{{"resend"}, {"resend", "--missing"}, {"replay"}} {
+		for _, command := range [][]string{{"resend"}, {"resend", "--missing"}, {"resend", "--failed"}} {
 			args := append(append([]string{"webhooks"}, command...), id, "--since", later)
 			clitest.Run(t, n.URL, args...).Want(t, 1, "", "is in the future")
 		}

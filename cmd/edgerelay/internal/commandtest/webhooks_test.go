@@ -52,11 +52,11 @@ func TestVerbsOnWebhooks(t *testing.T) {
 		}
 		clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--causes").Want(t, 0, "COUNT", "500", "status_500")
 		clitest.Run(t, n.URL, "webhooks", "failures", w.ID, "--causes", "-o", "json").Want(t, 0, `"count":1`)
-		clitest.Run(t, n.URL, "webhooks", "replay", w.ID, "--all", "--error", "status_500", "--dry-run").Want(t, 0, "1 delivery would be replayed")
-		clitest.Run(t, n.URL, "webhooks", "replay", w.ID, "--all", "--response-code", "503", "--dry-run").Want(t, 0, "0 deliveries would be replayed")
-		clitest.Run(t, n.URL, "webhooks", "replay", w.ID, dead[0].ID, "--error", "timeout").Want(t, 2, "--error need --all")
-		clitest.Run(t, n.URL, "webhooks", "replay", w.ID, dead[0].ID).Want(t, 0, "replayed 1")
-		clitest.Run(t, n.URL, "webhooks", "replay", w.ID, "fail_unknown").Want(t, 1, "not_found")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--failed", "--error", "status_500", "--dry-run").Want(t, 0, "1 delivery would be resent")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--failed", "--response-code", "503", "--dry-run").Want(t, 0, "0 deliveries would be resent")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--failed", dead[0].ID, "--error", "timeout").Want(t, 2, "ids can't be combined")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--failed", dead[0].ID).Want(t, 0, "resent 1")
+		clitest.Run(t, n.URL, "webhooks", "resend", w.ID, "--failed", "fail_unknown").Want(t, 1, "not_found")
 		clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`, "--id", "again", "--ordering-key", "k").Want(t, 0, "matched 1")
 		rc.Wait(t, 5)
 		servertest.Eventually(t, "it is sent again", func() bool { // possible once the attempt is recorded

@@ -219,8 +219,10 @@ func reasonOf(d *client.Delivery) string {
 		return cli.StripControl(cli.WithLocalTimes(d.Waiting.Message))
 	case d.Status == "superseded":
 		return "replaced by " + cli.StripControl(d.SupersededBy)
+	case d.SkippedBy != "":
+		return "skipped by " + cli.StripControl(d.SkippedBy)
 	case d.Status == "cancelled":
-		return "the webhook was deleted, or the event was erased"
+		return "the sender skipped it, the webhook was deleted, or the event was erased"
 	case d.Status == "filtered" && len(d.Plugins) > 0:
 		last := d.Plugins[len(d.Plugins)-1]
 		return "plugin " + last.Name + ": " + cli.StripControl(cmp.Or(last.Reason, "left the event out"))

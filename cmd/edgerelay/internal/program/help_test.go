@@ -118,7 +118,7 @@ func TestHelpAllShowsEverything(t *testing.T) {
 }
 
 func TestHelpNamesOneWayToSendAgain(t *testing.T) {
-	otherWays := regexp.MustCompile(`(?i)replay|unsent|try-now|webhooks give-up|while-switched-off`)
+	otherWays := regexp.MustCompile(`(?i)replay|unsent|try-now|webhooks give-up`)
 	for _, command := range withSubcommands(mustParser(t).Model.Node) {
 		if way := otherWays.FindString(helpOf(t, command, "--help")); way != "" && !otherWays.MatchString(command.Path()) {
 			t.Errorf("%s names %s", command.Path(), way)

@@ -17,17 +17,17 @@ import (
 var mainNames = map[string]string{
 	"": "serve demo publish source inbound events listen webhooks event-types plugins keys portal tenants apply " +
 		"import cluster doctor config version",
-	"webhooks": "create list get update delete test logs stats failures resend dismiss rotate-secret",
+	"webhooks": "create list get update delete test logs stats failures resend skip rotate-secret",
 	"plugins":  "new test push rollback list get pull delete",
 	"cluster":  "status backup restore init-ca drain undrain remove pause resume",
 
 	"serve": "config data-dir http-addr public-url admin-key-file tls-cert tls-key retention allow-destinations join",
 
-	"webhooks create": "name url events customer filter header rate-limit plugin",
+	"webhooks create": "name url events customer since filter header rate-limit plugin",
 	"webhooks update": "url events active paused filter add-header retry plugin clear dry-run",
 	"webhooks list":   "text customer status limit",
-	"webhooks resend": "missing since until event per-second dry-run wait yes",
-	"webhooks replay": "all-webhooks all since until event per-second dry-run wait yes",
+	"webhooks resend": "missing failed waiting since until event per-second dry-run wait yes",
+	"webhooks skip":   "since until event per-second dry-run wait yes",
 
 	"inbound create":   "provider secret-file secret-later signature topic event-id ordering-key event-time plugin on-error",
 	"inbound update":   "secret-file end-previous-secret topic event-id ordering-key event-time plugin on-error clear",

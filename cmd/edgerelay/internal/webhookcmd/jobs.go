@@ -14,58 +14,55 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// bulkFlags has the flags that replay and resend share. Both may send many events.
-type bulkFlags struct {
-	Event     string `placeholder:"TYPE" help:"Only events of this type, or order.*."`
-	PerSecond int    `placeholder:"N" help:"Maximum deliveries per second."`
-	DryRun    bool   `help:"Send nothing, and only show how many would be sent."`
-	Watch     bool   `help:"Show progress until the job has finished. Ctrl-C stops watching, and the job continues."`
-	Wait      bool   `help:"Show progress until each event is delivered or has failed again."`
-	cli.Consent
+// followFlags let a command show the progress of a job.
+type followFlags struct {
+	Watch bool `help:"Show progress until the job has processed its selection. Ctrl-C leaves the job running."`
+	Wait  bool `help:"Show progress until none of the job's deliveries is waiting."`
 }
 
-// printResult prints how many events were sent or would be sent. With --watch it shows the progress of the background job.
-func (f *bulkFlags) printResult(ctx context.Context, s *cli.Session, what string, r *client.Replayed) error {
+func (f *followFlags) follows() bool { return f.Watch || f.Wait }
+
+// printRest says how far a new job has got, and how to follow and cancel it. j may be nil.
+func printRest(w io.Writer, s *cli.Session, j *client.Job) {
 	switch {
-	case f.Wait && r.Job != nil:
-		s.PrintWarnings(r.Warnings)
-		return watchJob(ctx, s, r.Job.ID, true)
-	case (f.Watch || f.Wait) && r.JobID != "":
-		s.PrintWarnings(r.Warnings)
-		return watchJob(ctx, s, r.JobID, false)
+	case j == nil:
+		return
+	case j.Running():
+		fmt.Fprintln(w, "the rest continues in the background")
+	case j.Results != nil && j.Replayed+madeDue(j) > 0:
+		fmt.Fprintln(w, resultsLine(j))
 	}
-	return s.Print(r.Answer, func(w io.Writer) {
-		switch {
-		case r.AtLeast:
-			fmt.Fprintf(w, "%d or more deliveries would be %s%s\n", r.Count, what, describeStatuses(r))
-		case f.DryRun:
-			fmt.Fprintf(w, "%d %s would be %s%s\n",
-				r.Count, cli.Plural(r.Count, "delivery", "deliveries"), what, describeStatuses(r))
-		default:
-			fmt.Fprintln(w, what, r.Replayed+madeDue(r.Job))
-			if r.JobID != "" {
-				fmt.Fprintf(w, "the rest continues in the background. To watch it, run %s\n",
-					s.Command("jobs", "get", r.JobID, "--watch"))
-			} else if r.Job != nil && r.Job.Results != nil && r.Replayed+madeDue(r.Job) > 0 {
-				fmt.Fprintln(w, resultsLine(r.Job))
-				if r.Job.Results.Waiting > 0 {
-					fmt.Fprintf(w, "to see the result, run %s\n", s.Command("jobs", "get", r.Job.ID, "--wait"))
-				}
-			}
-		}
-		printLeftOut(w, r.LeftOut)
-	})
+
+	if isOpen(j) {
+		fmt.Fprintln(w, "to see the result, run", s.Command("jobs", "get", j.ID, "--wait"))
+		fmt.Fprintln(w, "to cancel, run", s.Command("jobs", "cancel", j.ID))
+	}
+}
+
+// isOpen reports whether a job has work left, and so can be cancelled.
+func isOpen(j *client.Job) bool { return j.Running() || j.Results != nil && j.Results.Waiting > 0 }
+
+// jobStatus returns the status to show. The API calls a job finished once it has queued its deliveries.
+func jobStatus(j *client.Job) string {
+	if j.Status == "finished" && isOpen(j) {
+		return "sending"
+	}
+	return j.Status
 }
 
 // resultsLine says what became of a job's deliveries. It returns "" if that is not known.
 func resultsLine(j *client.Job) string {
+	if j.Kind == "skip" {
+		return fmt.Sprintf("%d skipped", j.Skipped)
+	}
+
 	r := j.Results
 	if r == nil {
 		return ""
 	}
 	line := fmt.Sprintf("%d delivered, %d failed, %d waiting", r.Succeeded, r.Failed, r.Waiting)
 	if r.Dropped > 0 {
-		line += fmt.Sprintf(", %d skipped", r.Dropped)
+		line += fmt.Sprintf(", %d skipped%s", r.Dropped, cli.Unless(j.Status != "cancelled", " or taken back"))
 	}
 
 	if n := madeDue(j); n > 0 {
@@ -106,15 +103,15 @@ const (
 	explainAfter = 10 * time.Second
 )
 
-// watchJob shows the progress of a job until the job ends or, with untilSent, until none of its deliveries waits.
-func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) error {
+// follow shows the progress of a job for as long as the flags say, and then the job.
+func (f *followFlags) follow(ctx context.Context, s *cli.Session, id string) error {
 	bar := cli.NewProgress(s.Err, 0)
 	defer bar.End()
 
 	explain := time.After(explainAfter)
 	for {
 		j, err := s.GetJob(ctx, id)
-		if err != nil || !j.Running() && (!untilSent || !stillWaits(ctx, s, j)) {
+		if err != nil || !j.Running() && (!f.Wait || !stillWaits(ctx, s, j)) {
 			bar.End()
 			return showJob(s, j, err)
 		}
@@ -133,7 +130,7 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 			if !j.Running() {
 				return resultsLine(j)
 			}
-			return fmt.Sprintf("%s of %s processed, %d resent", strconv.Itoa(j.Done), counted(j), j.Replayed)
+			return fmt.Sprintf("%d of %s processed", j.Done, counted(j))
 		})
 		if !sleep.For(ctx, watchEvery) {
 			return ctx.Err()
@@ -143,7 +140,7 @@ func watchJob(ctx context.Context, s *cli.Session, id string, untilSent bool) er
 
 // explainWait warns if the webhook of a job is not working. Its deliveries may then wait for days.
 func explainWait(ctx context.Context, s *cli.Session, j *client.Job) {
-	if j.WebhookID == "" {
+	if j.WebhookID == "" || j.Kind == "skip" {
 		return
 	}
 
@@ -158,10 +155,10 @@ func explainWait(ctx context.Context, s *cli.Session, j *client.Job) {
 
 // stillWaits reports whether a delivery of an ended job is known to wait.
 func stillWaits(ctx context.Context, s *cli.Session, j *client.Job) bool {
-	if j.Results != nil && j.Results.Waiting > 0 {
+	if isOpen(j) {
 		return true
 	}
-	if madeDue(j) == 0 {
+	if madeDue(j) == 0 || j.Status == "cancelled" {
 		return false
 	}
 
@@ -185,8 +182,16 @@ func showJob(s *cli.Session, j *client.Job, err error) error {
 		return err
 	}
 	return s.Print(j.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", j.Status, "resent", fmt.Sprintf("%d of %s", j.Replayed+madeDue(j), counted(j)), "results", resultsLine(j), "processed", strconv.Itoa(j.Done),
-			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event), "response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error), "per second", cli.OrDash(j.PerSecond), "created", cli.LocalTime(j.CreatedAt), "ended", cli.LocalTime(j.EndedAt))
+		cli.PrintPairs(w,
+			"id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", jobStatus(j),
+			"started by", cli.StripControl(j.StartedBy),
+			"resent", cli.Unless(j.Kind == "skip", fmt.Sprintf("%d of %s", j.Replayed+madeDue(j), counted(j))),
+			"results", resultsLine(j), "processed", strconv.Itoa(j.Done),
+			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event),
+			"response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error),
+			"per second", cli.OrDash(j.PerSecond),
+			"created", cli.LocalTime(j.CreatedAt), "ended", cli.Unless(isOpen(j), cli.LocalTime(j.EndedAt)),
+			"to cancel", cli.Unless(!isOpen(j), s.Command("jobs", "cancel", j.ID)))
 		printLeftOut(w, j.LeftOut)
 	})
 }
@@ -198,13 +203,13 @@ func kindOf(j *client.Job) string {
 	return j.Kind
 }
 
-// Jobs has the commands on replays and resends that run in the background.
+// Jobs has the commands on resends and skips that run in the background.
 type Jobs struct {
 	Remote cli.Connection `embed:""`
 
 	List   jobListCmd   `cmd:"" help:"List the jobs of a webhook, or those for all webhooks, newest first."`
 	Get    jobGetCmd    `cmd:"" help:"Show the progress of a job."`
-	Cancel jobCancelCmd `cmd:"" help:"Cancel a job. Deliveries that are already waiting are still sent."`
+	Cancel jobCancelCmd `cmd:"" help:"Cancel a job, and take back its deliveries that still wait."`
 }
 
 type jobListCmd struct {
@@ -224,20 +229,22 @@ func (c *jobListCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 	return cli.PrintList(s, jobs, c.Limit, func(j *client.Job) client.Answer { return j.Answer },
 		[]string{"ID", "KIND", "STATUS", "COUNT", "DONE", "RESENT", "CREATED", "ENDED", "RESULTS"}, func(j *client.Job) []string {
-			return []string{j.ID, kindOf(j), j.Status, counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed), cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt), cli.OrDash(resultsLine(j))}
+			return []string{
+				j.ID, kindOf(j), jobStatus(j), counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed),
+				cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt), cli.OrDash(resultsLine(j)),
+			}
 		})
 }
 
 type jobGetCmd struct {
-	ID    string `arg:"" help:"Id of the job (job_…)."`
-	Watch bool   `help:"Show progress until the job has finished."`
-	Wait  bool   `help:"Show progress until each event is delivered or has failed again."`
+	ID string `arg:"" help:"Id of the job (job_…)."`
+	followFlags
 }
 
 // Run shows the job.
 func (c *jobGetCmd) Run(ctx context.Context, s *cli.Session) error {
-	if c.Watch || c.Wait {
-		return watchJob(ctx, s, c.ID, c.Wait)
+	if c.follows() {
+		return c.follow(ctx, s, c.ID)
 	}
 	job, err := s.GetJob(ctx, c.ID)
 	return showJob(s, job, err)

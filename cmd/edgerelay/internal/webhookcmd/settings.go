@@ -24,6 +24,7 @@ type webhookCreateCmd struct {
 	Events   []string `required:"" placeholder:"TYPE" help:"Event types: order.created, order.*, or * for all."`
 	Secret   string   `placeholder:"whsec_…" help:"Signing secret. Default: a generated one."`
 	Customer string   `placeholder:"ID" help:"Your customer who owns the webhook. It gets only events for this customer."`
+	Since    cli.Time `placeholder:"TIME" help:"Also send the stored events since then: an age such as 7d, a date, or 2025-01-16T10:30:00Z."`
 	webhookFlags
 }
 
@@ -43,7 +44,7 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	f.Events = c.Events
 	f.Secret = c.Secret
 	f.Customer = c.Customer
-	w, err := s.CreateWebhook(ctx, f)
+	w, err := s.CreateWebhookSince(ctx, f, c.Since.Time)
 	if err != nil {
 		return err
 	}
@@ -56,7 +57,15 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.Secret != "" && w.Secret == cli.Hidden {
 		w.Secret = "" // the user has it
 	}
-	return s.ShowWebhook(w, err)
+	if err := s.ShowWebhook(w, err); err != nil {
+		return err
+	}
+
+	if w.JobID != "" && !s.JSON {
+		fmt.Fprintf(s.Err, "The earlier events are sent in the background. To see the result, run\n  %s\n",
+			s.Command("jobs", "get", w.JobID, "--wait"))
+	}
+	return nil
 }
 
 // nameFromURL returns the name of a webhook that is created without one.
@@ -251,7 +260,7 @@ func offerSkippedWhileOff(ctx context.Context, s *cli.Session, id string) {
 	}
 
 	fmt.Fprintf(s.Err, "%s skipped while the webhook was off. To resend them, run\n  %s\n",
-		events, s.Command("webhooks", "resend", id, "--missing", "--while-switched-off"))
+		events, s.Command("webhooks", "resend", id, "--while-switched-off"))
 }
 
 // webhookFlags are the settings that create and update share.

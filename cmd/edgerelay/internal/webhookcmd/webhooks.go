@@ -1,4 +1,4 @@
-// Package webhookcmd has the commands for webhooks, their logs, failures and replay jobs.
+// Package webhookcmd has the commands for webhooks, their logs, failures and jobs.
 package webhookcmd
 
 import (
@@ -21,11 +21,9 @@ type Webhooks struct {
 	Logs         webhookLogsCmd     `cmd:"" help:"List delivery attempts, newest first."`
 	Stats        webhookStatsCmd    `cmd:"" help:"Show delivery statistics of the last hour, day or week, or of a time range."`
 	Failures     webhookFailuresCmd `cmd:"" help:"List failed deliveries of one webhook or of all, newest first."`
-	Replay       webhookReplayCmd   `cmd:"" help:"Replay failed deliveries of one webhook or of all."`
-	Resend       webhookResendCmd   `cmd:"" help:"Send events again: one event, or a time range. --missing leaves out delivered events."`
-	TryNow       webhookTryNowCmd   `cmd:"" help:"Attempt waiting deliveries now, despite retry delays and Retry-After."`
+	Resend       webhookResendCmd   `cmd:"" help:"Send events again: one event, a time range, or failed deliveries."`
+	Skip         webhookSkipCmd     `cmd:"" help:"Skip waiting events instead of sending them."`
 	Dismiss      webhookDismissCmd  `cmd:"" help:"Dismiss failed deliveries that need no attention."`
-	Unsent       webhookUnsentCmd   `cmd:"" help:"Count, send or dismiss the events that a webhook skipped while it was off."`
 	GiveUp       webhookGiveUpCmd   `cmd:"" help:"Turn a waiting delivery into a failed one, which frees its ordering key."`
 	RotateSecret webhookRotateCmd   `cmd:"" help:"Replace the signing secret. Both secrets sign until the grace period ends."`
 }

@@ -186,7 +186,7 @@ func (r *report) adviseForOutage(w *relay.Webhook, outage relay.Outage) string {
 // time range could include events that earlier settings kept from that customer.
 func (r *report) adviseForUnsent(w *relay.Webhook, since int64) string {
 	if w.Customer != "" {
-		return "To resend them, run " + remedy.ResendUnsent(w.ID, r.tenant)
+		return "To resend them, run " + remedy.ResendUnsent(w.ID, r.tenant, since)
 	}
 	return r.adviseRange(w, since)
 }

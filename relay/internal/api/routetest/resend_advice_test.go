@@ -98,7 +98,7 @@ func TestFailureThatAResendLeavesOutIsAdvisedAReplay(t *testing.T) {
 		waitForStatus(t, n, "lost", "dead")
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"url":"`+rc.URL+`","filter":"has(data.missing)"}`)
 
-		sendAgain(t, n, w, "replay", "{"+advisedRange(t, n, "replay "+w.ID)+"}")
+		sendAgain(t, n, w, "replay", "{"+advisedRange(t, n, "resend "+w.ID+" --failed")+"}")
 		rc.Wait(t, 1)
 		waitForNoProblem(t, n)
 	})
