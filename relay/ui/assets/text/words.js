@@ -50,7 +50,7 @@ export const attemptStatus = a => (a.status === 'failed' && a.next_attempt_at ? 
 /** @type {Record<string, string>} */
 export const skipReasons = {
   filtered: 'A plugin or the filter left the event out.',
-  cancelled: 'The event was erased, or the webhook was deleted.',
+  cancelled: 'The sender skipped or erased the event, or the webhook was deleted.',
   superseded: 'The webhook gets only the newest state.',
 };
 

@@ -41,7 +41,7 @@ export const sentences = {
   'inbound.create': 'Created inbound endpoint',
   'inbound.delete': 'Deleted inbound endpoint',
   'inbound.retry': 'Retried kept requests',
-  'job.cancel': 'Stopped resend',
+  'job.cancel': 'Stopped job',
   'key.create': 'Created key',
   'key.delete': 'Revoked key',
   'plugin.delete': 'Deleted plugin',
@@ -69,6 +69,7 @@ export const sentences = {
   'webhook.give_up': 'Gave up a delivery to',
   'webhook.resend': 'Resent events to',
   'webhook.rotate_secret': 'Rotated the secret of',
+  'webhook.skip': 'Skipped waiting events of',
   'webhook.test': 'Sent a test to',
 };
 

@@ -18,6 +18,8 @@ import {
 import {
   Panel,
   Empty,
+  Field,
+  Select,
   Loaded,
   ErrorNote,
   Warnings,
@@ -26,6 +28,7 @@ import {
   requireFields,
   isRepeatedClick,
 } from '../../components/parts.js';
+import {timeFilter} from '../../components/time-range.js';
 import {isSameSchedule} from '../webhook-settings/retries.js';
 import {attemptTimes} from '../webhook-settings/schedule.js';
 import {Panels, shownSections} from '../webhook-settings/sections.js';
@@ -76,12 +79,15 @@ const summaries = {
 function CreateForm({schedule: {max_retries, retry}, onCreate}) {
   const [{customer = '', events = ''}] = useParams();
   const blank = formOf(blankWebhook);
-  const create = async values => {
+  const create = async ({start, since, ...values}) => {
     requireFields(values, required);
 
     const webhook = changedFields(blank, {...values, customer: values.customer.trim() || undefined});
     const {format} = kindOf(webhook.url);
     if (format) webhook.format ??= format;
+
+    if (start === 'custom') requireFields({since}, {since: 'Enter a date and a time.'});
+    if (start) webhook.since = timeFilter(start === 'custom' ? {since} : {range: start}).since;
 
     // The node gives mail and chat services a longer schedule, but only if the request has none.
     if (isSameSchedule({max_retries, retry}, webhook)) {
@@ -91,11 +97,21 @@ function CreateForm({schedule: {max_retries, retry}, onCreate}) {
 
     onCreate(await apiRequest('POST', '/api/webhooks', webhook));
   };
-  const initial = {...blank, max_retries, retry, customer, events: events ? events.split(',') : []};
+  const initial = {
+    ...blank,
+    max_retries,
+    retry,
+    customer,
+    events: events ? events.split(',') : [],
+    start: '',
+    since: '',
+  };
   const form = useForm(initial, create, {draft: `a new webhook ${customer} ${events}`});
 
   const draw = section => {
     const panels = html`<${Panels} section=${section} w=${blankWebhook} form=${form}/>`;
+    if (section.id === 'events' && !session.portal) return [panels, html`<${Start} form=${form}/>`];
+
     const summary = summaries[section.id]?.(form.values);
     if (!summary) return panels;
 
@@ -110,6 +126,32 @@ function CreateForm({schedule: {max_retries, retry}, onCreate}) {
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
     <div class="row"><${SubmitButton} form=${form}>Create Webhook</>
       <${Link} class="button" href="/webhooks" onClick=${form.reset}>Cancel</></div></form>`;
+}
+
+const starts = [
+  ['', 'New events only'],
+  ['1h', 'The last hour'],
+  ['24h', 'The last 24 hours'],
+  ['7d', 'The last 7 days'],
+  ['custom', 'Events since …'],
+];
+
+// Start chooses the earlier events that a new webhook gets. That is not a setting, so only this form has it.
+function Start({form}) {
+  const {start, since} = form.values;
+  const error = form.errorOf('since');
+  const isCustom = start === 'custom';
+  const hint =
+    start && 'Stored events are sent too. New events of an ordering key wait for its earlier ones.';
+
+  return html`<${Panel} title="Earlier events"><div class="two">
+    <${Field} label="Start with" hint=${hint} error=${!isCustom && error}>
+      <${Select} options=${starts} value=${start} onChange=${start => form.change({start, since: ''})}/></>
+    ${
+      isCustom &&
+      html`<${Field} label="Since" error=${error}>
+      <input type="datetime-local" value=${since} onChange=${e => form.change({since: e.target.value})}/></>`
+    }</div></>`;
 }
 
 // The form has already shown which plugins follow their latest version.

@@ -44,7 +44,7 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
     : webhook === null
       ? 'Deleted webhook'
       : d.webhook_id;
-  const result = skipReasons[d.status] || resultText(d);
+  const result = d.skipped_by ? `Skipped by ${d.skipped_by}.` : skipReasons[d.status] || resultText(d);
   const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
     <button type="button" class="summary" aria-expanded=${isOpen}

@@ -1,5 +1,5 @@
 // @ts-check
-// The progress of resends, which run as background jobs.
+// The progress of resends and skips, which run as background jobs.
 import {
   html,
   useEffect,
@@ -48,7 +48,8 @@ export function ResendProgress({id, withRecent}) {
   const shown = jobs.filter(job => isOpen(job) || (withRecent && isRecent(job)));
   if (shown.length === 0) return null;
 
-  return html`<${Panel} title="Resends"><div class="stack">
+  const title = shown.some(job => job.kind === 'skip') ? 'Resends and skips' : 'Resends';
+  return html`<${Panel} title=${title}><div class="stack">
     ${shown.map(job => html`<${Job} key=${job.id} job=${job} onStop=${reload}/>`)}</div></>`;
 }
 
@@ -74,25 +75,28 @@ export const LeftOut = ({of = []}) =>
   });
 
 // Results says what became of the deliveries that a job has queued.
-function Results({job: {results}}) {
+function Results({job: {results, status}}) {
+  const droppedAs = status === 'cancelled' ? 'skipped or taken back' : 'skipped';
   const {succeeded, failed, dropped, waiting} = results;
   return html`<p data-results><b>${count(succeeded)} delivered</b>,${' '}
     <span class=${failed > 0 ? 'fault' : ''}>${count(failed)} failed</span>,${' '}
-    ${dropped > 0 && `${count(dropped)} skipped, `}${count(waiting)} waiting</p>`;
+    ${dropped > 0 && `${count(dropped)} ${droppedAs}, `}${count(waiting)} waiting</p>`;
 }
 
 function subjectOf(job) {
+  if (job.kind === 'skip') return 'Skip waiting events';
   if (job.kind === 'resend') return job.delivered ? 'All events' : 'Events that hadn’t arrived';
   return job.dismissed ? 'Dismissed deliveries' : 'Failed deliveries';
 }
 
 export function Job({job, onStop}) {
-  const isRunning = job.status === 'running';
+  const isSkip = job.kind === 'skip';
   const stop = async () => {
     await apiRequest('DELETE', '/api/jobs/' + job.id);
     onStop();
   };
-  const progress = job.count == null ? 'counting …' : `${count(job.done)} of ${count(job.count)} started`;
+  const step = isSkip ? 'processed' : 'started';
+  const progress = job.count == null ? 'counting …' : `${count(job.done)} of ${count(job.count)} ${step}`;
   const value = job.count == null ? undefined : Math.max(0, job.done - (job.results?.waiting ?? 0));
   const badge = job.status === 'cancelled' ? 'stopped' : isOpen(job) ? 'running' : 'finished';
   const madeDue = job.waiting ? job.done - job.replayed : 0; // they are not among the results
@@ -104,16 +108,18 @@ export function Job({job, onStop}) {
         ${job.event && html`: <${Text}>${job.event}</>`}${cause && html`, <${Text}>${cause}</>`}
         ${job.since && html`, from <${Time} exact at=${job.since}/>`}
         ${job.until && html`, to <${Time} exact at=${job.until}/>`}
+        ${job.started_by && html`, by <${Text}>${job.started_by}</>`}
       </span></span>
       <span class="row"><span class="soft small">
           ${progress}${job.per_second ? `, at most ${count(job.per_second)} per second` : ''}</span>
-        ${isRunning && hasRole('replay') && html`<${ActionButton} class="mini" action=${stop}>Stop</>`}</span>
+        ${isOpen(job) && hasRole('replay') && html`<${ActionButton} class="mini" action=${stop}>Stop</>`}</span>
     </div>
     ${
       isOpen(job) &&
       html`<progress max=${Math.max(1, job.count ?? 1)} value=${value} aria-label="Progress"></progress>`
     }
-    ${job.results && (job.replayed > 0 || !madeDue) && html`<${Results} job=${job}/>`}
+    ${isSkip && html`<p data-results><b>${count(job.skipped ?? 0)} skipped</b></p>`}
+    ${!isSkip && job.results && (job.replayed > 0 || !madeDue) && html`<${Results} job=${job}/>`}
     ${madeDue > 0 && html`<p data-due>${describeMadeDue(madeDue)}</p>`}
     <${LeftOut} of=${job.left_out}/></div>`;
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// The Resend dialog: it counts the events of a time range, sends them, and shows the progress.
+// The Resend dialog: it counts the events of a time range, sends or skips them, and shows the progress.
 import {
   html,
   useState,
@@ -34,8 +34,8 @@ import {announceResend, isOpen, Job, LeftOut} from './resend-progress.js';
 
 /**
  * @typedef {import('../failures/failure-text.js').FailureFilter & {range?: string, only?: string, delivered?: boolean,
- *   asAccepted?: boolean, per_second?: string, counted?: boolean}} Selection only is a value of scopes. counted stands
- *   for exactly the events of UnsentOffer.
+ *   asAccepted?: boolean, per_second?: string, counted?: boolean, skip?: boolean}} Selection only is a value of scopes.
+ *   counted stands for exactly the events of UnsentOffer. skip selects the waiting deliveries, to skip them.
  */
 
 const scopes = [
@@ -43,8 +43,13 @@ const scopes = [
   ['failed', 'Only failed deliveries'],
   ['dismissed', 'Only failed ones that were dismissed'],
 ];
+const actions = [
+  ['', 'Resend'],
+  ['skip', 'Skip waiting events'],
+];
 const defaultRange = '24h';
 const leadTime = 60e3; // ms; an event is published a moment before it causes a problem
+const maySkip = id => Boolean(id) && hasRole('resend');
 const fields = ['since', 'until', 'event', 'per_second'];
 
 /**
@@ -80,7 +85,8 @@ export function ResendButton({id, selection, children = 'Resend', ...rest}) {
 /** @param {{id?: string, selection: Selection, close: () => void, onClose: () => void}} props */
 function ResendDialog({id, selection, close, onClose}) {
   const [job, setJob] = useState();
-  return html`<${Modal} title=${id ? 'Resend' : 'Resend to all webhooks'} onClose=${onClose}>${
+  const title = maySkip(id) ? 'Resend or skip' : id ? 'Resend' : 'Resend to all webhooks';
+  return html`<${Modal} title=${title} onClose=${onClose}>${
     job
       ? html`<${Started} job=${job} close=${close}/>`
       : html`<${Choose} id=${id} selection=${selection} onStart=${setJob}/>`
@@ -108,14 +114,15 @@ export function requestOf(id, selection) {
   }
 
   if (!times.since) return null;
-  return {
-    path: `/api/webhooks/${id}/resend`,
-    body: {...replayBody({...times, event}), missing: !delivered, waiting: true, ...rate},
-  };
+
+  const range = {...replayBody({...times, event}), ...rate};
+  if (selection.skip) return {path: `/api/webhooks/${id}/skip`, body: range};
+  return {path: `/api/webhooks/${id}/resend`, body: {...range, missing: !delivered, waiting: true}};
 }
 
 /**
- * useDryRun returns the response or the error of a request's dry run, and never that of an earlier request.
+ * useDryRun returns the response or the error of a request's dry run, and never that of an earlier request. countedAt
+ * is when the dry run was requested.
  * @type {(request: object | null) => Record<string, any>}
  */
 export function useDryRun(request) {
@@ -127,7 +134,8 @@ export function useDryRun(request) {
     if (settled === 'null') return;
 
     let isCurrent = true;
-    const put = answer => isCurrent && setResult({key: settled, ...answer});
+    const countedAt = new Date().toISOString();
+    const put = answer => isCurrent && setResult({key: settled, countedAt, ...answer});
     const {path, body} = JSON.parse(settled);
     apiRequest('POST', path, {...body, dry_run: true}).then(put, error => put({error}));
     return () => {
@@ -150,6 +158,10 @@ function Choose({id, selection, onStart}) {
     if (!only && startsAtFailure) change({only, range: 'custom', since: ''});
     else change({only, range: form.range || (only ? '' : defaultRange)});
   };
+  const changeAction = action => {
+    changeScope('');
+    change({skip: action === 'skip'});
+  };
   const dryRun = useDryRun(requestOf(id, form));
   const {error} = dryRun;
 
@@ -162,8 +174,16 @@ function Choose({id, selection, onStart}) {
   const cause = form.error ? errorTitle(form.error) : form.response_code && 'HTTP ' + form.response_code;
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');
   return html`
-    <${Field} label="Events" hint=${hint}>
-      <${Select} options=${id ? scopes : scopes.slice(1)} value=${form.only} onChange=${changeScope}/></>
+    ${
+      maySkip(id) &&
+      html`<${Field} label="Action" hint=${form.skip && 'Skipped events raise no alarm. You can resend them later.'}>
+      <${Select} options=${actions} value=${form.skip ? 'skip' : ''} onChange=${changeAction}/></>`
+    }
+    ${
+      !form.skip &&
+      html`<${Field} label="Events" hint=${hint}>
+      <${Select} options=${id ? scopes : scopes.slice(1)} value=${form.only} onChange=${changeScope}/></>`
+    }
     ${
       form.only &&
       cause &&
@@ -184,6 +204,7 @@ function Choose({id, selection, onStart}) {
     </div>
     ${
       !form.only &&
+      !form.skip &&
       html`<${Checkbox} checked=${!!form.delivered} onChange=${delivered => change({delivered})}>
       Also send events that were delivered</>`
     }
@@ -196,12 +217,18 @@ function Choose({id, selection, onStart}) {
     ${confirmation}`;
 }
 
-/** @type {(counts?: Record<string, number>) => string} */
-const byStatus = (counts = {}) =>
-  Object.entries(counts)
+/** describeParts divides the count of a dry run: "2 failed, 29 waiting". */
+function describeParts({by_status: statuses = {delivered: 0}, repeated = 0}) {
+  const parts = {
+    ...statuses,
+    delivered: statuses.delivered - repeated,
+    'repeated to keep the order': repeated,
+  };
+  return Object.entries(parts)
     .filter(([, n]) => n > 0)
-    .map(([status, n]) => `${count(n)} ${status}`)
+    .map(([part, n]) => `${count(n)} ${part}`)
     .join(', ');
+}
 
 /**
  * Confirmation shows the result of useDryRun for a selection, and the button that sends it. The children are further
@@ -209,10 +236,13 @@ const byStatus = (counts = {}) =>
  * @param {{id?: string, selection: Selection, dryRun: Record<string, any>, onStart: (job: any) => void,
  *   children?: any}} props
  */
-export function Confirmation({id, selection, dryRun: {data: found, warnings, error}, onStart, children}) {
+export function Confirmation({id, selection, dryRun, onStart, children}) {
+  const {data: found, warnings, error, countedAt} = dryRun;
   const request = requestOf(id, selection);
   const send = async () => {
-    const {data} = await apiRequest('POST', request.path, request.body);
+    // A skip must not take events that were published after the count.
+    const body = selection.skip ? {until: countedAt, ...request.body} : request.body;
+    const {data} = await apiRequest('POST', request.path, body);
     onStart(data.job);
     announceResend();
   };
@@ -224,15 +254,17 @@ export function Confirmation({id, selection, dryRun: {data: found, warnings, err
     if (!request) return html`<p class="soft">Choose a start date.</p>`;
     if (!found) return html`<p class="soft">Counting …</p>`;
 
-    const statuses = byStatus(found.by_status);
+    const parts = describeParts(found);
+    const verb = selection.skip ? 'skipped' : 'sent';
     return html`<p>${found.at_least && 'At least '}<b data-count>${count(found.count)}</b>
-      ${` ${found.count === 1 ? one : many} will be sent${statuses && ': ' + statuses}.`}</p>
+      ${` ${found.count === 1 ? one : many} will be ${verb}${parts && ': ' + parts}.`}
+      ${found.replaced > 0 && ` Newer events replace ${count(found.replaced)} of them.`}</p>
       <${Warnings} all=${warnings}/><${LeftOut} of=${found.left_out}/>`;
   };
 
   return html`<div class="stack tight" role="status">${status()}</div>
     <div class="row"><${ActionButton} class="main" disabled=${!found?.count} action=${send}>
-      Resend ${found && plural(found.count, one, many)}</>${children}</div>`;
+      ${selection.skip ? 'Skip' : 'Resend'} ${found && plural(found.count, one, many)}</>${children}</div>`;
 }
 
 /** @param {{job: any, close: () => void}} props */

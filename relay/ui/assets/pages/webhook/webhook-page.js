@@ -64,6 +64,11 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
       ${
         hasRole('replay') &&
         html`<div class="row">
+        ${
+          w.pending > 0 &&
+          hasRole('resend') &&
+          html`<${ResendButton} id=${w.id} selection=${{skip: true, range: '1h'}}>Skip</>`
+        }
         <${ResendButton} id=${w.id} selection=${lastDayOf(w, status.problem)}/>
         ${hasRole('customer') && html`<${PauseButton} w=${w} onChange=${webhook.reload}/>`}
         ${hasRole('customer') && html`<button class="main" onClick=${() => setTest(test + 1)}>Send Test</button>`}
