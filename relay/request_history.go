@@ -111,12 +111,16 @@ func (w *Webhook) AtAttempt(a *Attempt) (past *Webhook, known bool) {
 	}
 
 	earlier = earlier[len(earlier)-changes:]
-	s := earlier[0]
-
-	past = clone(w)
+	past = w.withRequestSettings(earlier[0])
 	if slices.ContainsFunc(earlier, func(s RequestSettings) bool { return s.URLReplaced }) {
-		past.URL = s.URL
+		past.URL = earlier[0].URL
 	}
+	return past, true
+}
+
+// withRequestSettings returns a copy of the webhook with other settings, except for the URL.
+func (w *Webhook) withRequestSettings(s RequestSettings) *Webhook {
+	past := clone(w)
 	past.Method = s.Method
 	past.Format = s.Format
 	past.Signature = s.Signature
@@ -129,5 +133,5 @@ func (w *Webhook) AtAttempt(a *Attempt) (past *Webhook, known bool) {
 	for _, name := range s.Headers {
 		past.Headers[name] = Sealed{}
 	}
-	return past, true
+	return past
 }

@@ -108,6 +108,8 @@ type Webhook struct {
 
 	// HasCustomerRules is set in a copy whose Plugins and Filter include the tenant's rules for customers.
 	HasCustomerRules bool `json:"-" since:"-"`
+	// Deleted is set in the result of DeletedWebhook.ForLog.
+	Deleted bool `json:"-" since:"-"`
 }
 
 // CustomerRulesID is the ID of the row that has the plugins and the filter for all webhooks of a tenant's customers.

@@ -348,7 +348,7 @@ func (n *Node) startStreams(context.Context) error {
 			Registry:       n.webhooks,
 			KeyStore:       n.keys,
 			Keyring:        n.keyring,
-			DeletedWebhook: n.replicas.Changes.DeletedWebhook,
+			DeletedWebhook: n.replicas.Changes.DeletedWebhookID,
 			PublicURL:      n.config.PublicURL,
 		},
 	})

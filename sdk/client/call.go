@@ -54,6 +54,8 @@ type page struct {
 	success   bool   // the response says so; mocks often don't
 	mediaType string // of a download, whose content is in Raw
 	refusal   *Error // of a batch of which nothing was stored; Raw has the error of each event
+
+	storedSince json.RawMessage // a time or null; nil if the page doesn't say it
 }
 
 // Do calls a route that has no method of its own. If in is not nil, it is sent as JSON; a json.RawMessage is sent
@@ -277,6 +279,7 @@ func readPage(resp *http.Response, body []byte) (*page, *Error) {
 		Data     json.RawMessage `json:"data"`
 		Next     string          `json:"next_cursor"`
 		AtLeast  bool            `json:"at_least"`
+		Stored   json.RawMessage `json:"stored_since"`
 		Warnings []Warning       `json:"warnings"`
 	}
 	if err := json.Unmarshal(body, &a); err != nil || a.Success != nil && !*a.Success || a.Data == nil {
@@ -286,7 +289,10 @@ func readPage(resp *http.Response, body []byte) (*page, *Error) {
 	answer := Answer{Raw: a.Data, Warnings: a.Warnings, RequestID: requestID(resp), Date: date}
 	answer.ETag = resp.Header.Get("ETag")
 	success := a.Success != nil
-	return &page{Answer: answer, next: a.Next, atLeast: a.AtLeast, status: resp.StatusCode, success: success}, nil
+	return &page{
+		Answer: answer, next: a.Next, atLeast: a.AtLeast, storedSince: a.Stored, status: resp.StatusCode,
+		success: success,
+	}, nil
 }
 
 func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {

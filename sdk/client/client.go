@@ -72,6 +72,8 @@ type Client struct {
 	askFirstUntil atomic.Int64
 	// onEmptyPage is nil until OnEmptyPageWarning is called.
 	onEmptyPage atomic.Pointer[func(Warning)]
+	// onEmptyList is nil until OnEmptyList is called.
+	onEmptyList atomic.Pointer[func(time.Time)]
 }
 
 // New returns a Client. It sends no request.

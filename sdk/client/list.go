@@ -61,6 +61,9 @@ func listWithWarnings[T any, P keeper[T]](
 			}
 
 			left -= n
+			if foundNothing := left == most && p.next == ""; foundNothing {
+				c.reportEmptyList(p)
+			}
 			if !more || p.next == "" || most > 0 && left <= 0 {
 				return
 			}
@@ -72,6 +75,18 @@ func listWithWarnings[T any, P keeper[T]](
 // OnEmptyPageWarning sets a function that gets the warnings of a list's page without rows, such as that data may be
 // missing. The warnings of other pages are in the Answer of their first row.
 func (c *Client) OnEmptyPageWarning(warn func(Warning)) { c.onEmptyPage.Store(&warn) }
+
+// OnEmptyList sets a function that is called when a list of events, attempts or failures ends without a row. The list
+// has covered all events that were accepted after storedSince, which is zero if no recent events are stored. The
+// function is not called if a part of the data could not be read.
+func (c *Client) OnEmptyList(report func(storedSince time.Time)) { c.onEmptyList.Store(&report) }
+
+func (c *Client) reportEmptyList(last *page) {
+	var since time.Time
+	if report := c.onEmptyList.Load(); report != nil && json.Unmarshal(last.storedSince, &since) == nil {
+		(*report)(since)
+	}
+}
 
 func rows[T any, P keeper[T]](p *page, yield func(*T, error) bool) (n int, more bool) {
 	var raws []json.RawMessage

@@ -110,7 +110,7 @@ type MetaWriter interface {
 	eventtypes.Writer
 	plugins.Writer
 	inbounds.Writer
-	events.DeletedWebhooks
+	web.DeletedWebhooks
 }
 
 // EventStore reads committed events and deliveries, and sends them again. partition.Events implements it.

@@ -38,6 +38,10 @@ func TestRequestsInProgressAreDividedByOwner(t *testing.T) {
 	}
 }
 
+type noRemains struct{ MetaWriter }
+
+func (noRemains) FindRemains(uint32, string) (*relay.DeletedWebhook, error) { return nil, nil }
+
 // A customer's changes are limited, but its reads and the tenant's changes are not. The clock stands still.
 func TestChangesOfACustomerAreLimited(t *testing.T) {
 	opt := bareOptions()
@@ -51,6 +55,7 @@ func TestChangesOfACustomerAreLimited(t *testing.T) {
 	}
 	opt.Authenticator = access.NewAuthenticator(opt.KeyStore, "", false, opt.Keyring)
 	opt.Lease = starting{}
+	opt.Meta = noRemains{}
 
 	s := New(opt)
 	expect := func(role relay.Role, method string, want int) {

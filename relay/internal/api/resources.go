@@ -66,6 +66,7 @@ func newNode(opt *Options) *web.Node {
 
 		Bodies:         budget.New(opt.BodyBytes),
 		Registry:       opt.Registry,
+		Deleted:        opt.Meta,
 		Types:          opt.Types,
 		Inbound:        opt.Inbound.Endpoints,
 		KeyStore:       opt.KeyStore,
@@ -119,9 +120,7 @@ func newResources(opt *Options) *resources {
 		MaxEventBytes: opt.MaxEventBytes,
 		DryRuns:       opt.Plugins,
 	}
-	s.events = &events.Service{
-		Partitions: opt.Partitions, Meta: opt.Meta, Jobs: s.jobs, Judge: opt.Judge, Waits: s.waits,
-	}
+	s.events = &events.Service{Partitions: opt.Partitions, Jobs: s.jobs, Judge: opt.Judge, Waits: s.waits}
 	s.attempts = &attempts.Service{Chains: dryRuns}
 	s.failures = &failures.Service{Partitions: opt.Partitions, Jobs: s.jobs}
 	s.live = &live.Service{Streams: opt.Streams, Health: opt.Health, Authenticator: opt.Authenticator}

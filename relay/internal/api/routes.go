@@ -81,6 +81,17 @@ func onWebhook[H any](s service[H], method func(H, *relay.Webhook) error) handle
 	}
 }
 
+// onLog is like onWebhook, but the webhook may have been deleted.
+func onLog[H any](s service[H], method func(H, *relay.Webhook) error) handlerFunc {
+	return func(r *web.Request) error {
+		w, err := r.FindWebhookOrDeleted()
+		if err != nil {
+			return err
+		}
+		return method(s.For(r), w)
+	}
+}
+
 // onAllWebhooks is like onWebhook, for a path without a webhook. The method gets nil.
 func onAllWebhooks[H any](s service[H], method func(H, *relay.Webhook) error) handlerFunc {
 	return func(r *web.Request) error { return method(s.For(r), nil) }
@@ -174,7 +185,9 @@ func routes(opt *Options, s *resources) []route {
 			role: manage, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.change"},
 		{method: "DELETE", path: "/api/webhooks/{id}", handler: onWebhook(s.webhooks, webhooks.Handler.Delete),
 			role: manage, customer: true, audit: "webhook.delete"},
-		{method: "GET", path: "/api/webhooks/{id}/logs", handler: onWebhook(s.attempts, attempts.Handler.List),
+		{method: "GET", path: "/api/deleted-webhooks", handler: on(s.webhooks, webhooks.Handler.ListDeleted),
+			role: read, customer: true, query: append(paged, "text")},
+		{method: "GET", path: "/api/webhooks/{id}/logs", handler: onLog(s.attempts, attempts.Handler.List),
 			role: read, customer: true, query: append(paged, logFilters...)},
 		{method: "GET", path: "/api/webhooks/{id}/stats", handler: onWebhook(s.stats, stats.Handler.Get),
 			role: read, customer: true, query: []string{"window", "since", "until"}},

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -66,6 +67,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 	s := &Session{Client: api, JSON: f.Output == "json", Terminal: t}
 	s.ShowsValues = f.ShowValues || t.Answers != nil || attended(t.Out, t.Err)
 	api.OnEmptyPageWarning(func(w client.Warning) { s.Warn(s.WarningTexts(w)...) })
+	api.OnEmptyList(func(since time.Time) { s.emptyListNote = nothingFound(since) })
 	k.Bind(s)
 	return nil
 }
@@ -120,6 +122,8 @@ type Session struct {
 	warned      []string // by Warn
 	agreed      []string // the risks that the user has accepted at the terminal
 	notedHidden bool
+
+	emptyListNote string // how far back the last list without rows could look
 }
 
 // PrintWarnings prints the warnings of the API, except those that Warn has printed before a question.

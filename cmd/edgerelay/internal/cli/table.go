@@ -7,6 +7,7 @@ import (
 	"iter"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -58,6 +59,7 @@ func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer f
 	if limit < 0 {
 		return userinput.Mistake("--limit must be 0, for all, or more")
 	}
+	defer s.noteEmptyList() // below the heading
 	out := bufio.NewWriter(s.Out)
 	defer out.Flush()
 	n := 0
@@ -92,6 +94,23 @@ func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer f
 	}
 	_, err := fmt.Fprint(out, "\n]\n")
 	return err
+}
+
+// nothingFound describes a list without rows by the time since which events are stored.
+func nothingFound(storedSince time.Time) string {
+	if storedSince.IsZero() {
+		return "nothing found; there are no recent events, and older ones are no longer stored"
+	}
+
+	wholeSeconds := storedSince.Add(time.Second - time.Millisecond).Truncate(time.Second)
+	return "nothing found; events are stored back to " + LocalTime(wholeSeconds) + ", so older ones can't be searched"
+}
+
+func (s *Session) noteEmptyList() {
+	if s.emptyListNote != "" && !s.JSON {
+		fmt.Fprintln(s.Err, "note: "+s.emptyListNote)
+	}
+	s.emptyListNote = ""
 }
 
 // Collect returns all rows of a list.

@@ -16,6 +16,8 @@ import (
 
 var webhookID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
+var errNoWebhook = errors.New("not_found: no webhook has the name or id")
+
 // WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns
 // an error that lists them.
 func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
@@ -35,7 +37,7 @@ func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
 	}
 	switch len(named) {
 	case 0:
-		return "", fmt.Errorf("not_found: no webhook has the name or id %q: `edgerelay webhooks list` shows them", given)
+		return "", fmt.Errorf("%w %q: `edgerelay webhooks list` shows them", errNoWebhook, given)
 	case 1:
 		return id, nil
 	}

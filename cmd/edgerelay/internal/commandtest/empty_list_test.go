@@ -1,24 +1,24 @@
 package commandtest_test
 
 import (
-	"fmt"
-	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestEmptyListSaysThatDataMayBeMissing(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		url := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprint(w, `{"success":true,"data":[],"warnings":[{"code":"partition_unavailable","message":"data is missing"}]}`)
-		})).URL
+func TestEmptyListSaysHowFarBackItCouldLook(t *testing.T) {
+	servertest.RunAlone(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		clitest.Run(t, n.URL, "events", "list").Want(t, 0, "there are no recent events")
 
-		s := clitest.Run(t, url, "events", "list", "--text", "john").Want(t, 0)
-		if !strings.Contains(s.Err, "warning: data is missing") {
-			t.Errorf("got %q", s.Err)
+		n.PublishOrder(t)
+		clitest.Run(t, n.URL, "events", "list", "--ref", "none").Want(t, 0, "events are stored back to 20")
+
+		for _, args := range [][]string{{"events", "list"}, {"events", "list", "--ref", "none", "-o", "json"}} {
+			if r := clitest.Run(t, n.URL, args...).Want(t, 0); r.Err != "" {
+				t.Errorf("%v: %s", args, r.Err)
+			}
 		}
 	})
 }

@@ -16,6 +16,7 @@ type webhookListCmd struct {
 	Customer string     `placeholder:"ID" help:"Only webhooks of this customer."`
 	Status   statusName `enum:"active,delayed,failing,paused,off,problem,,switched_off,plugin_stopped,login_needed,all_paused,on_hold,waiting,plugin_failing,key_blocked,filter_failing,retrying,at_its_limit,slow_receiver,slow_plugins,disabled,breaker_open" default:"" placeholder:"STATUS" help:"Only webhooks that are active, delayed, failing, paused or off. problem: all that need attention."`
 	State    statusName `placeholder:"STATE" help:"Only webhooks with exactly this state.name in JSON, such as active or retry_after."`
+	Deleted  bool       `help:"List deleted webhooks instead. Their logs can be read until their events expire."`
 	Limit    int        `default:"0" placeholder:"N" help:"Maximum number of rows. Default: all."`
 }
 
@@ -41,6 +42,10 @@ func (n statusName) coversSeveralStates() bool {
 
 // Run lists the webhooks.
 func (c *webhookListCmd) Run(ctx context.Context, s *cli.Session) error {
+	if c.Deleted {
+		return c.listDeleted(ctx, s)
+	}
+
 	f, err := c.filter()
 	if err != nil {
 		return err
@@ -60,6 +65,19 @@ func (c *webhookListCmd) Run(ctx context.Context, s *cli.Session) error {
 			cli.OrDash(w.Customer), cli.OrDash(reason),
 		}
 	})
+}
+
+func (c *webhookListCmd) listDeleted(ctx context.Context, s *cli.Session) error {
+	if c.Customer != "" || c.Status != "" || c.State != "" {
+		return userinput.Mistake("--deleted can't be combined with --customer, --status or --state; use --text")
+	}
+
+	answer := func(d *client.DeletedWebhook) client.Answer { return d.Answer }
+	columns := []string{"ID", "NAME", "DELETED", "URL", "CUSTOMER"}
+	cells := func(d *client.DeletedWebhook) []string {
+		return []string{d.ID, d.Name, cli.LocalTime(d.DeletedAt), d.URL, cli.OrDash(d.Customer)}
+	}
+	return cli.PrintList(s, s.ListDeletedWebhooks(ctx, c.Text), c.Limit, answer, columns, cells)
 }
 
 // filter returns the flags in the terms of the API, which knows most values of --status only as a state.

@@ -234,7 +234,7 @@ func (h Handler) EraseData() error {
 		}
 	}
 	if len(found) == 0 {
-		return cmp.Or(incomplete, errNoEvent())
+		return h.withReach(cmp.Or(incomplete, errNoEvent()))
 	}
 	if err := h.RecordAudit(h.PathID); err != nil {
 		return err

@@ -21,7 +21,6 @@ import (
 // Service has what the handlers need besides the request.
 type Service struct {
 	Partitions Store
-	Meta       DeletedWebhooks
 	Jobs       *jobs.Service
 	Judge      *attention.Judge
 	Waits      *waits.Service
@@ -49,11 +48,6 @@ type Store interface {
 	Erase(ctx context.Context, partition int, sequence uint64) error
 	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
 	EraseReference(ctx context.Context, q partitionstate.ReferenceErasure) (*partitionstate.ErasureStep, error)
-}
-
-// DeletedWebhooks knows the ids of deleted webhooks. metadata.Changes implements it.
-type DeletedWebhooks interface {
-	DeletedWebhook(ordinal uint32) (id string, err error)
 }
 
 // Handler serves accepted events. publishing.Handler accepts new ones.
@@ -124,6 +118,7 @@ type deliveryJSON struct {
 	NextAttemptAt any    `json:"next_attempt_at"`
 	ResponseCode  *int   `json:"response_code"` // of the last attempt
 	*lastAttemptJSON
+	DeletedWebhook *web.DeletedWebhookJSON `json:"deleted_webhook,omitempty"`
 	// Plugins has the plugin results of the last attempt. It is not set in lists.
 	Plugins []attempts.PluginRunJSON `json:"plugins,omitempty"`
 }
@@ -134,7 +129,7 @@ func (h Handler) Get() error {
 	lookup.LastAttempts = true
 	f, err := lookUpEvent(h.Partitions, lookup)
 	if err != nil {
-		return err
+		return h.withReach(err)
 	}
 
 	head := NewHeadJSON(h.Node.Types, h.Node.Registry, f.Event, len(f.Deliveries), f.Deliveries...)
@@ -201,6 +196,9 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 		return s, nil
 	}
 	s.NextAttemptAt = nil
-	s.WebhookID, err = h.Meta.DeletedWebhook(d.Webhook)
+	s.WebhookID, err = h.Node.Deleted.DeletedWebhookID(d.Webhook)
+	if err == nil {
+		s.DeletedWebhook, err = h.DeletedWebhook(s.WebhookID)
+	}
 	return s, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
@@ -54,6 +55,25 @@ func (e *Ref) Find(partitions Finder, tenant uint32) (Found, error) {
 
 func errNoEvent() error {
 	return relay.NotFound("no such event; it was never published to this tenant, or is past its retention")
+}
+
+// withReach adds to errNoEvent how far back events are stored. It returns other errors unchanged.
+func (h Handler) withReach(err error) error {
+	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeNotFound {
+		return err
+	}
+
+	since, known := h.StoredSince(web.OfIDs)
+	switch {
+	case !known:
+		return err
+	case since == 0:
+		return relay.NotFound("no such event; this tenant has no recent events, and older ones are no longer stored")
+	}
+
+	wholeSeconds := (since + 999) / 1000
+	return relay.NotFound("no such event; it was not published to this tenant after " + relay.FormatTime(wholeSeconds) +
+		", and older events are not stored")
 }
 
 // Found is an event with its partition.

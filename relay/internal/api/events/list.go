@@ -36,7 +36,7 @@ func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	f.Customer = p.Customer()
 	f.ID = p.EventID()
 	if p.Err == nil {
-		f.Webhook, p.Err = r.WebhookArg()
+		f.Webhook, p.Err = r.WebhookOrDeletedArg()
 	}
 	f.Since, f.Until = p.TimeRange()
 	f.Text = p.Text()
@@ -103,6 +103,11 @@ func (h Handler) List() error {
 		f.planSummary()
 	}
 
+	needs := web.OfIDs
+	if f.Text != "" || f.Reference != nil {
+		needs = web.OfData
+	}
+
 	var search *customerSearch
 	if f.Viewer != "" && f.Reference != nil {
 		search = newCustomerSearch(f.Reference)
@@ -117,6 +122,7 @@ func (h Handler) List() error {
 		Loader:   listedLoader,
 		Show:     func(l *listed, loaded listedEvent) (any, error) { return h.newListedJSON(l, loaded, search) },
 		IsSearch: f.isSearch(),
+		Needs:    needs,
 	}
 	return list.Respond(h.Request)
 }

@@ -13,7 +13,7 @@ paths:
         - {$ref: '#/components/parameters/Since'}
         - {$ref: '#/components/parameters/Until'}
         - {name: status, in: query, description: "Only events with a delivery in this state; with `webhook_id`, the delivery to that webhook. `failed` means that the delivery has used up its attempts. Responses have `dead` for `failed`.", schema: {enum: [pending, retrying, succeeded, failed, filtered, cancelled, superseded, dead]}}
-        - {name: webhook_id, in: query, description: Only events that matched this webhook., schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
+        - {name: webhook_id, in: query, description: "Only events that matched this webhook, which may have been deleted.", schema: {type: string, minLength: 1}, example: 3f2b8c1e-9d4a-4e6f-8a7b-1c2d3e4f5a6b}
         - {name: customer, in: query, description: Only events that name this customer., schema: {$ref: '#/components/schemas/Customer'}}
         - {name: ref, in: query, description: "Only events that have this whole value in one of their type's `references`. They are found without reading the others. Case matters, except in a value with `@`. At most 256 bytes. The warning `references_missing` says that older events can only be found with `text`.", schema: {type: string, minLength: 1, maxLength: 256}, example: ord_789}
         - {name: text, in: query, description: "Only events whose data contains this text, or whose `id` or `ordering_key` it is, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
@@ -23,7 +23,7 @@ paths:
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text`, `ref` or the key of a portal link: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Event'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, stored_since: {$ref: '#/components/schemas/StoredSince'}, searched_since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "Only with `text`, `ref` or the key of a portal link: all events accepted after this time have been searched. Null if the search is complete."}, warnings: {$ref: '#/components/schemas/Warnings'}}}
         "404": {$ref: '#/components/responses/NotFound'}
     post:
       operationId: publishEvent
@@ -345,6 +345,7 @@ components:
       properties:
         id: {type: string, description: "Sent as the header `X-Webhook-Delivery`."}
         webhook_id: {type: string, format: uuid}
+        deleted_webhook: {$ref: '#/components/schemas/DeletedWebhook', description: "Present if the webhook was deleted, as long as `GET /api/deleted-webhooks` lists it."}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled, superseded], description: "`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."}
         superseded_by: {type: string, description: "The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is `superseded`."}
         skipped_by: {type: string, description: "The name of the key or user that skipped the delivery, whose status is then `cancelled`. Absent for the key of a portal link."}

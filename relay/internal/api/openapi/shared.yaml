@@ -107,6 +107,9 @@ components:
     NextCursor:
       type: [string, 'null']
       description: "Pass this as `?cursor=` to get the next page; null on the last page."
+    StoredSince:
+      anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]
+      description: "Only on a page without rows: the list covers all events that were accepted after this time. Older ones may have been deleted by the retention or for disk space. Null if no recent events are stored. Missing while a partition can't be read. The search has only come this far if `next_cursor` is null."
     Warnings:
       type: array
       minItems: 1

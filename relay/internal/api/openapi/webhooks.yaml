@@ -139,12 +139,28 @@ paths:
       operationId: deleteWebhook
       tags: [Webhooks]
       summary: Delete a webhook
-      description: Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409 if the tenant has given the webhook plugins or a filter.
+      description: Cancels its waiting deliveries. Its failed deliveries are deleted a day later. Its name, masked URL and log stay until its events expire. The key of a portal link gets 409 if the tenant has given the webhook plugins or a filter.
       responses:
         "200":
           description: Deleted.
           content: {application/json: {schema: {$ref: '#/components/schemas/Gone'}, example: {success: true, data: {id: 550e8400-e29b-41d4-a716-446655440000}}}}
         "409": {$ref: '#/components/responses/Conflict'}
+  /api/deleted-webhooks:
+    get:
+      operationId: listDeletedWebhooks
+      tags: [Webhooks]
+      summary: List deleted webhooks
+      description: "Lists the deleted webhooks whose attempts `GET /api/webhooks/{id}/logs` still lists, the last created first. They are kept until their events expire: up to 1,000 of the tenant's own, and 100 of each customer. Beyond that, the one that existed for the shortest time is removed. Filtered pages may be short or even empty; continue until `next_cursor` is null."
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {name: text, in: query, description: "Search in name, URL and customer (ignoring case), or an exact id. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: orders}
+      responses:
+        "200":
+          description: One page of the list.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/DeletedWebhook'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
   /api/webhooks/{id}/secret/rotate:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
     post:
@@ -216,6 +232,17 @@ components:
         application/json:
           schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {allOf: [{$ref: '#/components/schemas/Webhook'}, {properties: {secret: false}}]}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   schemas:
+    DeletedWebhook:
+      type: object
+      description: What remains of a deleted webhook until its events expire.
+      required: [id, name, url, customer, deleted_at]
+      additionalProperties: false
+      properties:
+        id: {type: string, format: uuid}
+        name: {type: string}
+        url: {type: string, description: "The last URL. Its query and any token in its path are masked for all keys."}
+        customer: {anyOf: [{$ref: '#/components/schemas/Customer'}, {type: 'null'}]}
+        deleted_at: {$ref: '#/components/schemas/Milliseconds'}
     RetryPreset:
       type: object
       required: [name, description, max_retries, retry]

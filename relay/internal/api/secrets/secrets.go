@@ -13,11 +13,23 @@ import (
 const Mask = destination.Mask
 
 // MaskStored masks the details of an attempt if an older release has stored them unmasked. They may be nil. So may the
-// webhook, because it was deleted.
+// webhook, because it was deleted. Its secrets are then unknown, so everything that could contain them is left out.
 func MaskStored(keys *access.Keyring, w *relay.Webhook, v *relay.AttemptDetails) {
-	if v == nil || v.Masked || w == nil {
+	if v == nil || v.Masked {
 		return
 	}
+
+	if w == nil || w.Deleted {
+		v.ResponseHeaders = nil
+		v.ResponseBody = nil
+		v.Truncated = true
+		for i := range v.Plugins {
+			v.Plugins[i].Reason = ""
+			v.Plugins[i].Logs = nil
+		}
+		return
+	}
+
 	m := NewMasker(keys, w)
 	m.Response(v)
 	v.Plugins, v.Masked = m.Steps(v.Plugins), true

@@ -45,21 +45,3 @@ var webhookQuery = query.Define("stats.webhook", func(s query.Source, args serie
 var totalsQuery = query.Define("stats.totals", func(s query.Source, args seriesArgs) (*partitionstate.Totals, error) {
 	return partitionstate.ReadTotals(s, args.Owner, args.Since, args.Last, args.Step)
 })
-
-var horizonsQuery = query.Define("stats.horizons", func(s query.Source, _ struct{}) (partitionstate.Horizons, error) {
-	return partitionstate.LoadHorizons(s)
-})
-
-type tenantReach struct {
-	Tenant uint32
-	partitionstate.Reach
-}
-
-// tenantReachQuery moves the times of a reach to the tenant's next events.
-var tenantReachQuery = query.Define("stats.tenant_reach", func(s query.Source, r tenantReach) (_ tenantReach, err error) {
-	r.DataSince, err = partitionstate.FirstOfTenant(s, r.Tenant, r.DataSince)
-	if err == nil {
-		r.IDsSince, err = partitionstate.FirstOfTenant(s, r.Tenant, r.IDsSince)
-	}
-	return r, err
-})

@@ -1,11 +1,8 @@
 package stats
 
 import (
-	"context"
-
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // retentionJSON says how far back the stored events reach.
@@ -18,16 +15,7 @@ type retentionJSON struct {
 
 // Retention responds with the reach of all events, or of the tenant's events if the key belongs to a tenant.
 func (h Handler) Retention() error {
-	results, err := horizonsQuery.All(context.Background(), h.Node.Partitions, struct{}{})
-	var all partitionstate.Horizons
-	for part := range results.Values {
-		all.Add(part)
-	}
-
-	reach := all.Reach()
-	if err == nil && !h.Principal.Role.OfCluster() {
-		reach, err = h.ownReach(reach)
-	}
+	reach, warnings, err := h.Reach(query.Scope{Wait: query.FullWait})
 	if err != nil {
 		return err
 	}
@@ -37,17 +25,5 @@ func (h Handler) Retention() error {
 		DataSince: web.TimeOfMS(reach.DataSince),
 		IDsSince:  web.TimeOfMS(reach.IDsSince),
 		Shortened: reach.Shortened,
-	}, results.Warnings...)
-}
-
-// ownReach returns the reach with the times of the tenant's own events, so that it reveals no event of another tenant.
-func (h Handler) ownReach(all partitionstate.Reach) (partitionstate.Reach, error) {
-	results, err := tenantReachQuery.In(context.Background(), h.Node.Partitions, tenantReach{h.Tenant, all}, query.Scope{})
-
-	own := partitionstate.Reach{Shortened: all.Shortened}
-	for part := range results.Values {
-		own.DataSince = partitionstate.Earliest(own.DataSince, part.DataSince)
-		own.IDsSince = partitionstate.Earliest(own.IDsSince, part.IDsSince)
-	}
-	return own, err
+	}, warnings...)
 }

@@ -23,6 +23,9 @@ type PagedList[T, K, V any] struct {
 	// IsSearch is set if a partition may read for long before it finds a row. No page then has rows that are newer than
 	// those of the page before, and the response says how far the search has come.
 	IsSearch bool
+	// Needs is the part of an event without which its rows are not found. If it is set, an empty page says since when
+	// that part is stored.
+	Needs Depth
 }
 
 // Window is the part of a list that a request asks for.
@@ -80,15 +83,24 @@ func (p *PagedList[T, K, V]) Respond(r *Request) error {
 	}
 
 	next := p.next(r, window, pages, results.Missing, len(items) > 0)
-	if !p.IsSearch {
-		return r.RespondPage(items, next, results.Warnings...)
-	}
+	page := Envelope{Success: true, Data: items, Next: OrNull(next), Warnings: results.Warnings}
 	if i, ok := p.newest(pages, searchedTo); ok {
 		_, searchedTo = p.Position(&pages[i].Rows[0])
 	}
-	return r.WriteEnvelope(200, Envelope{
-		Success: true, Data: items, Next: OrNull(next), Searched: new(TimeOfMS(searchedTo)), Warnings: results.Warnings,
-	})
+
+	if p.Needs != 0 && len(items) == 0 && len(results.Missing) == 0 {
+		storedSince, known := r.StoredSince(p.Needs)
+		if known {
+			page.Stored = new(TimeOfMS(storedSince))
+		}
+		if searchedTo != 0 { // the search may have passed events whose data is gone
+			searchedTo = max(searchedTo, storedSince)
+		}
+	}
+	if p.IsSearch {
+		page.Searched = new(TimeOfMS(searchedTo))
+	}
+	return r.WriteEnvelope(200, page)
 }
 
 // keys returns the keys of the newest rows, at most limit.

@@ -164,26 +164,6 @@ func (p *Params) Text() string {
 	return strings.ToLower(text)
 }
 
-// WebhookArg returns the ordinal of the webhook in the parameter webhook_id, or 0 if there is none.
-func (r *Request) WebhookArg() (ordinal uint32, err error) {
-	id := string(r.QueryArgs().Peek("webhook_id"))
-	if id == "" {
-		return 0, nil
-	}
-	w := r.Node.Registry.Find(r.Tenant, id)
-	if w == nil {
-		return 0, ErrNoWebhookID
-	}
-	return w.Ordinal, nil
-}
-
-// ErrNoWebhookID is the error for a webhook_id that the tenant doesn't have.
-var ErrNoWebhookID = &relay.Error{
-	Code:    relay.CodeNotFound,
-	Field:   "webhook_id",
-	Message: "no such webhook; GET /api/webhooks lists yours",
-}
-
 // maxText limits the text of a search, in bytes.
 const maxText = 200
 

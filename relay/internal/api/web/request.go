@@ -31,6 +31,7 @@ type Node struct {
 
 	Bodies     *budget.Budget
 	Registry   *registry.Registry
+	Deleted    DeletedWebhooks
 	Types      *catalogue.Types
 	Inbound    *inbound.Endpoints
 	KeyStore   *access.KeyStore
@@ -75,6 +76,8 @@ type Request struct {
 	sender budget.Sender
 	claim  *budget.Claim // nil: the body has needed none yet
 	plain  []byte        // the decompressed body
+
+	deleted map[string]*DeletedWebhookJSON // by id; many events of a page name the same webhook
 }
 
 // Route is what a handler knows about the route of its request.
@@ -142,15 +145,6 @@ func RandomBytes(from io.Reader, n int) []byte {
 		panic(fmt.Errorf("read randomness: %w", err))
 	}
 	return b
-}
-
-// FindWebhook returns the webhook in the path, if the sender may see it.
-func (r *Request) FindWebhook() (*relay.Webhook, error) {
-	w := r.Node.Registry.Find(r.Tenant, r.PathID)
-	if w == nil || r.Principal.Customer != "" && w.Customer != r.Principal.Customer {
-		return nil, relay.NotFound("no such webhook; GET /api/webhooks lists yours")
-	}
-	return w, nil
 }
 
 // BaseURL returns the address under which people reach the node, or else the one under which the client did.

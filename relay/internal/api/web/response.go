@@ -59,6 +59,7 @@ type Envelope struct {
 	AtLeast  bool            `json:"at_least,omitempty"`       // Data does not count everything
 	Total    *int            `json:"total,omitempty"`          // number of elements on all pages
 	Searched *any            `json:"searched_since,omitempty"` // with ?text=; points to null if everything was searched
+	Stored   *any            `json:"stored_since,omitempty"`   // on an empty page; see Request.StoredSince
 	Warnings []relay.Warning `json:"warnings,omitempty"`
 	Error    *ErrorJSON      `json:"error,omitempty"`
 }

@@ -33,11 +33,6 @@ func (c *Changes) lastStamp() (int64, error) {
 	return max(latest, c.group.stamp()), err
 }
 
-// DeletedWebhook returns the id of a deleted webhook, or "" if there was none with this ordinal.
-func (c *Changes) DeletedWebhook(ordinal uint32) (string, error) {
-	return metastate.DeletedWebhookID(c.group.View(), ordinal)
-}
-
 // PutWebhook creates or changes a webhook.
 func (c *Changes) PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webhook, error) {
 	return c.PutWebhookWithin(ctx, w, 0)
@@ -90,14 +85,6 @@ func (c *Changes) webhookCommand(ctx context.Context, w *relay.Webhook) (*metast
 	w.Requests = requests
 	w.RecordSubscription(was, stamp)
 	return &metastate.PutWebhook{Stamp: stamp, Webhook: w}, nil
-}
-
-// DeleteWebhook deletes a tenant's webhook.
-func (c *Changes) DeleteWebhook(ctx context.Context, tenant uint32, id string) error {
-	_, err := c.group.Propose(ctx, &metastate.DeleteWebhook{
-		Stamp: c.group.stamp(), Tenant: tenant, ID: id, IfVersion: metastate.IfVersion(ctx),
-	})
-	return err
 }
 
 // PutEventType creates or changes a tenant's event type. It sets t.Version to the new version.

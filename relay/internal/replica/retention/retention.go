@@ -118,6 +118,9 @@ func (k *Keeper) runRound() {
 	if err := k.withTimeout(k.collectGarbage); err != nil {
 		k.Logger.Warn("failed to delete unused plugin versions", "error", err)
 	}
+	if err := k.withTimeout(k.expireRemains); err != nil {
+		k.Logger.Warn("failed to delete the names of deleted webhooks", "error", err)
+	}
 }
 
 // withTimeout limits one part of a round.

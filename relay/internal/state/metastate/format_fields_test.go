@@ -167,7 +167,7 @@ func stored() []any {
 		PutOutageReport{}, OutageReport{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{},
 		relay.DeletedFailures{}, DrainNode{}, PutRetention{}, PutSecretKeys{}, SecretKeys{},
 		ClaimRefresh{}, FinishRefresh{}, loginRow{}, PutInbound{}, DeleteInbound{}, EndSession{},
-		ClaimAccessToken{}, FinishAccessToken{}, AccessToken{}, NoteSilences{},
+		ClaimAccessToken{}, FinishAccessToken{}, AccessToken{}, NoteSilences{}, ExpireRemains{},
 	}
 }
 

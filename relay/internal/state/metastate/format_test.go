@@ -56,6 +56,7 @@ func formats(t testing.TB) map[string][]byte {
 		"key uuid":               keyUUID(1, "w"),
 		"key dropped":            keyDeletedWebhook(3),
 	}
+	maps.Copy(all, remainsFormats(t))
 	maps.Copy(all, access)
 	maps.Copy(all, pluginFormats(t))
 	return all

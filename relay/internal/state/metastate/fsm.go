@@ -38,6 +38,8 @@ type DeleteWebhook struct {
 	ID     string `json:"id"`
 
 	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
+	// Remains is kept in place of the webhook. It is part of the command, because masking differs between releases.
+	Remains *relay.DeletedWebhook `json:"remains,omitempty" since:"12,gateway"`
 }
 
 // Result is the result of a command of the metadata group: the new state of the changed objects, or the deleted
@@ -189,10 +191,6 @@ func keyUUID(tenant uint32, id string) []byte {
 	return state.KeyByName(tableUUID, tenant, id)
 }
 
-func keyDeletedWebhook(ordinal uint32) []byte {
-	return state.KeyByOrdinal(tableDeletedWebhook, ordinal)
-}
-
 func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 	webhook := c.Webhook
 	if webhook == nil {
@@ -312,7 +310,7 @@ func deleteWebhook(w state.Batch, c *DeleteWebhook) (*Result, error) {
 		removeCustomerWebhook(w, stored),
 		leaveLogin(w, stored),
 		deleteAccessToken(w, stored),
-		w.Set(keyDeletedWebhook(stored.Ordinal), codec.AppendBytes(binary.AppendVarint([]byte{0}, c.Stamp), stored.ID)),
+		recordDeletion(w, stored, c),
 	)
 	return &Result{Webhook: stored, Deleted: true}, err
 }
@@ -328,31 +326,3 @@ func FindWebhook(r state.Reader, tenant uint32, id string) (*relay.Webhook, erro
 
 // Webhooks calls fn for every webhook of every tenant.
 func Webhooks(r state.Reader, fn func(*relay.Webhook)) error { return eachJSON(r, tableWebhook, fn) }
-
-// DeletedWebhooks returns the ordinals of the webhooks that were deleted before a time (unix ms).
-func DeletedWebhooks(r state.Reader, before int64) (ordinals []uint32, err error) {
-	for k, row := range state.Rows(r, []byte{tableDeletedWebhook}, []byte{tableDeletedWebhook + 1}, false, decodeDeletedWebhook, &err) {
-		if row.at < before {
-			ordinals = append(ordinals, binary.BigEndian.Uint32(k[1:]))
-		}
-	}
-	return ordinals, err
-}
-
-// DeletedWebhookID returns the id of a deleted webhook, or "" if no webhook with this ordinal was deleted.
-func DeletedWebhookID(r state.Reader, ordinal uint32) (string, error) {
-	row, _, err := state.Load(r, keyDeletedWebhook(ordinal), decodeDeletedWebhook)
-	return row.id, err
-}
-
-// deletedWebhookRow is stored for a deleted webhook.
-type deletedWebhookRow struct {
-	at int64 // unix ms: when it was deleted
-	id string
-}
-
-func decodeDeletedWebhook(v []byte) (deletedWebhookRow, error) {
-	d := codec.NewRow(v)
-	row := deletedWebhookRow{at: d.Sint(), id: d.String()}
-	return row, d.End()
-}

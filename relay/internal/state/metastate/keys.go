@@ -12,6 +12,9 @@ const (
 	tableIdempotency    byte = 'i' // tenant u32, digest of an Idempotency-Key -> IdempotencyRecord
 	tableClaimTime      byte = 'o' // unix ms, key in tableIdempotency -> nothing; finds old records
 
+	tableRemains      byte = 'X' // tenant u32, uuid -> relay.DeletedWebhook
+	tableRemainsOwner byte = 'O' // tenant u32, customer, NUL, lifetime in seconds u64, ordinal u32 -> deleted at, uuid
+
 	tableEventType byte = 'y' // tenant u32, name -> event type
 	tableInbound   byte = 'e' // tenant u32, name -> inbound endpoint
 

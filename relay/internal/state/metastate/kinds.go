@@ -60,6 +60,7 @@ const (
 	kindClaimAccessToken
 	kindFinishAccessToken
 	kindNoteSilences
+	kindExpireRemains
 )
 
 // commands has, by kind, the format that introduced a command and the function that applies it. FSM.run itself applies
@@ -112,6 +113,7 @@ var commands = [256]struct {
 	kindClaimAccessToken:     {state.Format10, plain(claimAccessToken)},
 	kindFinishAccessToken:    {state.Format10, indexed(finishAccessToken)},
 	kindNoteSilences:         {state.Format10, plain(noteSilences)},
+	kindExpireRemains:        {state.Format12, plain(expireRemains)},
 	state.KindCheckpoint:     {state.Format9, metaCheckpoint},
 }
 

@@ -77,6 +77,7 @@ func deleteTenant(w state.Batch, c *DeleteTenant) (*Result, error) {
 	err = cmp.Or(
 		deleteJobs(w, relay.TenantScope(c.Tenant)),
 		w.DeleteRange(keySilences(c.Tenant, 0), keySilences(c.Tenant+1, 0)),
+		deleteRemainsOfTenant(w, c.Tenant),
 	)
 	return &Result{Tenant: stored}, cmp.Or(err, setJSON(w, keyTenant(c.Tenant), stored))
 }

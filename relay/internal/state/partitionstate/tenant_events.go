@@ -3,6 +3,7 @@ package partitionstate
 import (
 	"math"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -27,12 +28,24 @@ func StoredTypes(r state.Reader, tenant uint32) (names []string, err error) {
 // FirstOfTenant returns when a tenant's first event at or after a time was accepted, or 0 if there is none. Times are
 // in unix ms.
 func FirstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
+	return firstWithTerm(r, indexTerm{indexTenant, tenant, ""}, since, func(e *relay.Event) bool {
+		return e.Store == tenant
+	})
+}
+
+// FirstOfWebhook is like FirstOfTenant, for the events that matched a webhook.
+func FirstOfWebhook(r state.Reader, webhook uint32, since int64) (int64, error) {
+	return firstWithTerm(r, indexTerm{indexWebhook, webhook, ""}, since, func(e *relay.Event) bool {
+		return e.HasTarget(webhook)
+	})
+}
+
+func firstWithTerm(r state.Reader, term indexTerm, since int64, has func(*relay.Event) bool) (int64, error) {
 	from, err := FirstEventSince(r, since)
 	if err != nil {
 		return 0, err
 	}
 
-	term := indexTerm{indexTenant, tenant, ""}
 	for {
 		key, _, err := state.FirstRow(r, term.key(BlockOf(from)), term.key(math.MaxUint64), false)
 		if err != nil || key == nil {
@@ -41,7 +54,7 @@ func FirstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
 
 		first, last := blockSpan(be64(key[len(key)-8:]))
 		for e := range eventsBetween(r, max(first, from), last+1, &err) {
-			if e.Store == tenant {
+			if has(e) {
 				return e.AcceptedAt, nil
 			}
 		}

@@ -95,7 +95,7 @@ export function useLiveList({path, stream = null, matches = () => true, update})
     },
     [],
   );
-  const {list, data, total, warnings, error} = shown.current,
+  const {list, data, total, storedSince, warnings, error} = shown.current,
     isCurrent = shown.current === current;
   // This function is another one for each page, so that an effect can load the next one.
   const more = useMemo(
@@ -105,6 +105,7 @@ export function useLiveList({path, stream = null, matches = () => true, update})
   return {
     data,
     total,
+    storedSince,
     warnings,
     error,
     isOld: !isCurrent, // these are the rows of the last path

@@ -21,6 +21,7 @@ export class PagedList {
     this.data = kept?.data; // of the first page; undefined until it is loaded
     this.place = kept?.place; // what the reader saw when the page was left; table.js sets it
     this.total = kept?.total; // of all pages, if the API says it
+    this.storedSince = kept?.storedSince; // of the last page, if it has no rows
     this.warnings = undefined;
     this.error = undefined;
     this.hold = () => false; // whether new rows are held
@@ -77,7 +78,8 @@ export class PagedList {
     const before = !this.data && loaded.length === 0 ? {...this.list, next} : this.list;
     const refreshed = refreshRows(before, loaded, next, this.arrived.splice(0), this.hold());
     const list = updateRows(refreshed, this.recent, this.updateRow);
-    this.change({list, data: loaded, total: page.total, warnings: page.warnings, error: undefined});
+    const {total, warnings, stored_since: storedSince} = page;
+    this.change({list, data: loaded, total, storedSince, warnings, error: undefined});
 
     // The stream doesn't repeat the rows that an incomplete response has removed.
     clearTimeout(this.retry);
@@ -92,7 +94,7 @@ export class PagedList {
       if (this.list.next !== next) return page.data.length; // the list was loaded again meanwhile
       const following = page.next_cursor ? {...next, cursor: page.next_cursor} : null;
       const list = appendPage(this.list, page.data, following);
-      this.change({list: updateRows(list, this.recent, this.updateRow)});
+      this.change({list: updateRows(list, this.recent, this.updateRow), storedSince: page.stored_since});
       return page.data.length;
     });
 

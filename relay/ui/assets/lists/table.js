@@ -170,13 +170,13 @@ export function Table({title, actions, heads, list, row, openId = '', onStep}) {
       <table class=${isFixed ? 'fixed' : ''} aria-busy=${!!list.isOld}>
         <thead><tr>${isFixed ? heads.map(head) : heads}</tr></thead>
         ${groupsOf(list.rows.length, list.top || 0).map(group)}</table>
-      ${list.more && html`<${LoadMore} more=${list.more}/>`}</></div>`;
+      ${list.more && html`<${LoadMore} more=${list.more} isEmpty=${list.rows.length === 0}/>`}</></div>`;
 }
 
 // A filtered list can have empty pages. After this many in a row, only a click loads the next one.
 const maxEmptyPages = 100;
 
-function LoadMore({more}) {
+function LoadMore({more, isEmpty}) {
   const [element, near] = useVisible(600, false),
     loading = useRef(), // the call of more that is running; each page has its own function
     emptyPages = useRef(0);
@@ -199,5 +199,6 @@ function LoadMore({more}) {
     emptyPages.current = 0;
     return load();
   };
-  return html`<div class="in row" ref=${element}><${ActionButton} action=${click}>Load more</></div>`;
+  return html`<div class="in row" ref=${element}><${ActionButton} action=${click}>Load more</>
+    ${isEmpty && html`<span class="soft">Nothing found so far. The search is not finished.</span>`}</div>`;
 }

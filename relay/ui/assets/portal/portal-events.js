@@ -26,6 +26,7 @@ import {
   timeFilter,
   Warnings,
 } from '../components/parts.js';
+import {StoredSince} from '../lists/stored-since.js';
 import {confirmedRequest} from '../components/ask-first.js';
 import {Json} from '../components/code.js';
 import {Table} from '../lists/table.js';
@@ -92,7 +93,7 @@ function Newest({params, table, drawer, onClear}) {
 
   const empty = () =>
     Object.values(filter).some(Boolean)
-      ? html`<${NoMatches} what="events" onClear=${onClear}/>`
+      ? html`<${NoMatches} what="events" onClear=${onClear}><${StoredSince} at=${list.storedSince}/></>`
       : html`<${Panel}><${Empty} title="No events yet"><p>Every event for your webhooks appears here.</p></></>`;
   return html`<${Loaded} of=${list}>${() => (list.rows.length === 0 && !list.more ? empty() : table(list))}</>
     ${drawer(list.reload)}`;
@@ -132,7 +133,8 @@ function Found({text, params, table, drawer, onClear}) {
     ${
       hasNone &&
       html`<${NoMatches} what="events" onClear=${onClear}>
-        <p>Enter the whole number or ID. Events that are listed without a payload are found only by their ID.</p></>`
+        <p>Enter the whole number or ID. Events that are listed without a payload are found only by their ID.</p>
+        <${StoredSince} at=${search.storedSince}/></>`
     }
     ${drawer()}`;
 }

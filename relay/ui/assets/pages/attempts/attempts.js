@@ -14,6 +14,7 @@ import {
 } from '../../kit.js';
 import {Badge, Panel, Empty, NoMatches, Loaded, Modal, timeFilter} from '../../components/parts.js';
 import {Table, LiveControl} from '../../lists/table.js';
+import {StoredSince} from '../../lists/stored-since.js';
 import {AttemptFilters} from './attempt-filters.js';
 import {Attempt} from './attempt.js';
 import {PayloadLine} from '../../lists/excerpt.js';
@@ -49,14 +50,14 @@ export function matchesFilter(attempt, filter) {
   return matches && filter.text ? null : matches;
 }
 
-/** @param {{w: any}} props */
+/** @param {{w: any}} props w may be a deleted webhook */
 export function Attempts({w}) {
   const [params, setParams] = useParams();
   const {status, event, event_id, response_code, text} = params;
   const filter = {status, event, event_id, response_code, text, ...timeFilter(params)};
   const list = useLiveList({
     path: `/api/webhooks/${w.id}/logs` + query(filter),
-    stream: {kind: 'attempt', webhook_id: w.id},
+    stream: w.deleted_at ? null : {kind: 'attempt', webhook_id: w.id},
     matches: a => matchesFilter(a, filter),
   });
   const show = (a, options) => setParams({attempt: a.id, of: a.event_id}, options);
@@ -67,11 +68,14 @@ export function Attempts({w}) {
       ? html`<${NoMatches} what="attempts" onClear=${() => setParams(noFilter)}>${
           w.next_attempt_at &&
           html`<p>Deliveries to this receiver are waiting, next try <${TimeUntil} at=${w.next_attempt_at}/>.</p>`
-        }</>`
-      : html`<${Panel}><${Empty} title="No attempts yet"><p>Every request to this receiver appears here.</p></></>`;
+        }<${StoredSince} at=${list.storedSince}/></>`
+      : html`<${Panel}><${Empty} title=${w.deleted_at ? 'No attempts' : 'No attempts yet'}>
+        <p>Every request to this receiver appears here.</p>
+        ${list.storedSince && html`<${StoredSince} at=${list.storedSince}/>`}</></>`;
   const isEmpty = () => list.rows.length + list.held === 0 && !list.more;
   return html`<div class="stack">
-    <${AttemptFilters} params=${params} onChange=${setParams}><${LiveControl} list=${list}/></>
+    <${AttemptFilters} params=${params} onChange=${setParams}>
+      ${!w.deleted_at && html`<${LiveControl} list=${list}/>`}</>
     <${Loaded} of=${list}>${() =>
       isEmpty()
         ? empty()
@@ -127,7 +131,7 @@ function AttemptDrawer({w, id, eventId, rows, onStep, onClose}) {
   };
   const content = () =>
     a
-      ? html`<${Attempt} key=${id} a=${a} hasPlugins=${w.plugins.length > 0} isLoading=${isLoading}/>`
+      ? html`<${Attempt} key=${id} a=${a} hasPlugins=${w.plugins?.length > 0} isLoading=${isLoading}/>`
       : isLoading
         ? html`<p class="boot" role="status">Loading …</p>`
         : html`<p>This attempt is no longer stored.${hasRole('read') && ' Open the event to see the result.'}</p>`;

@@ -4,7 +4,7 @@ import {outcomes} from '../../text/words.js';
 
 /**
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
- *   response_code?: number | null, will_resend?: boolean}} Delivery
+ *   response_code?: number | null, will_resend?: boolean, deleted_webhook?: {name: string}}} Delivery
  * @typedef {{matched: number, deliveries?: Delivery[]}} Event
  * @typedef {{name: string, state?: import('../../text/words.js').State}} Webhook
  * @typedef {{tone: string, label: string}} Dot
@@ -22,7 +22,7 @@ const worstFirst = [outcomes.failed, outcomes.waiting, outcomes.delivered, outco
 export function outcomeOf({matched, deliveries = []}, webhooks) {
   const found = deliveries.map(d => ({
     word: outcomes[d.status],
-    webhook: webhooks[d.webhook_id],
+    webhook: d.deleted_webhook ? {name: d.deleted_webhook.name + ' (deleted)'} : webhooks[d.webhook_id],
   }));
   // A new event has no deliveries yet, and lists leave out those after the first 100.
   while (found.length < Math.min(matched, 100)) found.push({word: outcomes.waiting, webhook: null});

@@ -13,12 +13,14 @@ import {
   tenantHint,
   Link,
   Text,
+  ApiText,
   Time,
 } from '../../kit.js';
 import {Panel, Loaded, Empty} from '../../components/parts.js';
 import {Json} from '../../components/code.js';
 import {Delivery} from './event-delivery.js';
 import {NotSent, hasNotSent} from './event-not-sent.js';
+import {capitalized} from '../../text/words.js';
 import {searchPath} from '../search/search.js';
 
 /** @param {{id: string}} props */
@@ -39,7 +41,7 @@ export function EventPage({id}) {
         ${event.data && html` · received <${Time} at=${event.data.accepted_at}/>`}</p></div>
     ${
       event.error?.code === 'not_found' && !event.data
-        ? html`<${NotFound} id=${id}/>`
+        ? html`<${NotFound} id=${id} error=${event.error}/>`
         : html`<${Loaded} of=${event}>${e => html`
           <${Deliveries} e=${e} webhooks=${webhooks} onChange=${event.reload}/>
           <${NotSent} e=${e} onChange=${event.reload}/>
@@ -49,9 +51,9 @@ export function EventPage({id}) {
   </div>`;
 }
 
-const NotFound = ({id}) => html`<${Panel}><${Empty} title="Event not found">
-  <p>No stored event has the ID “<${Text}>${id}</>”. It may have been deleted after its retention.
-    ${' ' + tenantHint()}</p>
+const NotFound = ({id, error}) => html`<${Panel}><${Empty} title="Event not found">
+  <p>No stored event has the ID “<${Text}>${id}</>”. ${tenantHint()}</p>
+  <p class="soft"><${ApiText}>${capitalized(error.message) + '.'}</></p>
   <${Link} class="button" href=${searchPath + query({text: id})}>Search payloads for it</></></>`;
 
 const worstFirst = ['dead', 'retrying', 'pending', 'succeeded', 'filtered', 'superseded', 'cancelled'];

@@ -20,6 +20,7 @@ import {
 import {Panel, Empty, NoMatches, Loaded, Select, TimeRange, timeFilter} from '../../components/parts.js';
 import {Code} from '../../components/code.js';
 import {Table, LiveControl} from '../../lists/table.js';
+import {StoredSince} from '../../lists/stored-since.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
 import {idOf, withAttempt} from '../../lists/live-rows.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
@@ -76,7 +77,8 @@ export function Events() {
     html`<${Row} key=${idOf(e)} e=${e} text=${text || ref || ''} webhooks=${webhooks} props=${props}/>`;
   const empty = () =>
     Object.values(filter).some(Boolean)
-      ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}/>`
+      ? html`<${NoMatches} what="events" onClear=${() => setParams(noFilter)}>
+        <${StoredSince} at=${list.storedSince}/></>`
       : html`<${FirstEvent}/>`;
   const table = () =>
     html`<div class="event-list">

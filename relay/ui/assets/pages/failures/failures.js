@@ -22,6 +22,7 @@ import {Badge, ActionButton, Panel, Empty, NoMatches, Loaded} from '../../compon
 import {confirmedRequest} from '../../components/ask-first.js';
 import {TimeRange, timeFilter} from '../../components/time-range.js';
 import {Table} from '../../lists/table.js';
+import {StoredSince} from '../../lists/stored-since.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
 import {Causes} from './failure-causes.js';
 import {DismissDialog, dismissResult} from './dismiss.js';
@@ -126,9 +127,11 @@ export function Failures({w, onChange}) {
   const isEmpty = list.rows?.length === 0 && !list.more && !causes.data?.length;
   const empty = () =>
     isFiltered || showsDismissed
-      ? html`<${NoMatches} what="failed deliveries" onClear=${() => setParams({...noFilter, status: ''})}/>`
+      ? html`<${NoMatches} what="failed deliveries" onClear=${() => setParams({...noFilter, status: ''})}>
+        <${StoredSince} at=${list.storedSince}/></>`
       : html`<${Panel}><${Empty} title="No failed deliveries">
         <p>Deliveries that run out of retries are listed here.</p>
+        ${list.storedSince && html`<${StoredSince} at=${list.storedSince}/>`}
       </></>`;
   return html`<div class="stack">
     <${Filters} params=${params} onChange=${setParams}/>

@@ -6,9 +6,11 @@ const maxPages = 200;
 const maxTime = 10e3; // milliseconds
 
 /**
- * @typedef {{data: any[], next_cursor: string | null, searched_since?: string, warnings?: any[]}} Page
+ * @typedef {{data: any[], next_cursor: string | null, searched_since?: string, stored_since?: string | null,
+ *   warnings?: any[]}} Page
  * @typedef {{rows: any[], cursor: string | null, isSearching: boolean, isComplete: boolean,
- *   searchedSince?: string, warnings?: any[], error?: import('../../api/api.js').ApiError}} Search
+ *   searchedSince?: string, storedSince?: string | null, warnings?: any[],
+ *   error?: import('../../api/api.js').ApiError}} Search
  */
 
 /**
@@ -56,12 +58,13 @@ export function useEventSearch(path) {
     const onPage = page => {
       rows = [...rows, ...page.data];
       warnings ||= page.warnings;
-      const {next_cursor, searched_since} = page;
+      const {next_cursor, searched_since, stored_since} = page;
       return show({
         rows,
         cursor: next_cursor,
         isComplete: next_cursor === null,
         searchedSince: searched_since,
+        storedSince: stored_since,
         warnings,
         error: undefined,
       });

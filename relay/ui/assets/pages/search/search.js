@@ -32,6 +32,7 @@ import {
 import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from '../events/event-outcome.js';
 import {Excerpt} from '../../lists/excerpt.js';
+import {StoredSince} from '../../lists/stored-since.js';
 import {EraseDialog, MissingReferences, otherWarnings} from '../events/references.js';
 import {idOf} from '../../lists/live-rows.js';
 import {currentPath} from '../../frame/base-path.js';
@@ -131,6 +132,7 @@ export function SearchPage() {
       <div class="filters"><${TimeRange} params=${params} onChange=${setParams}/></div></div>
     <${CustomerResults} text=${text}/>
     <${WebhookResults} text=${text}/>
+    <${DeletedWebhookResults} text=${text}/>
     <${EventResults} text=${text} since=${since} until=${until}/>
   </div>`;
 }
@@ -171,6 +173,18 @@ function WebhookResults({text}) {
       found.length > shownWebhooks &&
       html`<${Link} class="more" href=${'/webhooks' + query({q: text})}>All ${found.length} webhooks</>`
     }</>`;
+}
+
+/** DeletedWebhookResults lists the deleted webhooks whose name, URL or customer contains the text. */
+function DeletedWebhookResults({text}) {
+  const {data = []} = useApi('/api/deleted-webhooks' + query({text, limit: shownWebhooks}));
+  if (data.length === 0) return null;
+  return html`<${Panel} title="Deleted webhooks"><ul class="results">
+    ${data.map(
+      w => html`<li key=${w.id}><${Link} class="result webhook" data-result href=${'/webhooks/' + w.id}>
+        <b class="wrap"><${Text}>${w.name}</></b><span class="soft mono cut"><${Text}>${w.url}</></span>
+        <span class="soft">Deleted <${Time} at=${w.deleted_at}/></span></></li>`,
+    )}</ul></>`;
 }
 
 /** EventResults lists the events that were found, and searches again after an erasure. */
@@ -219,7 +233,8 @@ function TextResults({text, since, until}) {
     <${Warnings} all=${search.warnings}/>
     ${search.error && html`<${ErrorNote} error=${search.error} retry=${search.searchFurther}/>`}
     <${EventRows} rows=${search.rows} text=${text}/>
-    <${Progress} search=${search} isBounded=${!!(since || until)}/></>`;
+    <${Progress} search=${search} isBounded=${!!(since || until)}/>
+    ${search.isComplete && search.rows.length === 0 && html`<${StoredSince} at=${search.storedSince}/>`}</>`;
 }
 
 function EventRows({rows, text}) {
@@ -240,7 +255,7 @@ function EventRows({rows, text}) {
 export function conclusionOf({isComplete, warnings}, isBounded) {
   if (!isComplete) return ['Nothing found so far', ''];
   if (warnings) return ['Nothing found so far', 'Searched the events that can be read now.'];
-  if (isBounded) return ['Nothing found in this time', 'Searched the whole time range.'];
+  if (isBounded) return ['Nothing found in this time', 'Searched the stored events of this time range.'];
   return ['No stored event contains this', 'Searched all stored events.'];
 }
 

@@ -20,7 +20,8 @@ export function DeleteWebhook({w}) {
   const current = useApi(open ? '/api/webhooks/' + w.id : null).data ?? w;
   const confirmed = name === w.name || name === visibleText(w.name);
   return html`<${Panel} id="delete" title="Delete"><div class="row spread">
-      <p class="soft">Waiting deliveries are skipped. Failed deliveries are removed after a day.</p>
+      <p class="soft">Waiting deliveries are skipped. Failed deliveries are removed after a day. The name, the
+        address and the attempts stay until the events expire.</p>
       <button class="danger" onClick=${() => setOpen(true)}>Delete webhook …</button>
     </div></>
     ${

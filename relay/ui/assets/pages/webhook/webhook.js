@@ -7,6 +7,7 @@ import {Attempts} from '../attempts/attempts.js';
 import {loadedPage} from '../../frame/page-loader.js';
 
 const Failures = loadedPage('pages/failures/failures.js', 'Failures');
+const DeletedWebhook = loadedPage('pages/webhook/deleted-webhook.js', 'DeletedWebhook');
 const Settings = loadedPage('pages/webhook-settings/settings-form.js', 'SettingsForm');
 
 const tabs = [
@@ -20,13 +21,19 @@ const isWell = w => w?.state.severity === 'ok' && w.failed_deliveries === 0;
 
 export function Webhook({id, tab}) {
   const webhook = useApi('/api/webhooks/' + encodeURIComponent(id)),
-    only = isWell(webhook.data) ? null : query({webhook_id: id, limit: 1});
+    isMissing = webhook.error?.code === 'not_found',
+    only = isMissing || isWell(webhook.data) ? null : query({webhook_id: id, limit: 1});
   const problems = useApi(only && '/api/problems' + only),
     outages = useApi(only && '/api/outages' + only);
+  const deleted = useApi(isMissing ? '/api/deleted-webhooks' + query({text: id}) : null);
   const reload = () => [webhook, problems, outages].forEach(request => request.reload());
-  useInterval(5000, webhook.reload);
+  useInterval(5000, webhook.reload, !isMissing);
   useInterval(5000, problems.reload);
   useInterval(5000, outages.reload);
+
+  const remains = deleted.data?.find(w => w.id === id);
+  if (remains) return html`<${DeletedWebhook} w=${remains}/>`;
+  if (isMissing && deleted.loading) return html`<p class="boot" role="status">Loading …</p>`;
 
   return html`<${WebhookPage} webhook=${webhook} tab=${tab} tabs=${tabs} onChange=${reload}
     problem=${problems.data?.[0]} outage=${outages.data?.[0]}/>`;
