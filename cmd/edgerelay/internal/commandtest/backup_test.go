@@ -87,6 +87,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	}
 	get("/api/retention", "/api/retention")
 	get("/api/expiries", "/api/expiries")
+	get("/api/deleted-webhooks", "/api/deleted-webhooks")
 	for _, path := range n.Document(t).PathsWithGET() {
 		if !forms[path] && !slices.Contains(momentaryPaths, path) {
 			t.Errorf("GET %s is not compared", path)
