@@ -87,6 +87,7 @@ type Outcome struct {
 	ResponseBytes int
 	// Details is the encoded AttemptDetails; nil: no details are kept.
 	Details []byte `json:"Evidence"`
+	Proof   Proof  `json:",omitzero" since:"12,gateway"`
 	Node    string
 	// Test marks an attempt of POST .../test, which is only logged. The event of a test isn't stored, so EventID has its
 	// id.
@@ -153,6 +154,8 @@ type Attempt struct {
 	Batch *SentBatch `json:",omitempty" since:"8"` // see Outcome.Batch
 
 	RequestVersion uint32 `json:",omitempty" since:"9"` // see Outcome.RequestVersion
+
+	Proof Proof `json:",omitzero" since:"12"` // not part of the row; zero unless the reader has loaded it
 }
 
 // AwaitedResend reports whether the attempt has left its delivery as a failure that is resent automatically.

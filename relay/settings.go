@@ -13,6 +13,8 @@ type Settings struct {
 	HeaderPrefix string `json:"header_prefix,omitempty"` // "": DefaultHeaderPrefix
 	// Signature is the additional signature of webhooks that have none of their own.
 	Signature *Signature `json:"signature,omitempty"`
+	// HeadersChangedAt is when one of these three last changed, in unix ms. The log can't tell the headers before that.
+	HeadersChangedAt int64 `json:"headers_changed_at,omitempty" since:"12,gateway"`
 
 	// NoBuiltInTypes leaves the tenant with its own event types and the system events.
 	NoBuiltInTypes bool `json:"no_built_in_event_types,omitempty" since:"8"`

@@ -65,7 +65,9 @@ type Exchange struct {
 	Body    string            `json:"body"`
 	// URLMissing says why the settings with which a request was made are not known. URL is then empty.
 	URLMissing string `json:"url_missing"`
-	// BodyMissing says why the data of a request's event is gone.
+	// HeadersMissing says why some headers of a request are left out.
+	HeadersMissing string `json:"headers_missing"`
+	// BodyMissing says why the body of a request is not known, for example because its event was erased.
 	BodyMissing string `json:"body_missing"`
 	// BodyEncoding is base64 if the body is not text.
 	BodyEncoding string `json:"body_encoding"`

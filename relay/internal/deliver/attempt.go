@@ -30,7 +30,8 @@ type attemptResult struct {
 	// jitterSeed is the same for all events of a batch, so that their retries are due together.
 	jitterSeed uint64
 
-	method, contentType string // as in render.Request
+	method, contentType string               // as in render.Request
+	toBatch             *relay.ResponseStart // the response, if the request had several events
 }
 
 var errNotLoaded = relay.AttemptError{
@@ -113,6 +114,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 		result.pause = first.dl.pause(webhook.Webhook, result.RetryAfter)
 	}
 	result.jitterSeed = first.dl.sequence
+	result.toBatch = w.responseToBatch(webhook, attempts, &result)
 	result.tooFast = first.dl.cameTooFast(first.o, &result)
 	for i, a := range attempts {
 		if result.items != nil {
@@ -174,6 +176,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		for _, a := range attempts {
 			a.o.Attempt = 0
 			a.o.Batch = nil
+			a.o.Proof = relay.Proof{}
 			a.postpone()
 		}
 		return attemptResult{Result: r}
@@ -231,8 +234,13 @@ func (a attempt) message(webhook *sender.Webhook, now time.Time) sender.Message 
 	}
 	a.o.Attempt, a.o.StartedAt = dl.attempts+1, now.UnixMilli()
 	a.o.RequestVersion = webhook.Requests.Version
+
+	request := webhook.Request(dl.payload, dl.chain.ChainResult)
+	if !a.o.Test && dl.chainAllowsRequest() && !render.IsEvent(webhook.Webhook, dl.chain.ChainResult) {
+		a.o.Proof.RequestHash = request.Hash()
+	}
 	return sender.Message{
-		Request:     webhook.Request(dl.payload, dl.chain.ChainResult),
+		Request:     request,
 		EventID:     dl.id,
 		EventType:   dl.eventType,
 		OrderingKey: dl.orderingKey,

@@ -14,12 +14,14 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/share"
 )
 
-// keepDetails adds the captured details to the outcome, as far as the limits allow. If the delivery uses another plugin
-// revision than the event (reresolved), it keeps at least that revision, because only the details record it.
+// keepDetails adds the captured details to the outcome, as far as the limits allow, and otherwise the start of the
+// response. If the delivery uses another plugin revision than the event (reresolved), it keeps at least that revision,
+// because only the details record it.
 //
-// The response to several events is not kept. It may quote any of them, and erasing one event would not find it.
+// The details never have the response to several events. It may quote any of them, and erasing one would not find it.
 func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Webhook, r *attemptResult) {
 	e, size, shared := w.engine, 0, o.Batch.Shared()
+	o.Proof.Response = r.toBatch
 	switch {
 	case shared && o.Error == "" && dl.chain.ChainResult == nil && !dl.reresolved:
 		return
@@ -38,6 +40,10 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 		o.OmitItemResult()
 	}
 
+	if !shared && r.Answered() && (!kept || !r.sent) {
+		o.Proof.Response = w.responseStart(dl, webhook)
+	}
+
 	// An erasure finds attempts by their details, so an error that may quote the event needs some.
 	if kept || dl.reresolved || o.MayQuoteEvent() {
 		details := w.details(dl, webhook, r, kept && !shared)
@@ -46,6 +52,38 @@ func (w *worker) keepDetails(o *relay.Outcome, dl *delivery, webhook *sender.Web
 		}
 		o.Details = encodeDetails(details)
 	}
+}
+
+// responseStart returns the start of the last response, or nil if it had no body.
+func (w *worker) responseStart(dl *delivery, webhook *sender.Webhook) *relay.ResponseStart {
+	return w.buffers.ResponseStart(webhook, func() destination.Masker { return w.engine.maskerOf(dl, webhook) })
+}
+
+// responseToBatch is responseStart for a request with several events. It returns nil for other requests.
+func (w *worker) responseToBatch(webhook *sender.Webhook, attempts []attempt, r *attemptResult) *relay.ResponseStart {
+	if len(attempts) == 1 || !r.Answered() {
+		return nil
+	}
+
+	// The events may have run different revisions of the plugins, with different secrets in their configs.
+	start := w.buffers.ResponseStart(webhook, func() destination.Masker {
+		masker := w.engine.maskerOf(attempts[0].dl, webhook)
+		for i, a := range attempts[1:] {
+			if a.dl.revision != attempts[i].dl.revision {
+				masker = masker.With(w.engine.earlierSecrets(a.dl, webhook)...)
+			}
+		}
+		return masker
+	})
+	if start == nil {
+		return nil
+	}
+
+	shared := &relay.ResponseStart{Body: start.Body, Truncated: start.Truncated, Batch: make([]uint64, len(attempts))}
+	for i, a := range attempts {
+		shared.Batch[i] = a.dl.sequence
+	}
+	return shared
 }
 
 // detailBytesPerMinute is how many bytes of details a node stores per minute, unless Options.DetailBytesPerSecond needs
@@ -105,13 +143,17 @@ func (e *Engine) maskerOf(dl *delivery, w *sender.Webhook) destination.Masker {
 	if dl.chain.ChainResult == nil {
 		return w.Masker
 	}
-	var earlier []string
+	return w.Masker.With(e.earlierSecrets(dl, w)...)
+}
+
+// earlierSecrets returns the values of the configs that a delivery's plugins have and the webhook no longer has.
+func (e *Engine) earlierSecrets(dl *delivery, w *sender.Webhook) (earlier []string) {
 	for _, p := range e.opt.Registry.Chain(w.Ordinal, dl.revision) {
 		if !slices.ContainsFunc(w.Plugins, func(u relay.ChainEntry) bool { return bytes.Equal(u.Config, p.Use.Config) }) {
 			earlier = append(earlier, destination.ConfigValues(p.Use.Config)...)
 		}
 	}
-	return w.Masker.With(earlier...)
+	return earlier
 }
 
 func withoutLogs(steps []relay.PluginStep) []relay.PluginStep {

@@ -373,8 +373,8 @@ func TestBatchThatWaitedForAPluginUsesTheCurrentWebhookAndTime(t *testing.T) {
 	}
 }
 
-// Erasing an event finds only the responses in its own log.
-func TestResponseIsKeptOnlyForASingleEvent(t *testing.T) {
+// Erasing an event finds only the details of its own attempts.
+func TestDetailsHaveTheResponseOnlyToASingleEvent(t *testing.T) {
 	t.Parallel()
 	withBatches(t, tenAtOnce, nil, func(t *testing.T, n *batchNode) {
 		n.plugins["same"] = unchanged

@@ -61,7 +61,7 @@ type webhookLogsCmd struct {
 	Until        cli.End  `placeholder:"TIME" help:"End, in the same forms."`
 	Limit        int      `default:"50" placeholder:"N" help:"Maximum number of rows (50); 0 for all."`
 	PluginBodies bool     `help:"With -o json: the input and output of each plugin."`
-	Requests     bool     `help:"Also show the method, URL, Content-Type and body of each request."`
+	Requests     bool     `help:"Also show the method, URL, Content-Type and body of each request, and the response."`
 }
 
 // attemptStatuses has the API's values for those of --status.
@@ -87,9 +87,7 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 			notes := attemptNotes(a)
 			if c.Requests && a.Request != nil {
 				notes = append(notes, requestLines(a.Request)...)
-				if a.PluginBodiesMissing != "" {
-					notes = append(notes, "Body not available: "+cli.StripControl(a.PluginBodiesMissing))
-				}
+				notes = append(notes, responseLines(a.Response)...)
 			}
 			return append([]string{
 				cli.LocalTime(a.CreatedAt), cli.AttemptStatus(a),
@@ -114,6 +112,25 @@ func requestLines(r *client.Exchange) []string {
 		lines = append(lines, "Body not available: "+cli.StripControl(r.BodyMissing))
 	}
 	for line := range strings.Lines(body) {
+		lines = append(lines, cli.StripControl(strings.TrimRight(line, "\r\n")))
+	}
+	return lines
+}
+
+// responseLines returns the lines of a response's body. r may be nil.
+func responseLines(r *client.Exchange) (lines []string) {
+	if r == nil || r.Body == "" {
+		return nil
+	}
+
+	text := "Response: " + r.Body
+	if r.BodyEncoding != "" {
+		text = "Response in Base64: " + r.Body
+	}
+	if r.Truncated {
+		text += "…"
+	}
+	for line := range strings.Lines(text) {
 		lines = append(lines, cli.StripControl(strings.TrimRight(line, "\r\n")))
 	}
 	return lines

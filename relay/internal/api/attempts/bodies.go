@@ -35,7 +35,7 @@ type PastRun struct {
 }
 
 // bodies rebuilds the request bodies of the attempts on a page. The bodies are not stored. But the events are, and
-// running the same plugin chain again gives the same body.
+// running the same plugin chain again usually gives the same body. The attempt's hash tells whether it did.
 type bodies struct {
 	Handler
 	webhook   *relay.Webhook
@@ -65,6 +65,7 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 		a.OrderingKey = e.OrderingKey
 	}
 
+	a.Proof = stored.Proof
 	v, err := stored.Details.Decode()
 	if err != nil {
 		return nil, err
@@ -124,14 +125,26 @@ func (b *bodies) explainNotRebuilt(s *JSON, why string) {
 	if b.steps || s.Request != nil {
 		s.PluginBodiesMissing = why
 	}
+	if s.Request != nil {
+		s.Request.BodyMissing = why
+	}
 }
 
 // rebuild sets the bodies of an attempt that ran plugins, and what else they changed in the request. All that is
-// omitted if the chain cannot run again, because the time is used up or a version was deleted.
+// omitted if the chain cannot run again, because the time is used up or a version was deleted, or if it makes another
+// request.
 func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *relay.Event, revision uint32) error {
-	if s.Request == nil && !b.steps {
+	switch x := s.Request; {
+	case x == nil && !b.steps:
+		return nil
+	case x != nil && x.URLMissing != "":
+		b.explainMissing(s, true, x.URLMissing)
+		return nil
+	case x != nil && x.hash == 0:
+		b.explainNotRebuilt(s, noHash)
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(b.clientCtx, b.until.Sub(b.Node.Now()))
 	defer cancel()
 
@@ -154,44 +167,62 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 		b.explainNotRebuilt(s, "the plugins of this attempt are no longer stored")
 		return nil
 	}
-	if b.show(s, v, e.AppendBody(nil), out) && s.Request != nil {
-		sent := render.NewRequest(s.Request.webhook, nil, out, b.Node.PublicURL)
-		if v == nil && s.Request.URLMissing == "" {
-			s.Request.SetMethodAndType(s.Request.webhook, sent.Method, sent.ContentType())
-		}
-		showPluginParts(b.Request, s.Request, b.webhook, revision, sent.Path, sent.Headers)
-		s.Request.SetRequestBody(sent.Body)
+
+	if why := differenceOf(s.Request, v, out, b.Node.PublicURL); why != "" {
+		b.explainNotRebuilt(s, why)
+		return nil
+	}
+	if b.steps {
+		showSteps(s, v, e.AppendBody(nil), out)
+	}
+	if s.Request != nil {
+		b.showRequest(s.Request, a, revision, out)
 	}
 	return nil
 }
 
-// show sets the plugins' bodies from a repeated run of the chain, up to the first step whose result differs from the
-// recorded one. The log must show what happened in the attempt, not in the second run. It reports whether the run has
-// rebuilt the request.
-func (b *bodies) show(s *JSON, v *relay.AttemptDetails, body []byte, out *relay.ChainResult) bool {
-	again, same := StepsOf(body, out), len(out.Steps)
+// differenceOf returns why a repeated run of the chain may not be what happened in the attempt, or "". x is the
+// attempt's request. x and v may be nil.
+func differenceOf(x *Exchange, v *relay.AttemptDetails, out *relay.ChainResult, publicURL string) string {
 	if v != nil {
-		same = commonSteps(v.Plugins, out.Steps)
-		if same < len(v.Plugins) {
-			b.explainNotRebuilt(s, fmt.Sprintf("%s@%d gave another result when it ran again, "+
+		if same := commonSteps(v.Plugins, out.Steps); same < len(v.Plugins) {
+			return fmt.Sprintf("%s@%d gave another result when it ran again, "+
 				"because the webhook was changed, the plugin had run out of time, or this version was deleted",
-				v.Plugins[same].Name, v.Plugins[same].Version))
-			out = &relay.ChainResult{Verdict: relay.ChainFail}
+				v.Plugins[same].Name, v.Plugins[same].Version)
 		}
-	} else if b.steps {
+	}
+
+	switch {
+	case x == nil:
+		return ""
+	case out.Verdict != relay.ChainDeliver:
+		return "the plugins failed or skipped the event when they ran again"
+	}
+	return x.mismatch(new(render.NewRequest(x.webhook, nil, out, publicURL)))
+}
+
+// showSteps sets the plugins' bodies from a repeated run of the chain. Their other results stay the recorded ones.
+func showSteps(s *JSON, v *relay.AttemptDetails, body []byte, out *relay.ChainResult) {
+	if v == nil {
 		s.Plugins = NewPluginRunsJSON(out.Steps) // no plugin results were recorded
 	}
 
-	if v == nil && s.Request != nil && out.Verdict != relay.ChainDeliver {
-		b.explainNotRebuilt(s, "the plugins failed or skipped the event when they ran again")
+	again := StepsOf(body, out)
+	for i := range s.Plugins {
+		s.Plugins[i].PluginBodies = again[i]
 	}
+}
 
-	for i := range again[:same] {
-		if b.steps {
-			s.Plugins[i].PluginBodies = again[i]
-		}
+// showRequest sets the parts of a request that its plugins have made.
+func (b *bodies) showRequest(x *Exchange, a *relay.Attempt, revision uint32, out *relay.ChainResult) {
+	sent := render.NewRequest(x.webhook, nil, out, b.Node.PublicURL)
+	x.SetMethodAndType(x.webhook, sent.Method, sent.ContentType())
+	showPluginParts(b.Request, x, b.webhook, revision, sent.Path, sent.Headers)
+	x.SetRequestBody(sent.Body)
+
+	if out.UsesAttemptAt && a.Batch.Shared() { // the attempt has the time that the plugins have read
+		x.omitTime(b.Node.KeyStore.SettingsOf(b.webhook.Store))
 	}
-	return out.Verdict == relay.ChainDeliver
 }
 
 // commonSteps returns the number of steps at the start that had the same result in both runs.
@@ -223,8 +254,7 @@ func ChainOf(from *registry.Registry, a *relay.Attempt, v *relay.AttemptDetails,
 	return revision, len(from.Chain(a.Webhook, revision)) > 0
 }
 
-// SetEventBody sets the body that the request has without plugins, or the reason why the event's data is gone. e may
-// be nil.
+// SetEventBody sets the body that the request has without plugins, or the reason why it is not known. e may be nil.
 func (a *JSON) SetEventBody(e *relay.Event, publicURL string) {
 	switch x := a.Request; {
 	case x == nil:
@@ -234,8 +264,15 @@ func (a *JSON) SetEventBody(e *relay.Event, publicURL string) {
 		x.BodyMissing = "the event's data was erased"
 	case e.Data == nil:
 		x.BodyMissing = "the event's data was deleted early to free disk space"
+	case x.URLMissing != "": // BodyMissing has the same reason
+	case x.hash == 0 && render.IsEvent(x.webhook, nil):
+		x.SetRequestBody(e.AppendBody(nil))
 	default:
-		x.SetRequestBody(render.Body(x.webhook, e.AppendBody(nil), publicURL))
+		rebuilt := render.NewRequest(x.webhook, e.AppendBody(nil), nil, publicURL)
+		x.BodyMissing = x.mismatch(&rebuilt)
+		if x.BodyMissing == "" {
+			x.SetRequestBody(rebuilt.Body)
+		}
 	}
 }
 

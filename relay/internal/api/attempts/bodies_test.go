@@ -5,51 +5,69 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
 
-// The log shows the recorded plugin results, with the bodies of a second run up to the first difference.
-func TestRebuiltBodiesMatchTheAttempt(t *testing.T) {
-	set := relay.PluginStep{Name: "set", Version: 1, Decision: relay.DecisionOutput, DurationUS: 7}
-	late := relay.PluginStep{Name: "slow", Version: 2, Decision: relay.DecisionError, Reason: "took too long on this node"}
-	setAgain, lateAgain := set, late
-	setAgain.DurationUS, setAgain.Output = 70, []byte(`{"set":true}`)
-	lateAgain.Decision, lateAgain.Reason, lateAgain.Output = relay.DecisionOutput, "", []byte(`{}`)
-	again := &relay.ChainResult{Verdict: relay.ChainDeliver, Body: []byte(`{}`), Steps: []relay.PluginStep{setAgain, lateAgain}}
-	b := &bodies{steps: true}
-	for _, c := range []struct {
-		recorded *relay.AttemptDetails
-		lacks    string
-		body     bool
+func TestRepeatedRunCountsOnlyIfItMakesTheSameRequest(t *testing.T) {
+	step := relay.PluginStep{Name: "set", Version: 1, Decision: relay.DecisionOutput}
+	first := relay.ChainResult{
+		Verdict: relay.ChainDeliver,
+		Steps:   []relay.PluginStep{step},
+		Body:    []byte(`{"a":1}`),
+		Headers: [][2]string{{"X-Key", "first"}},
+	}
+	w := &relay.Webhook{URL: "https://shop.example"}
+	sent := render.NewRequest(w, nil, &first, "")
+
+	const differs = "the request comes out differently"
+	for name, c := range map[string]struct {
+		change func(*relay.ChainResult)
+		want   string
 	}{
-		{&relay.AttemptDetails{Plugins: []relay.PluginStep{set, late}}, "slow@2 gave another result", false},
-		{&relay.AttemptDetails{Plugins: []relay.PluginStep{set}}, "", true},
-		{nil, "", true},
+		"nothing":        {func(*relay.ChainResult) {}, ""},
+		"a masked value": {func(r *relay.ChainResult) { r.Headers = [][2]string{{"X-Key", "second"}} }, ""},
+		"a header":       {func(r *relay.ChainResult) { r.Headers = nil }, differs},
+		"the body":       {func(r *relay.ChainResult) { r.Body = []byte(`{"a":2}`) }, differs},
+		"the path":       {func(r *relay.ChainResult) { r.Path = "/2" }, differs},
+		"the method":     {func(r *relay.ChainResult) { r.Method = "PUT" }, differs},
+		"the type":       {func(r *relay.ChainResult) { r.ContentType = "text/plain" }, differs},
+		"the verdict":    {func(r *relay.ChainResult) { r.Verdict = relay.ChainDrop }, "the plugins failed or skipped"},
+		"the steps":      {func(r *relay.ChainResult) { r.Steps = nil }, "set@1 gave another result"},
 	} {
-		s := &JSON{Request: &Exchange{Headers: map[string]string{}}, Plugins: []PluginRunJSON{}}
-		if c.recorded != nil {
-			s.Plugins = NewPluginRunsJSON(c.recorded.Plugins)
-		}
-		rebuilt := b.show(s, c.recorded, []byte(`{"in":1}`), again)
-		if rebuilt != c.body || !strings.HasPrefix(s.PluginBodiesMissing, c.lacks) || (s.PluginBodiesMissing == "") != (c.lacks == "") {
-			t.Errorf("body %v, %q", rebuilt, s.PluginBodiesMissing)
-		}
-		if got := s.Plugins[0]; string(got.Input) != `{"in":1}` || string(got.Output) != `{"set":true}` || c.recorded != nil && got.DurationUS != 7 {
-			t.Errorf("%+v", got)
-		}
-		if len(s.Plugins) > 1 && c.recorded != nil {
-			if got := s.Plugins[1]; got.Decision != relay.DecisionError || got.Reason != late.Reason || got.Input != nil || got.Output != nil {
-				t.Errorf("%+v", got)
-			}
+		again := first
+		c.change(&again)
+
+		x := &Exchange{webhook: w, hash: sent.Hash()}
+		got := differenceOf(x, &relay.AttemptDetails{Plugins: first.Steps}, &again, "")
+		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestMissingRequestBodyIsExplainedWithoutPluginBodies(t *testing.T) {
-	recorded := &relay.AttemptDetails{Plugins: []relay.PluginStep{{Name: "set", Version: 1}}}
-	s := &JSON{Request: &Exchange{}}
+func TestBodyWithoutPluginsIsShownOnlyIfItIsCertain(t *testing.T) {
+	e := &relay.Event{ID: "e", Type: "order.created", Data: []byte(`{}`)}
+	plain := &relay.Webhook{URL: "https://shop.example"}
+	slack := &relay.Webhook{URL: plain.URL, Format: render.Slack}
+	sent := render.NewRequest(slack, e.AppendBody(nil), nil, "")
 
-	rebuilt := new(bodies).show(s, recorded, nil, &relay.ChainResult{})
-	if rebuilt || !strings.HasPrefix(s.PluginBodiesMissing, "set@1 gave another result") {
-		t.Errorf("rebuilt %t, %q", rebuilt, s.PluginBodiesMissing)
+	for name, c := range map[string]struct {
+		webhook *relay.Webhook
+		attempt relay.Attempt
+		missing string
+	}{
+		"the event itself": {plain, relay.Attempt{}, ""},
+		"the same hash":    {slack, relay.Attempt{Proof: relay.Proof{RequestHash: sent.Hash()}}, ""},
+		"another hash":     {slack, relay.Attempt{Proof: relay.Proof{RequestHash: 1}}, "comes out differently"},
+		"no hash":          {slack, relay.Attempt{}, "cannot be verified"},
+		"unknown settings": {plain, relay.Attempt{RequestVersion: 7}, "settings of that time"},
+	} {
+		c.attempt.StartedAt = 1000
+		s := NewJSON(&relay.Settings{}, c.webhook, &c.attempt, nil)
+		s.SetEventBody(e, "")
+
+		if x := s.Request; (x.Body == nil) != (c.missing != "") || !strings.Contains(x.BodyMissing, c.missing) {
+			t.Errorf("%s: %+v", name, x)
+		}
 	}
 }

@@ -35,7 +35,8 @@ func ResponseExcerpt(r *web.Request, webhook uint32, v *relay.AttemptDetails) *s
 // LoadExcerpts returns the ResponseExcerpt for each of some attempts.
 func LoadExcerpts(r *web.Request, keys []query.Key[DetailsKey]) ([]*string, error) {
 	excerpts := make([]*string, len(keys))
-	err := detailsLoader.Load(context.Background(), r.Node.Partitions, keys, func(i int, d StoredDetails) (bool, error) {
+	ctx := context.Background()
+	err := responseLoader.Load(ctx, r.Node.Partitions, keys, func(i int, d StoredDetails) (bool, error) {
 		details, err := d.Decode()
 		excerpts[i] = ResponseExcerpt(r, keys[i].Key.Webhook, details)
 		return true, err

@@ -19,11 +19,14 @@ type Exchange struct {
 	BodyBase64   []byte            `json:"body_base64,omitempty"`   // the exact bytes of a request's body that is not UTF-8
 	Truncated    bool              `json:"truncated,omitempty"`
 	URLMissing   string            `json:"url_missing,omitempty"`  // the reason, if the past settings are unknown
-	BodyMissing  string            `json:"body_missing,omitempty"` // the reason, if the event's data is gone
+	BodyMissing  string            `json:"body_missing,omitempty"` // the reason, if a request has no body
+
+	HeadersMissing string `json:"headers_missing,omitempty"` // the reason, if some of a request's are left out
 
 	webhook   *relay.Webhook // with the settings of the request: see relay.Webhook.AtAttempt
 	batch     *relay.Batch   // of which the body is an item; nil: none
 	batchPath string         // with its placeholders filled in
+	hash      uint64         // relay.Proof.RequestHash
 }
 
 type phases struct {
@@ -108,9 +111,16 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 	if v != nil && !a.Batch.Shared() {
 		s.Evidence, s.Address = "full", v.Remote
 		s.Phases = &phases{web.Milliseconds(v.DNSUS), web.Milliseconds(v.ConnectUS), web.Milliseconds(v.TLSUS), web.Milliseconds(v.FirstByteUS)}
-		if a.StatusCode != 0 {
-			s.Response = responseOf(v)
-		}
+	}
+
+	switch {
+	case a.StatusCode == 0:
+	case a.Proof.Response != nil:
+		s.Response = responseOf(DetailsOfResponse(a.Proof.Response))
+	case v != nil && len(v.ResponseBody)+len(v.ResponseHeaders) > 0:
+		s.Response = responseOf(v)
+	case a.ResponseBytes == 0:
+		s.Response = responseOf(&relay.AttemptDetails{})
 	}
 	return s
 }
@@ -160,6 +170,9 @@ func (a *JSON) HideInternals(r *web.Request) *JSON {
 
 	a.Node = ""
 	a.Plugins = []PluginRunJSON{}
+	if a.Request != nil && a.PluginBodiesMissing != "" && a.Request.BodyMissing == a.PluginBodiesMissing {
+		a.Request.BodyMissing = "the body is not stored, and could not be rebuilt as it was sent"
+	}
 	a.PluginBodiesMissing = ""
 	if a.Request == nil { // a filter or plugin may be meant to keep the event from the customer
 		a.OrderingKey = ""

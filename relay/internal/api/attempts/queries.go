@@ -97,21 +97,28 @@ func (f *logFilter) walk(reader state.Reader, before uint64, fn func(*relay.Atte
 // evidence is what is stored about an attempt besides its row.
 type evidence struct {
 	Details     StoredDetails
+	Proof       relay.Proof  `json:",omitzero"`
 	Event       *relay.Event // nil: it is gone, or the attempt was a test
 	DetailsFrom uint64       // see partitionstate.Status; only set without Details
 }
 
 type evidenceKey struct {
 	Sequence uint64 // 0 for a test
+	LogIndex uint64
 	Details  DetailsKey
 }
 
-func evidenceKeyOf(a *relay.Attempt) evidenceKey { return evidenceKey{a.Sequence, DetailsOfAttempt(a)} }
+func evidenceKeyOf(a *relay.Attempt) evidenceKey {
+	return evidenceKey{a.Sequence, a.LogIndex, DetailsOfAttempt(a)}
+}
 
 var evidenceLoader = query.DefineLoader("attempts.evidence", loadEvidence)
 
 func loadEvidence(s query.Source, key evidenceKey) (e evidence, bytes int, err error) {
 	e.Details, err = key.Details.Load(s)
+	if err == nil {
+		e.Proof, err = partitionstate.LoadProof(s, key.LogIndex)
+	}
 	if err == nil {
 		e.Event, err = partitionstate.LoadEvent(s, key.Sequence)
 	}
@@ -167,23 +174,38 @@ func DetailsOfFailure(f *relay.Failure) DetailsKey {
 
 // Load returns the details, or nil if they are not stored.
 func (k DetailsKey) Load(reader state.Reader) (StoredDetails, error) {
-	if k.LastOf != 0 {
-		newest, err := partitionstate.LatestDetails(reader, k.LastOf)
-		if err != nil {
-			return nil, err
-		}
-		k.LogIndex = newest[k.Webhook]
-	}
-
 	if k.LogIndex == 0 {
 		return nil, nil
 	}
 	return partitionstate.LoadDetails(reader, k.LogIndex)
 }
 
-var detailsLoader = query.DefineLoader("attempts.details", loadDetails)
+// responseLoader loads details that have an attempt's response, or at least its start.
+var responseLoader = query.DefineLoader("attempts.details", loadResponse)
 
-func loadDetails(s query.Source, key DetailsKey) (StoredDetails, int, error) {
+func loadResponse(s query.Source, key DetailsKey) (StoredDetails, int, error) {
+	if key.LastOf != 0 {
+		newest, err := partitionstate.LatestDetails(s, key.LastOf)
+		if err != nil {
+			return nil, 0, err
+		}
+		key.LogIndex = newest[key.Webhook]
+	}
+
+	proof, err := partitionstate.LoadProof(s, key.LogIndex)
+	if err != nil {
+		return nil, 0, err
+	}
+	if proof.Response != nil {
+		details, err := json.Marshal(DetailsOfResponse(proof.Response))
+		return details, len(details), err
+	}
+
 	details, err := key.Load(s)
 	return details, len(details), err
+}
+
+// DetailsOfResponse returns details that have only the start of a response.
+func DetailsOfResponse(r *relay.ResponseStart) *relay.AttemptDetails {
+	return &relay.AttemptDetails{ResponseBody: r.Body, Truncated: r.Truncated, Masked: true}
 }

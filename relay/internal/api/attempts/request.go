@@ -17,29 +17,87 @@ import (
 	"github.com/omnisales/edgerelay/relay/signature"
 )
 
-// pastRequest rebuilds the request of an attempt with the webhook's settings of that time. v may be nil. A deleted
-// webhook has no URL.
+// pastRequest rebuilds the request of an attempt with the settings of that time. It leaves out the parts whose settings
+// are not known. v may be nil. A deleted webhook has no URL.
 func pastRequest(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *Exchange {
 	past, known := w.AtAttempt(a)
 	x := RequestOf(settings, past, a)
 	x.webhook = past
+	x.hash = a.Proof.RequestHash
 	x.setRecorded(past, a, v)
 
 	switch {
 	case w.URL == "":
-		x.URLMissing = "the webhook was deleted"
+		x.omitSettings("the webhook was deleted")
 	case !known:
-		x.URLMissing = "the webhook's settings of that time are not stored, so headers and body follow the current ones"
-	default:
-		return x
-	}
-
-	x.URL = ""
-	delete(x.Headers, "To")
-	if v == nil {
-		x.Method = ""
+		x.omitSettings("the webhook's settings of that time are not stored")
+	case a.StartedAt < settings.HeadersChangedAt:
+		x.omitTenantHeaders(settings)
 	}
 	return x
+}
+
+// omitSettings removes everything that follows from the webhook's settings.
+func (e *Exchange) omitSettings(why string) {
+	recorded := e.Body != nil && e.batch == nil // of a test
+	if !recorded {
+		e.Body = nil
+		e.BodyEncoding = ""
+		e.BodyBase64 = nil
+		e.BodyMissing = why
+	}
+
+	e.Method = ""
+	e.URL = ""
+	e.URLMissing = why
+	clear(e.Headers)
+	e.HeadersMissing = why
+}
+
+// omitTenantHeaders removes the headers that follow from the tenant's settings.
+func (e *Exchange) omitTenantHeaders(settings *relay.Settings) {
+	if !destination.KindOf(e.webhook.URL).Signed {
+		return
+	}
+
+	prefix := cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
+	names := []string{"User-Agent"}
+	for _, name := range []string{"ID", "Timestamp", "Signature", "Event", "Delivery", "Attempt", "Batch-Size", "Test"} {
+		names = append(names, prefix+name)
+	}
+	if e.webhook.Signature == nil {
+		names = append(names, signatureHeaders(settings.SignatureOf(e.webhook))...)
+	}
+
+	for _, name := range names {
+		delete(e.Headers, name)
+	}
+	e.HeadersMissing = "the settings user_agent, header_prefix or signature have changed since this attempt"
+}
+
+// omitTime removes the parts of a request that have the time at which it was sent.
+func (e *Exchange) omitTime(settings *relay.Settings) {
+	const why = "the batch was sent later than its plugins ran, and that time is not stored"
+
+	delete(e.Headers, cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)+"Timestamp")
+	delete(e.Headers, "webhook-timestamp")
+	e.HeadersMissing = cmp.Or(e.HeadersMissing, why)
+	if strings.Contains(e.batch.Path, "{time}") || strings.Contains(e.batch.Path, "{date}") {
+		e.URL = ""
+		e.URLMissing = why
+	}
+}
+
+// signatureHeaders returns the names of an additional signature's headers. described may be nil.
+func signatureHeaders(described *relay.Signature) []string {
+	if described == nil {
+		return nil
+	}
+	form, err := signature.Parse(described)
+	if err != nil {
+		return nil
+	}
+	return form.Headers()
 }
 
 // RequestOf builds the request of an attempt from a webhook, without the body and what plugins set. Secrets are masked.
@@ -89,12 +147,8 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 			delete(x.Headers, prefix+"Attempt") // it was the highest of all events
 		}
 	}
-	if described := settings.SignatureOf(w); described != nil {
-		if form, err := signature.Parse(described); err == nil {
-			for _, name := range form.Headers() {
-				x.Headers[name] = secrets.Mask
-			}
-		}
+	for _, name := range signatureHeaders(settings.SignatureOf(w)) {
+		x.Headers[name] = secrets.Mask
 	}
 	if kind.Requests { // a broker gets the login with the connection
 		for _, name := range w.Auth.Headers() {
@@ -146,6 +200,19 @@ func (e *Exchange) SetRequestBody(b []byte) {
 	}
 }
 
+// mismatch returns why a rebuilt request may differ from the one that was sent, or "" if it is the same.
+func (e *Exchange) mismatch(rebuilt *render.Request) string {
+	switch e.hash {
+	case 0:
+		return noHash
+	case rebuilt.Hash():
+		return ""
+	}
+	return "the request comes out differently now, for example because a setting that it used has changed"
+}
+
+const noHash = "the request cannot be verified: an older release sent it, or the details of the attempt were deleted"
+
 // OmitPluginParts removes the parts of a request that plugins may have changed, unless the attempt's details have them.
 // They are known only after the chain has run again. e and v may be nil.
 func (e *Exchange) OmitPluginParts(v *relay.AttemptDetails, chain []relay.ResolvedPlugin) {
@@ -173,9 +240,6 @@ func showPluginParts(r *web.Request, x *Exchange, w *relay.Webhook, revision uin
 			masker = masker.With(destination.ConfigValues(p.Use.Config)...)
 		}
 		x.SetURL(destination.MaskURL(relay.JoinPath(x.webhook.URL, masker.Path(path))))
-	}
-	if x.URLMissing != "" {
-		x.URL = ""
 	}
 
 	for _, h := range headers {

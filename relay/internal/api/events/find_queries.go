@@ -105,10 +105,14 @@ func (e *storedEvent) loadLastAttempts(s query.Source) error {
 		return err
 	}
 
+	proofs := partitionstate.NewProofReader(s)
 	e.LastAttempts = map[uint32]lastAttempt{}
 	for _, d := range shown {
 		last := lastAttempt{Attempt: logged[d.Webhook], DetailsIndex: newest[d.Webhook]}
 		last.Details, err = attempts.DetailsKey{LogIndex: last.DetailsIndex}.Load(s)
+		if err == nil && last.Attempt != nil {
+			last.Attempt.Proof, err = proofs.Load(last.Attempt.LogIndex)
+		}
 		if err == nil && last.Attempt == nil && d.State == relay.Dead {
 			id := relay.FailureID(e.Event.Store, e.Event.OrderingKey, e.Event.ID, d.Webhook)
 			last.Failure, err = partitionstate.LoadFailure(s, d.Webhook, id)

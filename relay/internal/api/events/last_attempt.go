@@ -47,7 +47,10 @@ func (j *deliveryJSON) addLastAttempt(r *web.Request, webhook uint32, last lastA
 	if a := last.Attempt; a != nil {
 		j.LastAttemptAt = web.TimeOfMS(a.StartedAt)
 		j.setResult(a.StatusCode, a.Error)
-		if a.LogIndex == last.DetailsIndex {
+		switch {
+		case a.Proof.Response != nil:
+			j.Excerpt = attempts.ResponseExcerpt(r, webhook, attempts.DetailsOfResponse(a.Proof.Response))
+		case a.LogIndex == last.DetailsIndex:
 			j.Excerpt = attempts.ResponseExcerpt(r, webhook, details)
 		}
 	}

@@ -56,10 +56,13 @@ func (se Encoder) Attempt(dst []byte, a *relay.Attempt, details []byte, e *relay
 
 	// If plugins changed the body, it is omitted: running the plugins again for every stream would be too expensive.
 	switch revision, chained := attempts.ChainOf(se.Registry, a, v, e); {
-	case a.Test:
+	case a.Test, s.Request == nil:
 	case chained:
 		s.Request.OmitPluginParts(v, se.Registry.Chain(a.Webhook, revision))
-	case e != nil && e.Data != nil:
+		s.Request.BodyMissing = "the event stream doesn't run plugins again; the webhook's log does"
+	case v == nil && a.HasDetails && e != nil && e.Data != nil: // they may have named another chain
+		s.Request.BodyMissing = "the details of the attempt are no longer stored"
+	default:
 		s.SetEventBody(e, se.PublicURL)
 	}
 	return web.AppendJSON(dst, s)

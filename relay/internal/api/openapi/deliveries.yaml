@@ -684,7 +684,7 @@ components:
         rule: {enum: [success, give_up, back_off, item_success, item_give_up, null], description: "The webhook's rule that decided the attempt; null if none did."}
         batch:
           type: [object, 'null']
-          description: "The request that the event was part of; null if it was not sent in an array. `request.body` has only this event. The response to several events is not kept."
+          description: "The request that the event was part of; null if it was not sent in an array. `request.body` has only this event. `response` is the start of the response to the whole request."
           required: [id, size]
           additionalProperties: false
           properties:
@@ -701,11 +701,11 @@ components:
           anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}]
           description: |
             The HTTP request; null if a plugin prevented it. Signatures, the values of your own headers and those of headers set by plugins are shown as `***`.
-            The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if `evidence` is `reduced`.
-        response: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: The HTTP response.}
+            The body is recreated from the event with the plugins of that attempt, and is shown only if it is the one that was sent. Otherwise it is null, and `body_missing` says why. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if `evidence` is `reduced`.
+        response: {anyOf: [{$ref: '#/components/schemas/Message'}, {type: 'null'}], description: "The HTTP response; null if there was none, or if it was erased or deleted. If `evidence` is `reduced`, it has the first 256 bytes of the body and no headers."}
         plugins: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/PluginRun'}, description: "The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and the request has no `plugin_bodies`."}
         plugin_bodies_missing: {type: string, description: "Why bodies that plugins made are missing: the request's `body` and, with `plugin_bodies`, the `input` and `output` of a plugin."}
-        evidence: {enum: [full, reduced], description: "How much is stored of the attempt. `full`: request and response details. `reduced`: only status code, time and size, as for most successful attempts."}
+        evidence: {enum: [full, reduced], description: "How much is stored of the attempt. `full`: request and response details. `reduced`: status code, time, size and the start of the response, as for most successful attempts."}
         node: {type: string, description: The node that made the request.}
         address: {type: string, description: "The receiver's IP address, or its host name if an egress proxy resolves it."}
         test: {type: boolean}
@@ -722,7 +722,8 @@ components:
         method: {enum: [POST, PUT, PATCH, DELETE], description: "Of a request. A mail has none."}
         url: {type: string, description: "Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, in the event stream, and once the webhook has another URL."}
         url_missing: {type: string, description: "Why the settings with which a request was made are not known. It then has no `url`."}
-        body_missing: {type: string, description: "Why the data of a request's event is gone, for example because it was erased."}
+        body_missing: {type: string, description: "Why a request has no `body`, for example because its event was erased, or because its plugins now make another one."}
+        headers_missing: {type: string, description: "Why some `headers` of a request are left out."}
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: [string, 'null']}
         body_base64: {type: string, contentEncoding: base64, description: "The exact bytes of a request's body. Present if they are not UTF-8."}

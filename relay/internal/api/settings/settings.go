@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"reflect"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -168,8 +169,14 @@ func (h Handler) ApplyRules(rules *relay.Webhook, body []byte) error {
 
 // Apply applies the JSON of settings to s, except for the fields of ApplyRules. Missing fields do not change.
 func (h Handler) Apply(s *relay.Settings, body []byte) error {
+	was := *s
 	if err := decode.Fields(body, func(key string, raw []byte) error { return settingsField(s, key, raw) }); err != nil {
 		return err
+	}
+
+	sameNames := s.HeaderPrefix == was.HeaderPrefix && reflect.DeepEqual(s.Signature, was.Signature)
+	if !sameNames || s.UserAgent != was.UserAgent {
+		s.HeadersChangedAt = h.Node.Now().UnixMilli()
 	}
 	return h.changeDefaultRetry(s, body)
 }

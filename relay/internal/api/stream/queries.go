@@ -108,6 +108,7 @@ func readPage(s query.Source, args *feedArgs) (*feedPage, error) {
 		Reached: reached,
 		More:    reached != to,
 	}
+	proofs := partitionstate.NewProofReader(s)
 	for i, step := range steps {
 		r := &page.Records[i]
 		r.FeedPosition = step.FeedPosition
@@ -116,7 +117,15 @@ func readPage(s query.Source, args *feedArgs) (*feedPage, error) {
 			page.Events[step.Event.Sequence] = step.Event
 		}
 
-		if step.Attempt != nil && step.Attempt.HasDetails {
+		if step.Attempt == nil {
+			continue
+		}
+
+		step.Attempt.Proof, err = proofs.Load(step.Attempt.LogIndex)
+		if err != nil {
+			return nil, err
+		}
+		if step.Attempt.HasDetails {
 			r.Details, err = partitionstate.LoadDetails(s, step.Attempt.LogIndex)
 			if err != nil {
 				return nil, err

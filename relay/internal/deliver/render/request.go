@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 )
@@ -38,6 +40,30 @@ func NewRequest(w *relay.Webhook, event []byte, chain *relay.ChainResult, ui str
 		r.Headers = append(others, [2]string{"Content-Type", chain.ContentType})
 	}
 	return r
+}
+
+// IsEvent reports whether the result of NewRequest has the event's JSON as its body, whatever else changes later.
+func IsEvent(w *relay.Webhook, chain *relay.ChainResult) bool { return chain == nil && w.Format == "" }
+
+// Hash returns a hash of the parts of a request that the log shows. It is never 0. Attempts store it, so the result
+// must be the same in all releases.
+func (r *Request) Hash() uint64 {
+	var h xxhash.Digest
+	h.Reset()
+	add := func(text string) { // writes to a Digest cannot fail
+		_, _ = h.WriteString(text)
+		_, _ = h.WriteString("\n")
+	}
+
+	add(r.Method)
+	add(r.Path)
+	add(r.ContentType())
+	for _, header := range r.Headers {
+		add(header[0]) // the values are masked
+	}
+	add("")
+	_, _ = h.Write(r.Body)
+	return max(h.Sum64(), 1)
 }
 
 // Matches reports whether two requests differ at most in their bodies.

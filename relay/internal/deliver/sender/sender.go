@@ -95,9 +95,14 @@ func (b *Buffers) Details(m destination.Masker) *relay.AttemptDetails {
 		ResponseBody: append([]byte(nil), r.Body...),
 	}
 	r.VisitHeader(func(k, v []byte) { d.ResponseHeaders = append(d.ResponseHeaders, [2]string{string(k), string(v)}) })
+	b.mask(m, d)
+	return d
+}
+
+// mask masks the secrets of m and those of the last request in its response.
+func (b *Buffers) mask(m destination.Masker, d *relay.AttemptDetails) {
 	if b.signer != nil {
 		m = m.With(b.signer.requestSecrets(d, b)...)
 	}
 	m.Response(d)
-	return d
 }

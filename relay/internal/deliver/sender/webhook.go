@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
@@ -39,7 +40,7 @@ type Preparer struct {
 	Settings func(ordinal uint32) *relay.Settings
 }
 
-// Webhook is a version of a webhook that is ready for attempts. It never changes.
+// Webhook is a version of a webhook that is ready for attempts. Its settings never change.
 type Webhook struct {
 	*relay.Webhook
 	Sender     Sender
@@ -51,6 +52,8 @@ type Webhook struct {
 	signer    *signer // nil for a mail
 	publicURL string
 	settings  *relay.Settings
+
+	lastResponse atomic.Pointer[maskedResponse] // see Buffers.ResponseStart
 }
 
 // Prepare returns a webhook with the Sender for its URL's scheme. It fails if a secret cannot be decrypted.

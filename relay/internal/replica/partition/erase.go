@@ -3,6 +3,7 @@ package partition
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -143,16 +144,27 @@ func (e *recentErasures) add(sequence uint64, now time.Time) {
 	e.current[sequence] = true
 }
 
-// strip removes the attempt details of erased events from outcomes, and error texts that may quote their data.
+// strip removes the details and proofs of erased events from outcomes, and other texts that may quote their data.
 func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.current)+len(e.previous) == 0 {
 		return
 	}
+
+	erased := func(sequence uint64) bool { return e.current[sequence] || e.previous[sequence] }
+	var clean *relay.ResponseStart // the last response without an erased event; all events of a batch share one
 	for _, o := range outcomes {
-		if !o.Test && (e.current[o.Sequence] || e.previous[o.Sequence]) {
-			o.Details, o.Error = nil, relay.WithoutQuotes(o.Error)
+		switch response := o.Proof.Response; {
+		case !o.Test && erased(o.Sequence):
+			o.Details = nil
+			o.Proof = relay.Proof{}
+			o.Error = relay.WithoutQuotes(o.Error)
+		case response == nil, response == clean:
+		case slices.ContainsFunc(response.Batch, erased):
+			o.Proof.Response = nil
+		default:
+			clean = response
 		}
 	}
 }

@@ -115,6 +115,9 @@ func (q *outcomeQueue) take() (batch []*relay.Outcome) {
 	n := 0
 	for size := 0; n < min(len(q.all), entryOutcomes) && size < entryBytes; n++ {
 		size += outcomeSize(q.all[n])
+		if r := q.all[n].Proof.Response; r != nil && r.Batch != nil { // between nodes, each outcome has a copy
+			size += len(r.Body) + 8*len(r.Batch)
+		}
 	}
 	batch, q.all = q.all[:n:n], q.all[n:]
 	return batch
@@ -122,6 +125,9 @@ func (q *outcomeQueue) take() (batch []*relay.Outcome) {
 
 func outcomeSize(o *relay.Outcome) int {
 	size := 64 + len(o.Details) + len(o.SupersededBy)
+	if r := o.Proof.Response; r != nil && !o.LaterInBatch {
+		size += len(r.Body)
+	}
 	for _, e := range o.SystemEvents {
 		size += 128 + len(e.Data) + 4*len(e.Targets)
 	}

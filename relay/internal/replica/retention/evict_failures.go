@@ -60,7 +60,7 @@ func (k *Keeper) excessFailures(cuts plan, limit int64) (map[*partition.Partitio
 		// Data that a later plan can delete is not a reason to delete failures.
 		mark := c.reclaimed.Events
 		used -= c.bodyBytes(mark, c.status.Sequence) + c.restBytes(mark, c.status.Sequence)
-		used -= c.bytes(partitionstate.DetailsSpan(c.reclaimed.Details, c.status.LastAttempt+1))
+		used -= c.bytes(partitionstate.DetailsSpans(c.reclaimed.Details, c.status.LastAttempt+1)...)
 		used -= c.found.bytesOf(c.found.deleted + total(c.found.finished))
 
 		size, err := c.failedBytes(c.found)

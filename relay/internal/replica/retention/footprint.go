@@ -104,7 +104,7 @@ func (f *footprint) gain(to partitionstate.Marks) int64 {
 	from := f.reclaimed
 	bodiesPassedOver := f.bodyBytes(from.Events, min(from.Bodies, to.Events))
 
-	return f.bytes(partitionstate.DetailsSpan(from.Details, to.Details)) +
+	return f.bytes(partitionstate.DetailsSpans(from.Details, to.Details)...) +
 		f.bodyBytes(from.Bodies, to.Bodies) + bodiesPassedOver +
 		f.bytes(partitionstate.EventSpans(from.Events, to.Events)...) +
 		f.scatteredBytes(f.garbageIDs(to.Events))

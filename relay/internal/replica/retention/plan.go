@@ -131,7 +131,7 @@ func (p plan) freedInOrder() (sum int64) {
 func (p plan) takeDetails(wanted int64) {
 	var all int64
 	for _, c := range p {
-		all += c.bytes(partitionstate.DetailsSpan(c.to.Details, c.bound.Details))
+		all += c.bytes(partitionstate.DetailsSpans(c.to.Details, c.bound.Details)...)
 	}
 	for _, c := range p {
 		c.to.Details += proportion(c.bound.Details-c.to.Details, wanted, all)

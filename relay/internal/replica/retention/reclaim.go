@@ -99,7 +99,8 @@ func (s sweep) reclaimOrdered(ctx context.Context, step int64) error {
 	after.Marks = s.status.Deleted()
 	after.Passed = s.passed
 
-	spans := []partitionstate.Span{partitionstate.BodySpan(s.from, after.Bodies), partitionstate.DetailsSpan(s.reclaimed.Details, after.Details)}
+	spans := []partitionstate.Span{partitionstate.BodySpan(s.from, after.Bodies)}
+	spans = append(spans, partitionstate.DetailsSpans(s.reclaimed.Details, after.Details)...)
 	return s.compact(ctx, append(spans, partitionstate.EventSpans(s.from, after.Events)...), step, after)
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// Erase deletes an event's data, references and attempt details, but keeps its id. Failures are deleted. Pending
-// deliveries are cancelled by the dispatcher, because only the dispatcher knows the attempts in flight. Deliveries with
-// a row become due immediately, so that the current or the next dispatcher cancels them soon.
+// Erase deletes an event's data, references, and the details and proofs of its attempts, but keeps its id. Failures are
+// deleted. Pending deliveries are cancelled by the dispatcher, because only the dispatcher knows the attempts in
+// flight. Deliveries with a row become due immediately, so that the current or the next dispatcher cancels them soon.
 type Erase struct {
 	Stamp    int64
 	Sequence uint64
@@ -86,6 +86,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *
 	for _, n := range logIndexes {
 		a.eraseReason(erased, n, quotes)
 	}
+	a.eraseProofs(erased, e.Sequence)
 	if e.IndexedFields != 0 {
 		erased.addRow(state.KeyByNumber(tableEvent, e.Sequence))
 		erased.Spans = append(erased.Spans, generationSpan(e.Sequence))
@@ -97,6 +98,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *
 	a.unindexReferences(e)
 	e.References = nil
 	e.ErasedAt = stamp
+	a.fsm.erasedThrough = max(a.fsm.erasedThrough, e.Sequence)
 	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
 	ends := finalOutcomes{}
 	for _, r := range a.deliveryRowsIn(e.Sequence, e.Sequence) {
@@ -228,6 +230,10 @@ func (a *applier) scrubErased(o *relay.Outcome) {
 
 // isErased caches its results, because an entry has many outcomes of the same events. Slow receivers mix their order.
 func (a *applier) isErased(sequence uint64) bool {
+	if sequence > a.fsm.erasedThrough {
+		return false
+	}
+
 	erased, known := a.erasedCheck[sequence]
 	if !known {
 		if a.erasedCheck == nil {

@@ -57,6 +57,7 @@ func (a *applier) evictAttempts(logs []uint64, below uint64) {
 	for _, log := range logs {
 		a.deleteExisting(keyInLog(log, 0), keyInLog(log, below))
 	}
+	a.dropProofs(0, below) // without the feed, an erasure would not find them
 	a.deleteExisting([]byte{tableFeed}, state.KeyByNumber(tableFeed, below))
 }
 

@@ -45,10 +45,11 @@ func (a *applier) expire(c *Expire) {
 	a.deleteExisting([]byte{tableFeed}, state.KeyByNumber(tableFeed, c.Details))
 }
 
-// dropDetails deletes the details of attempts below a log index.
+// dropDetails deletes the details and proofs of attempts below a log index.
 func (a *applier) dropDetails(below uint64) {
 	if s := &a.fsm.status; below > s.DetailsFrom {
 		a.deleteRange(state.KeyByNumber(tableDetails, s.DetailsFrom), state.KeyByNumber(tableDetails, below))
+		a.dropProofs(s.DetailsFrom, below)
 		s.DetailsFrom = below
 	}
 }

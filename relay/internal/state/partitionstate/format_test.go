@@ -133,6 +133,11 @@ func formats(t testing.TB) map[string][]byte {
 		"key index of type":      indexTerm{indexType, 1, "order.created"}.key(2),
 		"key index of webhook":   indexTerm{indexWebhook, 3, ""}.key(2),
 	}
+	response := &relay.ResponseStart{Body: []byte("ok"), Truncated: true, Batch: []uint64{300, 5}}
+	proof := relay.Proof{RequestHash: 0xa1a2, Response: response}
+	all["command proofs"] = (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Proof: proof}}}).Encode()
+	all["row proofs"] = encodeProofRow([]placedProof{{proof, 6, 300}, {relay.Proof{Response: response}, 8, 5}})
+	all["key proofs"] = state.KeyByNumber(tableProof, 6)
 	all["wire accepted"] = AppendAccepted(nil, []Accepted{{Sequence: 300, CreatedAt: 1_736_000_000, Matched: 2, Duplicate: true}, {Sequence: 5, Conflict: true}})
 	return all
 }

@@ -24,6 +24,7 @@ type FSM struct {
 
 	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
 	erasedIDs     erasedFilter
+	erasedThrough uint64 // no later event is erased; it saves isErased the lookup of new events
 }
 
 // Result is the result of a command.
@@ -104,6 +105,7 @@ func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
 		if err != nil {
 			return nil, err
 		}
+		p.erasedThrough = s.Sequence
 		p.indexedFields = map[indexTerm]uint32{}
 		p.status, p.loaded, p.closed, p.tenants = s, true, closed != nil, map[uint32]uint32{}
 	}
@@ -130,13 +132,14 @@ type applier struct {
 	err            error
 	tally          *tally
 	runs           map[uint32]*attemptRun // by webhook; nil: each attempt gets a row
-	dropCauses     bool                   // RecordOutcomes.DropCauses
-	body           codec.Reader           // of the command
-	firstAttempt   uint64                 // the first log index of this entry's outcomes
-	lastEvent      uint64                 // the sequence of the last event before these outcomes
-	loggedWebhooks []uint32               // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
-	erasedCheck    map[uint64]bool        // the results of isErased, by sequence
-	job            uint64                 // the job that counts the outcomes of the deliveries that this entry queues; 0: none
+	proofs         proofWriter
+	dropCauses     bool            // RecordOutcomes.DropCauses
+	body           codec.Reader    // of the command
+	firstAttempt   uint64          // the first log index of this entry's outcomes
+	lastEvent      uint64          // the sequence of the last event before these outcomes
+	loggedWebhooks []uint32        // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
+	erasedCheck    map[uint64]bool // the results of isErased, by sequence
+	job            uint64          // the job that counts the outcomes of the deliveries that this entry queues; 0: none
 }
 
 func (a *applier) run(data []byte) error {

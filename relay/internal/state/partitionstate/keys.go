@@ -23,6 +23,7 @@ const (
 	tableAttempt       byte = 'a' // day, webhook, log index -> attempt, or several: attempt_runs.go
 	tableDetails       byte = 'v' // log index -> AttemptDetails
 	tableDetailsIndex  byte = 'j' // sequence, log index -> webhook; for attempts with details
+	tableProof         byte = 'V' // log index -> proofs of attempts from there on: proofs.go
 	tableStats         byte = 's' // day, webhook, bucket u16 -> counters
 	tableTotals        byte = 'y' // tenant u32, bucket u32 -> counters: totals.go
 	tableHourlyTotals  byte = 'm' // tenant u32, first bucket of an hour u32 -> counters

@@ -45,9 +45,12 @@ func wholeTables(tables ...byte) (spans []Span) {
 	return spans
 }
 
-// DetailsSpan returns the keys of the details of attempts with from <= log index < below.
-func DetailsSpan(from, below uint64) Span {
-	return Span{state.KeyByNumber(tableDetails, from), state.KeyByNumber(tableDetails, below)}
+// DetailsSpans returns the keys of the details and proofs of attempts with from <= log index < below.
+func DetailsSpans(from, below uint64) []Span {
+	return []Span{
+		{state.KeyByNumber(tableDetails, from), state.KeyByNumber(tableDetails, below)},
+		{state.KeyByNumber(tableProof, from), state.KeyByNumber(tableProof, below)},
+	}
 }
 
 // BodySpan returns the keys of the data of events with after < sequence <= through.

@@ -58,7 +58,8 @@ func (r *RecordOutcomes) Encode() []byte {
 		b = appendOutcome(b, o)
 	}
 
-	flags := codec.Flags(r.InRuns, r.DropCauses)
+	proofs := proofsOf(r.Outcomes)
+	flags := codec.Flags(r.InRuns, r.DropCauses, proofs != nil)
 	if len(r.SystemEvents) == 0 && flags == 0 {
 		return b // the encoding of releases without system events
 	}
@@ -69,6 +70,9 @@ func (r *RecordOutcomes) Encode() []byte {
 	}
 	if flags != 0 {
 		b = append(b, flags)
+	}
+	if proofs != nil {
+		b = appendProofs(b, proofs)
 	}
 	return b
 }
@@ -112,8 +116,13 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 			c.SystemEvents[i] = SystemEvent{d.Int(), readNewEvent(d)}
 		}
 	}
+
+	var hasProofs bool
 	if len(d.Rest()) > 0 {
-		d.Flags(&c.InRuns, &c.DropCauses)
+		d.Flags(&c.InRuns, &c.DropCauses, &hasProofs)
+	}
+	if hasProofs {
+		readProofsOf(d, c.Outcomes)
 	}
 	return c
 }

@@ -35,6 +35,7 @@ func (a *applier) recordOutcomes(c *RecordOutcomes) {
 	}
 	a.writeFeedRow(stamp)
 	a.writeFinalOutcomes(ends)
+	a.writeProofs(ends)
 	a.fsm.status.Cursor = max(a.fsm.status.Cursor, min(c.Cursor, a.fsm.status.Sequence))
 }
 
@@ -169,6 +170,7 @@ func (a *applier) logAttempt(stamp int64, o *relay.Outcome, replay bool) {
 	if o.Test {
 		return
 	}
+	a.noteProof(o)
 	if o.Details != nil {
 		a.set(keyDetailsIndex(o.Sequence, logIndex), encodeDetailsIndex(o.Webhook))
 	}

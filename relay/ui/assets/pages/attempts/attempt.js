@@ -29,15 +29,14 @@ const phases = [
 /** notSent explains the error plugin, of which a customer sees no more. */
 export const notSent = 'Nothing was sent to the receiver, because the event could not be prepared.';
 
-const rebuilt =
-  'Rebuilt from the webhook’s settings at that time. Headers that all webhooks share have their current form.';
+const rebuilt = 'Rebuilt from the event and the settings at that time.';
 
 function Timing({a}) {
   if (a.batch?.size > 1)
     return html`<p class="soft small">Sent in a batch of ${count(a.batch.size)} events. The request below shows
-      only this event. Of the response, only the status is stored.</p>`;
+      only this event. The response is the start of the one to the whole batch.</p>`;
   if (!a.phases)
-    return html`<p class="soft small">Full details are stored for only some successful deliveries.</p>`;
+    return html`<p class="soft small">Of this attempt, only the status and the start of the response are stored.</p>`;
   const parts = phases.map(([key, name]) => [name, a.phases[key]]);
   parts.push(['Transfer', Math.max(0, a.duration_ms - parts.reduce((sum, [, ms]) => sum + ms, 0))]);
   const bar = ([, ms], i) => ms > 0 && html`<i class=${'c' + i} style=${{flex: 1000 * ms + ' 1 0'}}></i>`;
@@ -51,8 +50,8 @@ function Timing({a}) {
 }
 
 // Message shows a request or response. missing is the text if there is none.
-function Message({title, message: m, missing, whyNoBody = '', isLoading = false}) {
-  const notStored = whyNoBody ? `Body not available: ${whyNoBody}` : 'Body not stored.';
+function Message({title, message: m, missing, isLoading = false}) {
+  const notStored = m?.body_missing ? `Body not available: ${m.body_missing}` : 'Body not stored.';
   const noBody = isLoading ? 'Loading …' : m?.body === '' ? 'Empty body.' : notStored;
   if (!m) return html`<div><h3>${title}</h3><p class="soft">${missing}</p></div>`;
   const header = ([name, value]) => html`
@@ -64,6 +63,7 @@ function Message({title, message: m, missing, whyNoBody = '', isLoading = false}
     ${m.url && html`<${Code}>${[m.method, m.url].join(' ').trim()}</>`}
     ${m.url_missing && html`<p class="soft small">URL not available: ${m.url_missing}.</p>`}
     <dl class="small">${Object.entries(m.headers).map(header)}</dl>
+    ${m.headers_missing && html`<p class="soft small">Headers left out: ${m.headers_missing}.</p>`}
     ${m.body ? body : html`<p class="soft small">${noBody}</p>`}
     ${m.body_encoding && html`<p class="soft small">Binary, shown as Base64.</p>`}
     ${m.truncated && html`<p class="soft small">Truncated.</p>`}</div></div>`;
@@ -174,7 +174,6 @@ export const Attempt = ({
   <${Actions} a=${a} onEventPage=${onEventPage}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>
   <${Message} title="Request" message=${a.request} isLoading=${isLoading}
-    whyNoBody=${a.request?.body_missing || a.plugin_bodies_missing}
     missing=${a.status === 'filtered' ? 'Skipped by a plugin.' : notSent}/>
   ${a.request?.url && !test && html`<p class="soft small">${rebuilt}</p>`}
   <${Message} title="Response" message=${a.response} missing=${a.response_code ? 'Not stored.' : 'No response.'}/>
