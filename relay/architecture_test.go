@@ -79,7 +79,7 @@ var pure = []string{
 	internal + "state/metastate", internal + "state/partitionstate",
 	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
 	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference", "relay/setting",
-	internal + "deliver/turn", internal + "content",
+	internal + "deliver/turn", internal + "content", internal + "resend",
 	internal + "inbound", "relay/remedy", "relay/spelling", "cluster/compression", "relay/diagnosis",
 }
 

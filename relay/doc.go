@@ -17,10 +17,11 @@
 //	Pending     the last attempt fails, a user gives up    Dead
 //	Pending     the webhook is paused, or memory is full   Backlog
 //	Pending     the webhook is deleted, the event erased   Cancelled
+//	Pending     a user skips it                            Cancelled
 //	Pending     a newer event of its key replaces it       Superseded
 //	Retrying    like Pending; also: past the retention     Dead
 //	Backlog     like Retrying
-//	Replaying   like Retrying
+//	Replaying   like Retrying; also: its job is cancelled  the state before
 //	Dead        it is replayed or sent again               Replaying
 //	Dead        it is resent automatically                 Succeeded, Filtered, Superseded or Dead
 //	Dead        the event is erased                        Cancelled

@@ -131,22 +131,15 @@ func Partition(store uint32, orderingKey, id string, n int) int {
 	return int(xxhash.Sum64(b) % uint64(n))
 }
 
-// OrderingGroup returns the number of a group of deliveries that an ordered webhook gets one at a time: the events of
-// one ordering key, or those of them that are resent. It is 0 without a key. If two keys have the same number, their
-// deliveries wait for each other. The number is part of the disk format.
-func OrderingGroup(orderingKey string, again bool) uint64 {
+// OrderingGroup returns the number of the group of deliveries that an ordered webhook gets one at a time: those of one
+// ordering key. It is 0 without a key. If two keys have the same number, their deliveries wait for each other. The
+// number is part of the disk format.
+func OrderingGroup(orderingKey string) uint64 {
 	if orderingKey == "" {
 		return 0
 	}
-	line := xxhash.Sum64String(orderingKey)&^1 | 2
-	if again {
-		line |= 1
-	}
-	return line
+	return xxhash.Sum64String(orderingKey)&^1 | 2
 }
-
-// IsResentGroup reports whether a result of OrderingGroup is that of resent events.
-func IsResentGroup(group uint64) bool { return group&1 != 0 }
 
 // ValidID reports whether s can be an event's id: 1 to 128 of A-Z a-z 0-9 _ -.
 func ValidID(s string) bool { return matchesAlphabet(s, 128, "_-") }

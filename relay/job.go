@@ -1,18 +1,18 @@
 package relay
 
 import (
-	"math"
+	"maps"
 	"slices"
 )
 
-// ReplayJob replays or resends many deliveries in the background. Each partition does its own part.
-// A stored value is immutable.
+// ReplayJob is the stored form of a job, which resends or skips many deliveries in the background. Each partition does
+// its own part. Package resend translates the fields that select deliveries. A stored value is immutable.
 type ReplayJob struct {
 	Number  uint64 `json:"number"` // assigned at creation, ascending
 	ID      string `json:"id"`
 	Store   uint32 `json:"store"`
 	Webhook uint32 `json:"webhook"` // ordinal; 0 with AllWebhooks
-	Kind    string `json:"kind" values:"replay,resend"`
+	Kind    string `json:"kind" values:"replay,resend,skip:12"`
 
 	// AllWebhooks replays the failures of all webhooks of the tenant, except those in LeftOut.
 	AllWebhooks bool      `json:"all_webhooks,omitempty" since:"8"`
@@ -24,6 +24,7 @@ type ReplayJob struct {
 	Until    int64    `json:"until,omitempty"`
 	Failures []string `json:"failures,omitempty"`
 	Event    string   `json:"event,omitempty" since:"3"` // only events of this type, or pattern of types
+	EventID  string   `json:"event_id,omitempty" since:"12"`
 	// ResponseCode and Error select failures by their cause: see FailureCause.
 	ResponseCode int    `json:"response_code,omitempty" since:"5"`
 	Error        string `json:"error,omitempty" since:"5"`
@@ -36,6 +37,8 @@ type ReplayJob struct {
 	Unsent bool `json:"unsent,omitempty" since:"9"`
 	// WhileOff selects only the events that the webhook missed because it was switched off.
 	WhileOff bool `json:"while_switched_off,omitempty" since:"8"`
+	// Past selects only the events that have no delivery to the webhook, because they are older.
+	Past bool `json:"past,omitempty" since:"12"`
 
 	// Delivered lets a resend select the events that the webhook has already got too.
 	Delivered bool `json:"delivered,omitempty" since:"9"`
@@ -48,6 +51,8 @@ type ReplayJob struct {
 
 	AsAccepted bool `json:"as_accepted,omitempty"`
 	PerSecond  int  `json:"per_second,omitempty"` // 0: unlimited
+
+	StartedBy string `json:"started_by,omitempty" since:"12,gateway"` // the name of a key or person
 
 	CreatedAt   int64 `json:"created_at"` // unix ms
 	CancelledAt int64 `json:"cancelled_at,omitempty"`
@@ -117,17 +122,38 @@ func (c *ResendCounts) Add(o ResendCounts) {
 	*c = ResendCounts{c.Failed + o.Failed, c.Waiting + o.Waiting, c.Skipped + o.Skipped, c.Delivered + o.Delivered}
 }
 
-// JobCount is what a job would send.
+// JobCount is what a job would do.
 type JobCount struct {
 	Count    int
 	TimedOut bool         // there may be more
-	ByStatus ResendCounts `json:",omitzero"` // only of a resend
+	ByStatus ResendCounts `json:",omitzero"`
+	// Repeated is the part of Count that was delivered, and is sent again only to follow older events of its key.
+	Repeated int
+	// Replaced is the part of Count that is not sent, because a newer event replaces it: see LatestOnly.
+	Replaced int
+	// OutOfOrder has the ordered webhooks that may get an old event after a newer one.
+	OutOfOrder map[uint32]bool
 }
 
-// Kinds of replay jobs.
+// Add adds the counts of another partition.
+func (c *JobCount) Add(o JobCount) {
+	c.Count += o.Count
+	c.TimedOut = c.TimedOut || o.TimedOut
+	c.ByStatus.Add(o.ByStatus)
+	c.Repeated += o.Repeated
+	c.Replaced += o.Replaced
+
+	if c.OutOfOrder == nil {
+		c.OutOfOrder = map[uint32]bool{}
+	}
+	maps.Copy(c.OutOfOrder, o.OutOfOrder)
+}
+
+// Kinds of jobs.
 const (
-	JobReplay = "replay" // failed deliveries
-	JobResend = "resend" // events that match the webhook; without Delivered, only those that it never got
+	JobReplay = "replay" // sends failed deliveries
+	JobResend = "resend" // sends events that match the webhook
+	JobSkip   = "skip"   // ends waiting deliveries
 )
 
 // Limits of replay jobs. The jobs for all webhooks of a tenant count like those of one more webhook.
@@ -150,19 +176,6 @@ func (j *ReplayJob) Scope() uint32 {
 		return TenantScope(j.Store)
 	}
 	return j.Webhook
-}
-
-// TimeRange returns Since and Until, with a real number for "no end".
-func (j *ReplayJob) TimeRange() (since, until int64) {
-	if j.Until == 0 {
-		return j.Since, math.MaxInt64
-	}
-	return j.Since, j.Until
-}
-
-// Cause returns the cause of the failures that the job replays.
-func (j *ReplayJob) Cause() FailureCause {
-	return FailureCause{ResponseCode: j.ResponseCode, Error: j.Error, Digest: j.ErrorDigest}
 }
 
 // DropQuotes replaces the part of Error that may quote event data with a digest, because erasing the event would not

@@ -164,6 +164,24 @@ type LatestOnly struct {
 // that was accepted last wins.
 const LatestByCreatedAt = "created_at"
 
+// StateOrder has what decides which of two events is newer.
+type StateOrder struct {
+	Time     int64  // see Event.StateTime
+	Set      uint32 // of its partition
+	Sequence uint64
+}
+
+// Replaces reports whether the first of two events of the same subject is newer than the second.
+func (l *LatestOnly) Replaces(a, b StateOrder) bool {
+	if l.By == LatestByCreatedAt && a.Time != b.Time {
+		return a.Time > b.Time
+	}
+	if a.Set != b.Set {
+		return a.Set > b.Set
+	}
+	return a.Sequence > b.Sequence
+}
+
 // Batch describes the requests of a webhook that gets several events at once. The three limits are always set.
 type Batch struct {
 	MaxEvents int `json:"max_events"`

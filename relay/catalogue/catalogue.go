@@ -262,6 +262,11 @@ func (ty *Types) Suggest(tenant uint32, word string) string {
 // IsSeparator reports whether a pattern can have its * after the character c of a name.
 func IsSeparator(c rune) bool { return c == '.' || c == '/' || c == ':' }
 
+// AnyMatches reports whether PatternMatches for one of some patterns.
+func AnyMatches(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return PatternMatches(pattern, name) })
+}
+
 // PatternMatches reports whether a pattern of a webhook's events, such as "order.created", "order.*", "orders/*",
 // "repo:*" or "*", matches an event type.
 func PatternMatches(pattern, name string) bool {

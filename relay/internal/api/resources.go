@@ -130,6 +130,7 @@ func newResources(opt *Options) *resources {
 	s.webhooks = &webhooks.Service{
 		Meta:             opt.Meta,
 		Tester:           opt.Tester,
+		Jobs:             s.jobs,
 		Waits:            s.waits,
 		DryRuns:          dryRuns,
 		Judge:            opt.Judge,

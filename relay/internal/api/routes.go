@@ -202,6 +202,8 @@ func routes(opt *Options, s *resources) []route {
 			role: support, customer: true, body: web.WebhookBody, types: asJSON, audit: "webhook.replay"},
 		{method: "POST", path: "/api/webhooks/{id}/resend", handler: onWebhook(s.events, events.Handler.Resend),
 			role: support, customer: true, body: web.SmallBody, types: asJSON, audit: "webhook.resend"},
+		{method: "POST", path: "/api/webhooks/{id}/skip", handler: onWebhook(s.events, events.Handler.Skip),
+			role: support, body: web.SmallBody, types: asJSON, audit: "webhook.skip"},
 		{method: "POST", path: "/api/webhooks/{id}/try-now", handler: onWebhook(s.waits, waits.Handler.TryNow),
 			role: support, customer: true, audit: "webhook.try_now"},
 		{method: "POST", path: "/api/webhooks/{id}/dismiss", handler: onWebhook(s.failures, failures.Handler.Dismiss),

@@ -142,9 +142,8 @@ func (d noDeliveries) StartDispatcher(partitionstate.Leader, uint64) partitionst
 	return idle{}
 }
 
-type idle struct{}
+type idle struct{ partitionstate.Dispatcher }
 
 func (idle) Applied(*partitionstate.Result) {}
 func (idle) StopForTransfer()               {}
 func (idle) Stop()                          {}
-func (idle) Stalled(uint32) bool            { return false }

@@ -200,7 +200,7 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 	for l.queue.Ready() > 0 {
 		if l.isExpired(l.queue.At(0)) {
 			l.popFirst()
-		} else if !l.skipIfReplaced() {
+		} else if !l.yieldToEarlier() {
 			break
 		}
 	}
@@ -213,7 +213,7 @@ func (l *lane) nextInBatch(last *delivery) *delivery {
 	if l.batching.partOf(dl) != b.part || l.endpoint.batchRoom() <= 2*len(dl.body) {
 		return nil
 	}
-	if l.mustCombine(dl) || l.awaitsSuccessors(dl) {
+	if l.mustCombine(dl) {
 		return nil
 	}
 
@@ -236,6 +236,9 @@ func (l *lane) putBack(dl *delivery) bool {
 	l.inFlight.remove(dl)
 	l.d.inFlight--
 	dl.stage, dl.since, dl.chain, dl.refreshed = stageWaiting, dl.batch.lastQueued, pluginchain.Result{}, false
+	if q := l.queueHeadedBy(dl); q != nil {
+		q.started = 0
+	}
 	l.pushFront(dl)
 	return true
 }

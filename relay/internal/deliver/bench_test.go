@@ -25,6 +25,8 @@ func (memoryPartition) HasPredecessors() bool { return false }
 func (memoryPartition) HasLease() bool        { return true }
 func (memoryPartition) WantedCursor() uint64  { return 0 }
 
+func (memoryPartition) HeldByJob(_, _ uint32, _, _ uint64) bool { return false }
+
 func (memoryPartition) SetPositions(*partitionstate.Positions) {}
 
 func (memoryPartition) SetCursor(uint64)                 {}

@@ -168,6 +168,7 @@ func (d *Dispatcher) takeRead(lanes map[uint32]*lane, arrivals []arrival, readTh
 		for _, target := range a.targets {
 			switch l := lanes[target.Webhook]; {
 			case l == nil || !l.position.isUnread(a.event.sequence):
+			case d.ended[deliveryKey{a.event.sequence, l.webhook}]:
 			case l.hasRoom():
 				l.admit(a.event, target.Revision, now)
 			default:

@@ -19,7 +19,7 @@ type delivery struct {
 	orderingGroup uint64 // 0: it has no ordering key
 	attempts      int    // attempts made before
 	replayed      bool   // somebody has replayed or resent it
-	inJob         bool   // a replay job has done that
+	job           uint64 // that has done so; 0: none
 	failed        bool   // it is a listed failure that is resent automatically
 	retried       bool   // its last attempt has failed
 	source        turn.Source
@@ -124,14 +124,14 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		waitsSince:    max(e.AcceptedAt, row.Due),
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
-		inJob:         row.Job != 0,
+		job:           row.Job,
 		failed:        row.AwaitsResend(),
 		retried:       isRetry(row),
 		revision:      row.Revision,
 		orderingGroup: row.OrderingGroup,
 		reresolved:    row.Revision != 0,
 	}
-	if dl.inJob && !dl.failed {
+	if dl.job != 0 && !dl.failed {
 		dl.jobRate = int32(l.d.partition.JobRate(e.Store, l.webhook, row.Job))
 	}
 	if row.Revision&relay.RevisionAsAccepted != 0 {
@@ -155,7 +155,7 @@ func (dl *delivery) newOutcome() *relay.Outcome {
 }
 
 // resentByID reports whether a user has named the delivery's event, so that no newer state may replace it.
-func (dl *delivery) resentByID() bool { return dl.replayed && !dl.inJob && !dl.failed }
+func (dl *delivery) resentByID() bool { return dl.replayed && dl.job == 0 && !dl.failed }
 
 // isResent reports whether a row is that of a replay or a resend.
 func isResent(row partitionstate.DeliveryRow) bool {

@@ -49,14 +49,18 @@ type Dispatcher struct {
 	spillers        []*lane   // they have spills, whose rows run writes
 	spilling        int       // the spills of all lanes
 	erasures        erasures
-	steps           queue.Fair[uint32, latestStep] // that run can take, by webhook
-	past            map[deliveryKey]*pastAttempts
-	queued          int           // deliveries that wait in memory
-	queuedNew       int           // those of them without a row, which hold the window
-	parkedBytes     int64         // of the deliveries in memory that have a row
-	inFlight        int           // deliveries that workers have taken and not returned
-	stopped         bool          // set by Stop; no attempt starts any more
-	empty           chan struct{} // has a value when stopped and nothing is in flight
+	// ended has the deliveries that were skipped or withdrawn since the current round of reads began.
+	ended map[deliveryKey]bool
+	// predecessorRound rises when older partitions may have got deliveries again. Earlier answers then don't count.
+	predecessorRound uint64
+	steps            queue.Fair[uint32, *keyTurn] // that run can take, by webhook
+	past             map[deliveryKey]*pastAttempts
+	queued           int           // deliveries that wait in memory
+	queuedNew        int           // those of them without a row, which hold the window
+	parkedBytes      int64         // of the deliveries in memory that have a row
+	inFlight         int           // deliveries that workers have taken and not returned
+	stopped          bool          // set by Stop; no attempt starts any more
+	empty            chan struct{} // has a value when stopped and nothing is in flight
 
 	// releases has the arguments for partitionstate.Leader.MakeDue. It is nil unless commitReleases runs.
 	releases     map[uint32]int64
@@ -84,17 +88,19 @@ var windowBounds = bounds{
 
 func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 	d := &Dispatcher{
-		engine:          e,
-		partition:       partition,
-		lanes:           map[uint32]*lane{},
-		needMaintenance: map[*lane]bool{},
-		window:          window{events: map[uint64]*windowEvent{}},
-		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
-		erasures:        erasures{recent: map[uint64]bool{}},
-		past:            map[deliveryKey]*pastAttempts{},
-		kick:            make(chan struct{}, 1),
-		empty:           make(chan struct{}, 1),
-		timers:          retryTimers{nextDue: math.MaxInt64},
+		engine:           e,
+		partition:        partition,
+		lanes:            map[uint32]*lane{},
+		needMaintenance:  map[*lane]bool{},
+		window:           window{events: map[uint64]*windowEvent{}},
+		catchUp:          catchUp{byBlock: map[uint64]map[*lane]bool{}},
+		erasures:         erasures{recent: map[uint64]bool{}},
+		ended:            map[deliveryKey]bool{},
+		predecessorRound: 1,
+		past:             map[deliveryKey]*pastAttempts{},
+		kick:             make(chan struct{}, 1),
+		empty:            make(chan struct{}, 1),
+		timers:           retryTimers{nextDue: math.MaxInt64},
 	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 
@@ -126,6 +132,10 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
+	d.removeEnded(r.Ended)
+	for _, resent := range r.Resent {
+		d.addResent(resent)
+	}
 	for _, o := range r.Outcomes {
 		d.outcomeCommitted(o)
 	}
@@ -200,9 +210,6 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
 	dl.waitsSince = min(ev.acceptedAt, now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
-	if o := l.ordering; o != nil && o.successors != nil && !erased && isReplaceable(o.latest, dl) {
-		o.successors.note(ev.subject(), ev.version())
-	}
 
 	switch {
 	case erased || dl.givenUp:
@@ -237,6 +244,9 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		if l.settledDuringRead != nil {
 			l.settledDuringRead[o.Sequence] = true
 		}
+	}
+	if l != nil && dl == nil && d.ended[deliveryKey{o.Sequence, o.Webhook}] {
+		dl = l.inFlight.find(o.Sequence)
 	}
 	if l != nil && l.ordering != nil {
 		l.ordering.outcomeCommitted(o, dl)

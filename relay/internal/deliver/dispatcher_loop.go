@@ -38,6 +38,7 @@ func (d *Dispatcher) run() {
 func (d *Dispatcher) runRound(started *bool) (again time.Duration, err error) {
 	d.engine.mu.Lock()
 	clear(d.erasures.recent) // everything that is read from now on is marked as erased
+	clear(d.ended)
 	d.engine.mu.Unlock()
 
 	if !*started {

@@ -40,11 +40,11 @@ type endpoint struct {
 	wait                    limitWait
 
 	ramp     health.Ramp
-	order    turn.Order       // of the classes on this node
-	resends  ratelimit.Bucket // the rates of replay jobs
-	breaker  health.Breaker   // as limits last said
-	probing  bool             // a probe is in flight on this node
-	probedAt time.Time        // when the last one has failed; zero: the next may start at once
+	order    turn.Order                   // of the classes on this node
+	jobRates map[uint64]*ratelimit.Bucket // by job
+	breaker  health.Breaker               // as limits last said
+	probing  bool                         // a probe is in flight on this node
+	probedAt time.Time                    // when the last one has failed; zero: the next may start at once
 	newest   newestDelivery
 
 	autoReplay bool

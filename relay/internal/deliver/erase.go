@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -67,13 +68,51 @@ func (l *lane) hurryTo(sequence uint64) {
 }
 
 // removeEvent removes an event's deliveries from the lane's queues and returns them.
-func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
-	if l.position.find(sequence) == nil && l.parked[sequence] == nil {
+func (l *lane) removeEvent(sequence uint64) []*delivery {
+	if !l.hasInMemory(sequence) {
 		return nil
 	}
+	return l.removeWaiting(func(dl *delivery) bool { return dl.sequence == sequence })
+}
 
+func (l *lane) hasInMemory(sequence uint64) bool {
+	return l.position.find(sequence) != nil || l.parked[sequence] != nil
+}
+
+// removeEnded takes deliveries out of memory that the state has ended, which are ascending. Attempts in flight finish.
+func (d *Dispatcher) removeEnded(ended []partitionstate.DeliveryKey) {
+	affected := map[*lane]bool{}
+	for _, key := range ended {
+		d.ended[deliveryKey{key.Sequence, key.Webhook}] = true
+		if l := d.lanes[key.Webhook]; l != nil && l.hasInMemory(key.Sequence) {
+			affected[l] = true
+		}
+	}
+
+	for l := range affected {
+		hasEnded := func(dl *delivery) bool {
+			_, found := slices.BinarySearchFunc(ended, dl, func(key partitionstate.DeliveryKey, dl *delivery) int {
+				return cmp.Or(cmp.Compare(key.Sequence, dl.sequence), cmp.Compare(key.Webhook, l.webhook))
+			})
+			return found
+		}
+
+		l.removeWaiting(hasEnded)
+		for _, dl := range l.inFlight {
+			dl.endedEarly = dl.endedEarly || hasEnded(dl)
+		}
+		l.requestEvents()
+	}
+
+	if len(ended) > 0 {
+		d.wake()
+	}
+}
+
+// removeWaiting removes the deliveries that match from the lane's queues and returns them.
+func (l *lane) removeWaiting(match func(*delivery) bool) (deliveries []*delivery) {
 	l.spills = slices.DeleteFunc(l.spills, func(dl *delivery) bool {
-		if dl.sequence != sequence {
+		if !match(dl) {
 			return false
 		}
 		l.d.spilling--
@@ -81,11 +120,10 @@ func (l *lane) removeEvent(sequence uint64) (deliveries []*delivery) {
 		return true
 	})
 
-	isEvent := func(dl *delivery) bool { return dl.sequence == sequence }
-	queued := l.queue.Remove(isEvent)
+	queued := l.queue.Remove(match)
 	if l.ordering != nil {
 		for _, q := range l.ordering.byGroup {
-			queued = append(queued, q.waiting.Remove(isEvent)...)
+			queued = append(queued, q.waiting.Remove(match)...)
 		}
 	}
 	for _, dl := range queued {

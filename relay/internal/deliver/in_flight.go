@@ -22,3 +22,13 @@ func (s *inFlightSet) remove(dl *delivery) {
 	all[last] = nil
 	*s = all[:last]
 }
+
+// find returns the delivery of an event, or nil.
+func (s *inFlightSet) find(sequence uint64) *delivery {
+	for _, dl := range *s {
+		if dl.sequence == sequence {
+			return dl
+		}
+	}
+	return nil
+}

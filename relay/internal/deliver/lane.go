@@ -251,19 +251,19 @@ func (l *lane) countQueued(dl *delivery, n int) {
 // because its row is gone.
 func (l *lane) isExpired(dl *delivery) bool { return dl.parked && l.parked[dl.sequence] != dl }
 
-// take returns the next delivery, or nil if that has expired or may have been replaced, or if another node got the last
-// slot.
+// take returns the next delivery, or nil if that has expired, must wait or may have been replaced, or if another node
+// got the last slot.
 func (l *lane) take() *delivery {
 	if l.chainsDone.Len() > 0 {
 		dl := l.chainsDone.Pop()
 		l.d.engine.capacity.acquire(l.endpoint, dl)
 		return dl
 	}
-	if l.sendsLatestOnly() && (l.skipIfReplaced() || l.beginTurns()) {
-		return nil
-	}
 	if l.endpoint.ramp.Silent() && !l.sendsLatestOnly() {
 		l.preferNewest()
+	}
+	if l.yieldToEarlier() || l.sendsLatestOnly() && l.beginTurns() {
+		return nil
 	}
 
 	dl, now := l.queue.At(0), l.d.engine.opt.Now()
@@ -293,6 +293,9 @@ func (l *lane) startFirst(now time.Time) {
 	l.inFlight.add(dl)
 	dl.start(now)
 	l.endpoint.countResend(dl)
+	if q := l.queueHeadedBy(dl); q != nil {
+		q.started = dl.sequence
+	}
 }
 
 // A receiver that refuses connections immediately would be retried as fast as the node can, which is pointless and

@@ -328,7 +328,7 @@ func leadOrderedPartition() (*Engine, *Dispatcher) {
 // ordering key is still sent.
 func TestResendDuringAttemptReleasesKey(t *testing.T) {
 	e, d := leadOrderedPartition()
-	l, k, again := d.lanes[0], relay.OrderingGroup("k", false), relay.OrderingGroup("k", true)
+	l, k, again := d.lanes[0], relay.OrderingGroup("k"), relay.OrderingGroup("k")|1
 	l.ordering.enqueue(
 		&delivery{windowEvent: &windowEvent{sequence: 1, orderingGroup: k}, orderingGroup: k, parked: true},
 	)
@@ -360,7 +360,7 @@ func TestResendDuringAttemptReleasesKey(t *testing.T) {
 // of its ordering key.
 func TestDeliveryReturnedToRowIsNotOvertaken(t *testing.T) {
 	e, d := leadOrderedPartition()
-	l, k := d.lanes[0], relay.OrderingGroup("k", false)
+	l, k := d.lanes[0], relay.OrderingGroup("k")
 	l.ordering.enqueue(&delivery{windowEvent: &windowEvent{sequence: 3, orderingGroup: k}, orderingGroup: k})
 	l.ordering.enqueue(&delivery{windowEvent: &windowEvent{sequence: 4, orderingGroup: k}, orderingGroup: k})
 	first := e.nextDelivery()

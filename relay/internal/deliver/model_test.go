@@ -185,7 +185,7 @@ func (m *model) committed(r *partitionstate.Result) {
 	for _, t := range r.Timers {
 		p := deliveryKey{t.Sequence, t.Webhook}
 		switch {
-		case r.Replayed > 0:
+		case len(r.Resent) > 0:
 			f := m.transition(p, relay.Replaying)
 			*f = modelDelivery{state: f.state, resent: true, inFlight: f.inFlight, notes: f.notes}
 		case r.Erased != nil:

@@ -299,7 +299,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 		Sequence:      eventsPerRead + 2,
 		Webhook:       w.Ordinal,
 		State:         relay.Backlog,
-		OrderingGroup: relay.OrderingGroup("k", false),
+		OrderingGroup: relay.OrderingGroup("k"),
 		EventType:     "order.created",
 	})
 	s.awaitState(ids[1], relay.Backlog)
@@ -349,7 +349,7 @@ func TestWaitingKeysDelayNoOtherKey(t *testing.T) {
 			Webhook:       w.Ordinal,
 			State:         relay.Retrying,
 			NextAt:        time.Now().Add(time.Hour).UnixMilli(),
-			OrderingGroup: relay.OrderingGroup(key, false),
+			OrderingGroup: relay.OrderingGroup(key),
 			HadRow:        true,
 		})
 	}

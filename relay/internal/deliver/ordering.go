@@ -15,15 +15,19 @@ import (
 type orderQueue struct {
 	group uint64
 	// head is the sequence of the active delivery, which waits, is in flight or will be retried. Without one it is 0,
-	// headUnknown, headGathering or headCombining.
+	// headUnknown, headGathering, headCombining or headBehindJob.
 	head    uint64
+	started uint64                // equals head from the start of its attempt until the outcome is committed
 	waiting queue.Ring[*delivery] // behind the head
 	hasRows bool                  // more deliveries have rows behind these, and new ones get rows too
 	// uncommitted has the deliveries that are getting a row, or are being recorded as superseded. Rows behind the first
 	// of them must not be read yet.
 	uncommitted []uint64
-	written     uint64 // rows written since the queue exists; shows whether one was written during a read
-	wantsRows   bool   // it is in one of the lists of orderQueues that wait for a read
+	written     uint64      // rows written since the queue exists; shows whether one was written during a read
+	wantsRows   bool        // it is in one of the lists of orderQueues that wait for a read
+	source      turn.Source // of its first row, as far as that is known: FromKey or FromResentKey
+	preceded    bool        // an event was resent that belongs before those in memory
+	checkedIn   uint64      // the Dispatcher.predecessorRound in which the predecessors were last asked about it
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
@@ -51,18 +55,18 @@ type orderQueues struct {
 	wantRows, wantResentRows, wantLog queue.Ring[uint64]
 	// rowsSince is when the first event of the last group from wantRows was accepted, in unix ms.
 	rowsSince int64
-	// hasPredecessors is set while partitions of older partition sets may have pending deliveries in order. Until they
-	// have confirmed that they have none of a group, the group is in unconfirmed. They may have resent events at any
-	// time.
-	hasPredecessors bool
-	unconfirmed     []uint64
-	rowsUnknown     bool // the groups with rows are not known yet, so no delivery with a key may start
-	startedBefore   int  // how many deliveries were in flight when the lane became ordered
+	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
+	// none of a group, the group is in unconfirmed. clearIn is the Dispatcher.predecessorRound in which they had none.
+	unconfirmed []uint64
+	clearIn     uint64
+	behindJobs  map[*orderQueue]uint64 // the queues with headBehindJob, and their first sequences
+
+	rowsUnknown   bool // the groups with rows are not known yet, so no delivery with a key may start
+	startedBefore int  // how many deliveries were in flight when the lane became ordered
 
 	latest        *relay.LatestOnly // nil: all deliveries are sent
 	combining     int               // the number of queues with headCombining
 	combiningTook time.Duration     // in the last turn that has skipped deliveries
-	successors    *successors       // nil: no replay job needs them
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -75,12 +79,11 @@ func (l *lane) setOrdered(ordered bool) {
 	case ordered == (l.ordering != nil):
 	case ordered:
 		l.ordering = &orderQueues{
-			lane:            l,
-			byGroup:         map[uint64]*orderQueue{},
-			groupOf:         map[uint64]uint64{},
-			rowsUnknown:     true,
-			startedBefore:   len(l.inFlight),
-			hasPredecessors: l.d.predecessors != nil,
+			lane:          l,
+			byGroup:       map[uint64]*orderQueue{},
+			groupOf:       map[uint64]uint64{},
+			rowsUnknown:   true,
+			startedBefore: len(l.inFlight),
 		}
 		for _, dl := range l.spills {
 			if dl.orderingGroup != 0 {
@@ -136,14 +139,9 @@ func (o *orderQueues) awaitRowsBeingWritten() {
 func (o *orderQueues) queue(group uint64) *orderQueue {
 	q := o.byGroup[group]
 	if q == nil {
-		q = &orderQueue{group: group}
+		q = &orderQueue{group: group, source: turn.FromKey}
 		o.byGroup[group] = q
-		// The lowest bit marks groups of resent events, which older partitions may have at any time.
-		if o.hasPredecessors || relay.IsResentGroup(group) && o.lane.d.predecessors != nil {
-			q.head = headUnknown
-			o.unconfirmed = append(o.unconfirmed, group)
-			o.lane.d.predecessors.wake()
-		}
+		o.awaitsPredecessors(q)
 	}
 	return q
 }
@@ -300,6 +298,10 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	if out.Attempt > 0 {
 		q.noteAttempt(out)
 	}
+	if q.started == out.Sequence && o.lane.parked[out.Sequence] == nil {
+		q.started = 0
+	}
+
 	switch {
 	case out.State == relay.Retrying && q.head == out.Sequence:
 		if out.Attempt == 1 {
@@ -308,6 +310,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 			q.noteFailed(out.AcceptedAt)
 		}
 		o.spillBehindHead(q)
+		o.yieldFailedHead(q)
 		o.replaceFailedHead(q)
 		return // it stays the active delivery
 	case out.State == relay.Backlog && o.lane.parked[out.Sequence] != nil:
@@ -344,8 +347,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	}
 }
 
-// releaseEnded starts the next delivery of an ordering key after an attempt whose delivery had already ended. The event
-// may have been resent meanwhile, but resends have a queue of their own.
+// releaseEnded starts the next delivery of an ordering key after an attempt whose delivery had already ended.
 func (o *orderQueues) releaseEnded(dl *delivery) {
 	q := o.byGroup[dl.orderingGroup]
 	if q == nil || q.head != dl.sequence {
@@ -355,6 +357,7 @@ func (o *orderQueues) releaseEnded(dl *delivery) {
 		delete(o.groupOf, dl.sequence)
 	}
 	q.head = 0
+	q.started = 0
 	o.startNext(q)
 }
 
@@ -366,6 +369,7 @@ func (o *orderQueues) startNext(q *orderQueue) {
 	switch {
 	case o.rowsUnknown:
 	case q.waiting.Len() > 0:
+		o.holdBack(q, q.waiting.At(0).sequence)
 		o.gather(q, q.waiting.At(0))
 		if q.head == 0 {
 			o.makeHead(q, o.takeWaiting(q))
@@ -381,7 +385,7 @@ func (o *orderQueues) startNext(q *orderQueue) {
 // requestRows lets the next round read a queue's rows.
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
-	if wanting := o.wanting(sourceOf(q.group)); q.keepsTurn() {
+	if wanting := o.wanting(q.source); q.keepsTurn() {
 		wanting.PushFront(q.group)
 	} else {
 		wanting.Push(q.group)

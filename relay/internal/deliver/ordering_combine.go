@@ -74,10 +74,13 @@ func (t *keyTurn) requestStep() {
 	}
 
 	t.queued = true
-	t.queues.lane.requestStep(t)
+	l := t.queues.lane
+	l.d.steps.Push(l.webhook, t)
+	l.d.wake()
 }
 
-// step implements latestStep. It combines the next deliveries of the key, or starts its first winner.
+// step combines the next deliveries of the key, or starts its first winner. It returns the outcomes that the caller
+// must record, and releases Engine.mu meanwhile.
 func (t *keyTurn) step() (skips []*relay.Outcome, combined int, err error) {
 	o := t.queues
 	if o.lane.ordering != o || t.awaitsOutcomes() { // its deliveries may have got rows since the request
@@ -187,7 +190,7 @@ func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []
 	winners := map[subject]*delivery{}
 	for _, dl := range run {
 		best := winners[dl.subject()]
-		if best == nil || dl.version().replaces(best.version(), latest) {
+		if best == nil || latest.Replaces(dl.order(), best.order()) {
 			winners[dl.subject()] = dl
 		}
 	}

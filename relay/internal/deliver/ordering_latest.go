@@ -28,9 +28,7 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 	}
 
 	changed := !reflect.DeepEqual(was, o.latest)
-	if changed {
-		o.successors = nil
-	} else if !w.DeliveriesPaused() {
+	if !changed && !w.DeliveriesPaused() {
 		return
 	}
 
@@ -251,19 +249,7 @@ func (l *lane) beginTurns() bool {
 	return true
 }
 
-// latestStep is work for relay.LatestOnly that reads the state. keyTurn and successors implement it.
-type latestStep interface {
-	// step returns the outcomes that the caller must record, and how many events it has looked at. It releases
-	// Engine.mu meanwhile.
-	step() (skips []*relay.Outcome, work int, err error)
-}
-
-func (l *lane) requestStep(s latestStep) {
-	l.d.steps.Push(l.webhook, s)
-	l.d.wake()
-}
-
-// takeSteps takes some of the steps that lanes have asked for. Unlike the other functions here, it takes Engine.mu.
+// takeSteps takes some of the steps that turns have asked for. Unlike the other functions here, it takes Engine.mu.
 func (d *Dispatcher) takeSteps() (err error) {
 	e := d.engine
 	e.mu.Lock()

@@ -28,6 +28,32 @@ type predecessorCheck struct {
 	kick chan struct{}
 }
 
+// mustAskPredecessors reports whether older partitions may have deliveries of a queue's key.
+func (o *orderQueues) mustAskPredecessors(q *orderQueue) bool {
+	d := o.lane.d
+	return d.predecessors != nil && o.clearIn != d.predecessorRound && q.checkedIn != d.predecessorRound
+}
+
+// awaitsPredecessors holds a queue without an active delivery if mustAskPredecessors, and reports whether it did.
+func (o *orderQueues) awaitsPredecessors(q *orderQueue) bool {
+	if !o.mustAskPredecessors(q) {
+		return false
+	}
+
+	q.head = headUnknown
+	q.checkedIn = o.lane.d.predecessorRound
+	o.unconfirmed = append(o.unconfirmed, q.group)
+	o.lane.d.predecessors.wake()
+	return true
+}
+
+// RecheckPredecessors implements partitionstate.Dispatcher.
+func (d *Dispatcher) RecheckPredecessors() {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+	d.predecessorRound++
+}
+
 // wake starts a check at once.
 func (c *predecessorCheck) wake() { queue.Wake(c.kick) }
 
@@ -82,6 +108,10 @@ func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane][]uint64, waitin
 // there were any.
 func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bool) {
 	e := c.d.engine
+	e.mu.Lock()
+	round := c.d.predecessorRound
+	e.mu.Unlock()
+
 	asked := map[uint32][]uint64{}
 	for l, ids := range toCheck {
 		asked[l.webhook] = ids
@@ -103,7 +133,10 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bo
 
 		e.mu.Lock()
 		if !c.d.stopped && l.ordering != nil { // the webhook is still ordered
-			l.ordering.confirm(ids, left, any)
+			if !any {
+				l.ordering.clearIn = round
+			}
+			l.ordering.confirm(ids, left)
 		}
 		e.mu.Unlock()
 	}
@@ -111,9 +144,8 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bo
 }
 
 // confirm starts the checked ordering groups, except those in left.
-func (o *orderQueues) confirm(ids, left []uint64, any bool) {
+func (o *orderQueues) confirm(ids, left []uint64) {
 	o.unconfirmed = append(o.unconfirmed, left...)
-	o.hasPredecessors = any
 	for _, id := range ids {
 		if len(left) > 0 && left[0] == id {
 			left = left[1:]

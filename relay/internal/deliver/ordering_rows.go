@@ -4,15 +4,14 @@ import (
 	"math"
 	"slices"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-// sourceOf returns the source of the rows of an ordering group.
-func sourceOf(group uint64) turn.Source {
-	if relay.IsResentGroup(group) {
+// sourceOf returns the source of a row of an ordering group.
+func sourceOf(row partitionstate.DeliveryRow) turn.Source {
+	if isResent(row) {
 		return turn.FromResentKey
 	}
 	return turn.FromKey
@@ -29,7 +28,9 @@ func (o *orderQueues) wanting(s turn.Source) *queue.Ring[uint64] {
 // positionMoved has the groups read again that have waited for the lane to take events from the log.
 func (o *orderQueues) positionMoved() {
 	for o.wantLog.Len() > 0 {
-		o.wantRows.Push(o.wantLog.Pop())
+		if q := o.byGroup[o.wantLog.Pop()]; q != nil {
+			o.wanting(q.source).Push(q.group)
+		}
 	}
 	o.lane.updateMaintenance()
 }
@@ -110,7 +111,7 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	l.settledDuringRead = map[uint64]bool{}
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
-	othersWaitLong := l.pace.recent() < slowPace && l.ordering.wanting(sourceOf(group)).Len() > groupRowsAtOnce
+	othersWaitLong := l.pace.recent() < slowPace && o.wanting(o.byGroup[group].source).Len() > groupRowsAtOnce
 	if othersWaitLong {
 		limit = 1 // further rows would pass the unread groups
 	}
@@ -131,7 +132,12 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	case q.head != 0:
 	case q.written != written: // a row that was written meanwhile may belong before those that were read
 		l.ordering.startNext(q)
+	case len(rows.deliveries) > 0 && o.holdBack(q, rows.deliveries[0].sequence):
+	case len(rows.deliveries) > 0 && rows.deliveries[0].source != q.source: // each source reads only what it has room for
+		q.source = rows.deliveries[0].source
+		o.startNext(q)
 	default:
+		q.preceded = false
 		l.ordering.admitRows(q, rows, settled, err != nil)
 	}
 	return err
@@ -145,7 +151,7 @@ func (o *orderQueues) firstGap(q *orderQueue) uint64 {
 	}
 
 	// An earlier leader may have written rows for events that are not read yet.
-	if !relay.IsResentGroup(q.group) && o.lane.position.isUnread(first) {
+	if o.lane.position.isUnread(first) {
 		return o.lane.position.firstUnread
 	}
 	return first
@@ -156,7 +162,7 @@ func (o *orderQueues) firstGap(q *orderQueue) uint64 {
 func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint64]bool, failed bool) {
 	d := o.lane.d
 	first := o.firstGap(q) // deliveries from here on may not be the next
-	unread := !relay.IsResentGroup(q.group) && o.lane.position.isUnread(first)
+	unread := o.lane.position.isUnread(first)
 	next := rows.later // the first delivery that is not taken
 	for _, dl := range rows.deliveries {
 		// The latter is in flight since before the lane was ordered.
@@ -234,7 +240,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 			return groupRows{}, err
 		}
 		if e != nil {
-			found.deliveries = append(found.deliveries, l.newParked(e, row.DeliveryRow, sourceOf(group)))
+			found.deliveries = append(found.deliveries, l.newParked(e, row.DeliveryRow, sourceOf(row.DeliveryRow)))
 		}
 	}
 	found.whole = len(rows) < limit

@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -16,31 +15,8 @@ type subject struct{ orderingKey, eventType, customer string }
 
 func (e *windowEvent) subject() subject { return subject{e.orderingKey, e.eventType, e.customer} }
 
-// version is one of the events of a subject.
-type version struct {
-	id        string
-	setsAhead uint32 // by how many sets its partition is newer than the lane's
-	sequence  uint64
-	created   int64 // unix µs
-}
-
-func (e *windowEvent) version() version {
-	return version{id: e.id, sequence: e.sequence, created: e.stateTime}
-}
-
-// replaces reports whether v is newer than other.
-func (v version) replaces(other version, latest *relay.LatestOnly) bool {
-	if latest.By == relay.LatestByCreatedAt && v.created != other.created {
-		return v.created > other.created
-	}
-	if v.setsAhead != other.setsAhead {
-		return v.setsAhead > other.setsAhead
-	}
-	return v.sequence > other.sequence
-}
-
-func isListed(latest *relay.LatestOnly, eventType string) bool {
-	return slices.ContainsFunc(latest.Events, func(p string) bool { return catalogue.PatternMatches(p, eventType) })
+func (e *windowEvent) order() relay.StateOrder {
+	return relay.StateOrder{Time: e.stateTime, Sequence: e.sequence}
 }
 
 // isReplaceable reports whether a setting, which may be nil, lets a delivery be combined with those of its key.
@@ -48,17 +24,18 @@ func isReplaceable(latest *relay.LatestOnly, dl *delivery) bool {
 	switch {
 	case latest == nil || dl.orderingGroup == 0:
 		return false
-	case relay.IsResentGroup(dl.orderingGroup) || dl.resentByID(): // see successors
+	case dl.resentByID():
 		return false
 	case dl.failedFilters.contains(dl.lane.webhook): // it will probably not be sent
 		return false
 	}
-	return isListed(latest, dl.eventType)
+	return catalogue.AnyMatches(latest.Events, dl.eventType)
 }
 
 // hasSourceTime reports whether a setting, which may be nil, compares a delivery with others by the source's time.
 func (dl *delivery) hasSourceTime(latest *relay.LatestOnly) bool {
-	return latest != nil && latest.By == relay.LatestByCreatedAt && dl.orderingGroup != 0 && isListed(latest, dl.eventType)
+	bySourceTime := latest != nil && latest.By == relay.LatestByCreatedAt
+	return bySourceTime && dl.orderingGroup != 0 && catalogue.AnyMatches(latest.Events, dl.eventType)
 }
 
 // stoppedByNewerState reports whether the webhook has got a newer state than that of an attempt, or whether that can't

@@ -1,25 +1,47 @@
 package deliver
 
 import (
+	"math"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
+	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
 )
 
-// A replay job queues its deliveries at its rate. This file keeps that rate when they start, because they may have
+// A job queues its deliveries at its rate. This file keeps that rate when they start, because they may have
 // piled up since.
 
 // resendBurst lets the deliveries of one step of a job start together.
 const resendBurst = 250 * time.Millisecond
 
-// nextResend returns when the rate of its job lets a delivery start, or zero.
-func (ep *endpoint) nextResend(dl *delivery) time.Time {
-	if dl.jobRate == 0 {
-		return time.Time{}
+// nextResend returns when the rates of their jobs let one of a source's deliveries start, or zero if one may start now.
+// That one becomes the first, so a slow job doesn't hold up the others.
+func (l *lane) nextResend(s turn.Source) time.Time {
+	soonest := time.Duration(math.MaxInt64)
+	var limited uint64 // the last job that has to wait
+
+	mayStart := func(dl *delivery) bool {
+		rate := l.endpoint.jobRates[dl.job]
+		if dl.jobRate == 0 || rate == nil {
+			return true
+		}
+		if dl.job == limited {
+			return false
+		}
+
+		wait := rate.Used(time.Now()) - resendBurst
+		if wait > 0 {
+			limited = dl.job
+			soonest = min(soonest, wait)
+		}
+		return wait <= 0
 	}
 
-	return ep.engine.opt.Now().Add(ep.resends.Used(time.Now()) - resendBurst)
+	if l.queue.Prefer(s, mayStart) {
+		return time.Time{}
+	}
+	return l.d.engine.opt.Now().Add(soonest)
 }
 
 // countResend counts a delivery that starts now against the rate of its job.
@@ -34,11 +56,22 @@ func (ep *endpoint) countResend(dl *delivery) {
 	if peers := ep.engine.opt.Peers; peers != nil && late {
 		cost *= time.Duration(1 + len(peers.OtherNodes()))
 	}
-	ep.resends.Charge(cost, time.Now()) // Options.Now may be set back
+
+	now := time.Now() // Options.Now may be set back
+	if ep.jobRates[dl.job] == nil {
+		rates := map[uint64]*ratelimit.Bucket{dl.job: {}}
+		for job, rate := range ep.jobRates {
+			if rate.Used(now) > 0 {
+				rates[job] = rate
+			}
+		}
+		ep.jobRates = rates
+	}
+	ep.jobRates[dl.job].Charge(cost, now)
 }
 
 // Stalled implements partitionstate.Dispatcher.
-func (d *Dispatcher) Stalled(webhook uint32) bool {
+func (d *Dispatcher) Stalled(webhook uint32, job uint64) bool {
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
 
@@ -47,6 +80,8 @@ func (d *Dispatcher) Stalled(webhook uint32) bool {
 		return false
 	}
 
-	waits := func(s turn.Source) bool { return l.queue.LenOf(s) > 0 || l.hasRows(s) }
+	waits := func(s turn.Source) bool {
+		return l.queue.Has(s, func(dl *delivery) bool { return dl.job == job }) || l.hasRows(s) && l.blocked()
+	}
 	return waits(turn.FromResend) || waits(turn.FromResentKey)
 }

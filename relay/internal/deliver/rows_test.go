@@ -174,7 +174,7 @@ func TestKeyWhoseRowIsAheadOfItsLaneWaitsWithoutReading(t *testing.T) {
 			Sequence:      eventsBehind + 1,
 			Webhook:       w.Ordinal,
 			State:         relay.Backlog,
-			OrderingGroup: relay.OrderingGroup("key", false),
+			OrderingGroup: relay.OrderingGroup("key"),
 			EventType:     "order.created",
 		})
 		s.awaitState(id, relay.Backlog)

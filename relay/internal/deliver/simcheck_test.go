@@ -217,8 +217,8 @@ func (s *sim) explain(e *Engine) {
 				continue
 			}
 			s.t.Logf(
-				"has predecessors: %v, unconfirmed groups %x, groups to read %x",
-				l.ordering.hasPredecessors,
+				"predecessors were clear in round %d, unconfirmed groups %x, groups to read %x",
+				l.ordering.clearIn,
 				l.ordering.unconfirmed,
 				l.ordering.wantRows,
 			)

@@ -90,7 +90,7 @@ func (l *lane) spillLongWaiting(now time.Time) {
 // slowAttempts returns the attempts in flight that need a row.
 func (l *lane) slowAttempts(now time.Time) (deliveries []*delivery) {
 	for _, dl := range l.inFlight {
-		if dl.stage == stageAttempting && !dl.parked && l.heldTooLong(dl, now) {
+		if dl.stage == stageAttempting && !dl.parked && !dl.endedEarly && l.heldTooLong(dl, now) {
 			dl.beginRow()
 			l.park(dl)
 			deliveries = append(deliveries, dl)

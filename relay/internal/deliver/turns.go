@@ -34,7 +34,7 @@ func (l *lane) arrange() {
 			continue
 		}
 
-		until := l.endpoint.nextResend(l.queue.FirstOf(s))
+		until := l.nextResend(s)
 		if s == turn.FromFailure {
 			until = l.endpoint.nextAutoResend(l.queue.FirstOf(s))
 			l.endpoint.resting = l.endpoint.resting || !until.IsZero() // the next success ends the wait
@@ -44,14 +44,10 @@ func (l *lane) arrange() {
 		}
 
 		held := !l.deleted && !until.IsZero() && l.d.engine.opt.Now().Before(until)
-		l.queue.Hold(s, held || l.awaitsSuccessors(l.queue.FirstOf(s)))
+		l.queue.Hold(s, held)
 		if held {
 			l.endpoint.wakeAt(until)
 		}
-	}
-
-	if l.queue.LenOf(turn.FromHold) > 0 { // it passes the breaker, but may still be a replaced delivery of a job
-		l.queue.Hold(turn.FromHold, l.awaitsSuccessors(l.queue.FirstOf(turn.FromHold)))
 	}
 
 	l.queue.Arrange(&l.endpoint.order, l.rankOf)
@@ -65,8 +61,7 @@ func (l *lane) preferNewest() {
 	}
 
 	newest := l.queue.LastOf(source)
-	l.queue.Remove(func(dl *delivery) bool { return dl == newest })
-	l.queue.PushFront(source, newest)
+	l.queue.Prefer(source, func(dl *delivery) bool { return dl == newest })
 }
 
 // nextLane returns the lane that gets the turn of l, which can start. Otherwise one partition could take all that the

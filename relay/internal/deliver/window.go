@@ -18,7 +18,7 @@ type window struct {
 type windowEvent struct {
 	sequence        uint64
 	id, orderingKey string
-	orderingGroup   uint64 // of its original delivery; resends have another one
+	orderingGroup   uint64 // 0: it has no ordering key
 	eventType       string
 	customer        string
 	channels        []string
@@ -42,7 +42,7 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 		tenant:        e.Store,
 		id:            e.ID,
 		orderingKey:   e.OrderingKey,
-		orderingGroup: relay.OrderingGroup(e.OrderingKey, false),
+		orderingGroup: relay.OrderingGroup(e.OrderingKey),
 		eventType:     e.Type,
 		customer:      e.Customer,
 		channels:      e.Channels,

@@ -112,7 +112,12 @@ func TestEventThatArrivesDuringASlowResendReplacesTheMissedOne(t *testing.T) {
 				<-time.After(3 * time.Second)
 				publishUpdates(t, api, updates[products:]...)
 				m.drain(t, api)
-				m.wantNewest(t, 2, products, products+6)
+
+				most := products + 6
+				if inNewPartition { // deliveries that wait in different partitions are not combined
+					most = 2 * products
+				}
+				m.wantNewest(t, 2, products, most)
 			})
 		})
 	}
@@ -214,7 +219,7 @@ func TestRepairInAClosedPartitionContinuesAfterAPauseAndARestart(t *testing.T) {
 		if stats := m.drain(t, api); stats.Failed != 0 {
 			t.Errorf("the statistics are %+v", stats)
 		}
-		m.wantNewest(t, 2, products, 2*products+6) // with the failed attempts
+		m.wantNewest(t, 2, products, 3*products) // with the failed attempts, and those of the closed partition
 	})
 }
 

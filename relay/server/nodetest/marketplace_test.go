@@ -177,6 +177,7 @@ type skippedDelivery struct {
 	Status       string
 	Attempts     int
 	SupersededBy string `json:"superseded_by"`
+	SkippedBy    string `json:"skipped_by"`
 }
 
 func deliveryOfUpdate(t *testing.T, api servertest.API, id string) skippedDelivery {

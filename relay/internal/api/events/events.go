@@ -110,6 +110,7 @@ type deliveryJSON struct {
 	ID            string `json:"id"`
 	WebhookID     string `json:"webhook_id"`
 	Status        string `json:"status"`
+	SkippedBy     string `json:"skipped_by,omitempty"`
 	SupersededBy  string `json:"superseded_by,omitempty"`
 	Dismissed     bool   `json:"dismissed,omitempty"`
 	WillResend    bool   `json:"will_resend,omitempty"`
@@ -187,6 +188,10 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 		NextAttemptAt: web.TimeOfMS(d.NextAt),
 		ResponseCode:  web.OrNull(d.StatusCode),
 	}
+	if h.Principal.Customer == "" {
+		s.SkippedBy = d.Drop.By
+	}
+
 	if w := h.Node.Registry.Webhook(d.Webhook); w != nil {
 		s.WebhookID = w.ID
 		s.WillResend = d.AwaitsResend && w.AutoReplay

@@ -79,7 +79,7 @@ func (e *storedEvent) loadDeliveries(s query.Source) error {
 			continue
 		}
 
-		group := relay.OrderingGroup(e.Event.OrderingKey, d.State == relay.Replaying)
+		group := relay.OrderingGroup(e.Event.OrderingKey)
 		rows, err := partitionstate.ReadOrderingGroup(s, d.Webhook, group, 1)
 		if err != nil {
 			return err

@@ -2,27 +2,46 @@ package events
 
 import (
 	"cmp"
-	"slices"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJSON, []relay.Warning, error) {
-	j := h.resendJob(w, c)
-
+	selection := h.missedEvents(w, &c.Fields)
+	if !c.missing {
+		selection.Statuses |= resend.Delivered
+	}
 	if c.waiting {
+		selection.Statuses |= resend.Waiting
 		c.BeforeStart = func() error { return h.checkRateIfWaiting(w) }
 	}
 
-	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, j)
-	if c.waiting && s.Job != nil && !s.Job.Waiting { // a node of the cluster is too old for such a job
-		h.Waits.For(h.Request).End(w)
+	if c.whileOff {
+		selection.Reason = resend.SwitchedOff
+
+		// The job need not read events of other times.
+		firstOff, lastOn := w.TimeOff()
+		selection.Since = max(selection.Since, cmp.Or(firstOff, h.Node.Now().UnixMilli())-registry.ChangeMargin)
+		if selection.Until == 0 && lastOn != 0 && w.AcceptsEvents() {
+			selection.Until = max(selection.Since, lastOn+registry.ChangeMargin)
+		}
 	}
-	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings), err
+	return h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, selection)
+}
+
+// missedEvents selects the events of a request that a webhook has missed.
+func (h Handler) missedEvents(w *relay.Webhook, f *jobs.Fields) *resend.Selection {
+	selection := f.Selection(resend.ByEvent, resend.Missed)
+	if h.Principal.Customer != "" { // otherwise a new webhook would get what the sender has kept from the older ones
+		created, _ := w.Created()
+		selection.Since = max(selection.Since, created+1)
+	}
+	return selection
 }
 
 func (h Handler) checkRateIfWaiting(w *relay.Webhook) error {
@@ -32,47 +51,38 @@ func (h Handler) checkRateIfWaiting(w *relay.Webhook) error {
 	return h.Waits.For(h.Request).CheckRate()
 }
 
-// warnPastRetention warns if a resend of all events begins before those that are still kept.
-func (h Handler) warnPastRetention(j *relay.ReplayJob) []relay.Warning {
-	const margin = time.Hour // a range of exactly the retention needs no warning
-	oldest := h.Node.Now().Add(-h.Node.Retention())
-	if !j.Delivered || j.Since >= oldest.Add(-margin).UnixMilli() {
-		return nil
-	}
-
-	message := "events from before " + relay.FormatTime(oldest.Unix()) + " are past their retention and may be missing"
-	return []relay.Warning{{Code: "past_retention", Field: "since", Message: message}}
-}
-
-// warnPluginRemoval tells a customer that its resend leaves out the events from before a registry.PluginRemoval.
-func (h Handler) warnPluginRemoval(j *relay.ReplayJob) []relay.Warning {
-	at := h.Node.Registry.LastPluginRemoval(j.Webhook).At
-	if h.Principal.Customer == "" || !j.Delivered || at == 0 || at/1000 < j.Since/1000 {
-		return nil
-	}
-
-	message := "deliveries from before " + relay.FormatTime(at/1000) +
-		" are left out, because the sender changed this webhook then; ask the sender to resend them"
-	return []relay.Warning{{Code: "webhook_changed", Field: "since", Message: message}}
-}
-
-// resendJob returns the job that sends the events of a time range.
-func (h Handler) resendJob(w *relay.Webhook, c *resendRequest) *relay.ReplayJob {
-	j := c.Job(relay.JobResend, w)
-	j.Delivered = !c.missing
-	j.Waiting = c.waiting
-	j.WhileOff = c.whileOff
-	if j.WhileOff { // the job need not read events of other times
-		firstOff, lastOn := w.TimeOff()
-		j.Since = max(j.Since, cmp.Or(firstOff, h.Node.Now().UnixMilli())-registry.ChangeMargin)
-		if j.Until == 0 && lastOn != 0 && w.AcceptsEvents() {
-			j.Until = max(j.Since, lastOn+registry.ChangeMargin)
+// ResendUnsent serves POST /api/webhooks/{id}/unsent/resend.
+func (h Handler) ResendUnsent(w *relay.Webhook) error {
+	var f jobs.Fields
+	err := h.ReadOptionalFields(func(key string, raw []byte) error {
+		if key != "dry_run" && key != "per_second" {
+			return decode.UnknownField(key)
 		}
+		_, err := f.Read(key, raw)
+		return err
+	})
+	if err != nil {
+		return err
 	}
 
-	if h.Principal.Customer != "" { // otherwise a new webhook would get what the sender has kept from the older ones
-		created, _ := w.Created()
-		j.Since = max(j.Since, created+1)
+	selection := h.missedEvents(w, &f)
+	selection.Reason = resend.Unsent
+	selection.Since = max(selection.Since, h.unsentSince(w))
+
+	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&f, w, selection)
+	if err != nil {
+		return err
 	}
-	return j
+	return h.Succeed(200, s, warnings...)
+}
+
+// unsentSince returns from when on a job must read events to find the unsent ones, in unix ms.
+func (h Handler) unsentSince(w *relay.Webhook) int64 {
+	since := max(w.CreatedAt*1000-registry.ChangeMargin, w.UnsentDismissedAt)
+
+	// A dismissal while the webhook was still off covers none of the events that it skipped then.
+	if counted := h.Judge.UnsentOf(w); counted.Count > 0 {
+		return min(since, counted.Since)
+	}
+	return since
 }

@@ -1,7 +1,9 @@
 package failures
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -29,20 +31,22 @@ func (h Handler) Dismiss(w *relay.Webhook) error {
 		}
 	}
 
-	selected := h.selection(w, &c)
+	selected := h.selection(&c)
 	if !c.DryRun {
-		if err := h.auditDismissal(w, selected); err != nil {
+		if err := h.auditDismissal(w, selected.Job(w)); err != nil {
 			return err
 		}
 	}
 
 	d := dismissal{
-		Filter:      failureFilter{Webhooks: h.ordinals(w), Event: selected.Event, Cause: selected.Cause()},
+		Filter:      failureFilter{Webhooks: h.ordinals(w), Event: selected.Event, Cause: selected.Cause},
 		IDs:         slices.Compact(slices.Sorted(slices.Values(c.ids))),
 		ForCustomer: h.Principal.Customer != "",
 		CountOnly:   c.DryRun,
 	}
-	d.Filter.Since, d.Filter.Until = selected.TimeRange()
+	d.Filter.Since = selected.Since
+	d.Filter.Until = cmp.Or(selected.Until, math.MaxInt64)
+
 	n, leftOut, err := h.dismiss(d)
 	counted := map[string]int{"count": n}
 
@@ -81,7 +85,6 @@ func (h Handler) auditDismissal(w *relay.Webhook, selected *relay.ReplayJob) err
 	target := h.Node.KeyStore.TenantName(h.Tenant)
 	if w != nil {
 		target = w.ID
-		selected.Webhook = w.Ordinal
 	}
 	return h.Node.Audit.RecordAudit(h.Audited(target, h.Jobs.For(h.Request).AuditDetails(selected)...))
 }

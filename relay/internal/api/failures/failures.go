@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/reference"
 )
@@ -219,27 +220,30 @@ func (h Handler) Replay(w *relay.Webhook) error {
 		return h.replayNow(w, &c)
 	}
 
-	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.selection(w, &c))
+	s, warnings, err := h.Jobs.For(h.Request).StartOrCount(&c.Fields, w, h.selection(&c))
 	if err != nil {
 		return err
 	}
 	return h.Succeed(200, s, warnings...)
 }
 
-// selection returns the job that would replay the failures which a request selects.
-func (h Handler) selection(w *relay.Webhook, c *replayRequest) *relay.ReplayJob {
-	j := c.Job(relay.JobReplay, w)
-	j.Failures = c.ids
-	j.Dismissed = c.dismissed
-	j.ResponseCode = c.cause.ResponseCode
-	j.Error = h.ShownError(c.cause.Error)
-	return j
+// selection returns the failures that a request selects.
+func (h Handler) selection(c *replayRequest) *resend.Selection {
+	selection := c.Selection(resend.ByFailure, resend.OpenFailures)
+	if c.dismissed {
+		selection.Statuses = resend.Dismissed
+	}
+
+	selection.Name(c.ids)
+	selection.Cause = relay.FailureCause{ResponseCode: c.cause.ResponseCode, Error: h.ShownError(c.cause.Error)}
+	return selection
 }
 
 func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) error {
-	warnings, err := h.warnOrder(w, c)
-	if err != nil {
-		return err
+	var warnings []relay.Warning
+	if !c.single { // the response to the form of the OmniSales guide has no warnings
+		starter := h.Jobs.For(h.Request)
+		warnings = starter.WarnJobOrder(starter.NewJob(&c.Fields, w, h.selection(c)))
 	}
 	if err := h.AskFirst(warnings); err != nil {
 		return err
@@ -258,18 +262,6 @@ func (h Handler) replayNow(w *relay.Webhook, c *replayRequest) error {
 		warnings = nil
 	}
 	return h.Succeed(200, jobs.ReplayedJSON{Replayed: n}, warnings...)
-}
-
-// warnOrder returns the warning about order for a replay by ids. The form with failure_id gets none, because it is that
-// of the OmniSales guide, whose response has no warnings.
-func (h Handler) warnOrder(w *relay.Webhook, c *replayRequest) ([]relay.Warning, error) {
-	if c.single {
-		return nil, nil
-	}
-
-	j := h.selection(w, c)
-	j.Store = h.Tenant
-	return h.Jobs.For(h.Request).WarnJobOrder(j)
 }
 
 func (h Handler) mustExist(w *relay.Webhook, id string) error {

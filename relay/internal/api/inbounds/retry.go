@@ -150,7 +150,7 @@ func (r *retry) runRequest(request keptRequest) (passed bool, _ error) {
 	}
 
 	hasKey := call.Usual.OrderingKey != ""
-	key := relay.OrderingGroup(call.Usual.OrderingKey, false)
+	key := relay.OrderingGroup(call.Usual.OrderingKey)
 	if hasKey && (len(r.blocked) == maxBlocked || slices.Contains(r.blocked, key)) {
 		r.result.Waiting++
 		return false, nil

@@ -14,10 +14,11 @@ const maxAuditedFailures = 50
 // AuditDetails returns what a job selects, for the audit log.
 func (h Handler) AuditDetails(j *relay.ReplayJob) []relay.Change {
 	return append(h.FailureDetails(j.Webhook, j.Failures),
-		timeDetail("since", j.Since),
-		timeDetail("until", j.Until),
-		web.Detail("all", j.Since == 0 && j.Until == 0 && len(j.Failures) == 0),
+		TimeDetail("since", j.Since),
+		TimeDetail("until", j.Until),
+		web.Detail("all", j.Since == 0 && j.Until == 0 && len(j.Failures) == 0 && j.Kind != relay.JobSkip),
 		web.Detail("event", j.Event),
+		web.Detail("event_id", j.EventID),
 		web.Detail("response_code", j.ResponseCode),
 		web.Detail("error", relay.WithoutQuotes(j.Error)),
 		web.Detail("missing", j.Kind == relay.JobResend && !j.Delivered),
@@ -38,7 +39,8 @@ func (h Handler) cancelDetails(j *relay.ReplayJob) (details []relay.Change) {
 	return append(details, h.AuditDetails(j)...)
 }
 
-func timeDetail(field string, unixMS int64) relay.Change {
+// TimeDetail is web.Detail for a time, which may be 0.
+func TimeDetail(field string, unixMS int64) relay.Change {
 	if unixMS == 0 {
 		return relay.Change{}
 	}

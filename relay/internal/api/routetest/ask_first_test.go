@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,10 +17,18 @@ const askFirst = "Edgerelay-Ask-First: true"
 func TestOldEventsForAnOrderedWebhookAreAnnounced(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		rc := servertest.Receive(t, func(*http.Request) int { return 422 })
+		var refusals atomic.Int32
+		rc := servertest.Receive(t, func(r *http.Request) int {
+			if r.Header.Get("webhook-id") == "new" {
+				return 200
+			}
+			refusals.Add(1)
+			return 422
+		})
 		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"max_retries":1`).ID
 		publishWithKey(t, n, "old")
-		waitForStatus(t, n, "old", "dead")
+		publishWithKey(t, n, "new")
+		waitForStatus(t, n, "new", "succeeded")
 		n.Subscribe(t, rc.URL, `,"ordered":true`) // without failures, it causes no warning
 
 		var failures []client.Failure
@@ -56,8 +65,9 @@ func TestOldEventsForAnOrderedWebhookAreAnnounced(t *testing.T) {
 			t.Errorf("the replay of the guide: %s", r.Raw)
 		}
 		requests++
-		if got := rc.Wait(t, requests); len(got) != requests {
-			t.Errorf("%d requests, want %d", len(got), requests)
+		<-time.After(3 * time.Second)
+		if got := int(refusals.Load()); got != requests {
+			t.Errorf("%d requests with the old event, want %d", got, requests)
 		}
 	})
 }

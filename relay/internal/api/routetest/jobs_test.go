@@ -111,7 +111,7 @@ func TestJob(t *testing.T) {
 	})
 }
 
-// A cancelled job sends nothing more. A job that has ended can't be cancelled.
+// A cancelled job sends nothing more. A job whose deliveries have all ended can't be cancelled.
 func TestCancelJob(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
@@ -135,6 +135,7 @@ func TestCancelJob(t *testing.T) {
 		}
 		var jobs []jobView
 		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"/jobs", "").Into(t, &jobs)
+		finalResults(t, n, jobs[0].ID)
 		if a := n.Ask(t, "DELETE", "/api/jobs/"+jobs[0].ID, ""); a.Status != 409 || a.Body.Error.Code != "conflict" {
 			t.Errorf("cancelled after its end: %d %s", a.Status, a.Raw)
 		}

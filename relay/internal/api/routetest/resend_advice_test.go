@@ -77,8 +77,8 @@ func TestResendOfMissingEventsRepairsEveryCause(t *testing.T) {
 				}
 				counted := *sendAgain(t, n, w, "resend", `{"missing":true,"dry_run":true,`+since+`}`).Count
 				sent := sendAgain(t, n, w, "resend", `{"missing":true,`+since+`}`).whole(t, n)
-				got := sortedEventIDs(rc.Wait(t, before+1)[before:])
-				if counted != 1 || sent != 1 || !slices.Equal(got, []string{"lost"}) {
+				got := sortedEventIDs(rc.Wait(t, before+2)[before:]) // the newer event of the key follows again
+				if counted != 2 || sent != 2 || !slices.Equal(got, []string{"delivered", "lost"}) {
 					t.Errorf("counted %d, sent %d, and got %v", counted, sent, got)
 				}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/setting"
@@ -27,6 +28,7 @@ type Input struct {
 	schedule []byte          // the field retry; nil: it was not given
 	Warnings []relay.Warning
 
+	past         *jobs.Fields           // gets the field since; nil: the request has no such field
 	credentials  *destination.TLSConfig // from the field tls, if it was given
 	refreshToken string                 // from the field auth
 	// joinsSendersLogin is set if refreshToken is spent, and leads to the tokens of a login that the tenant has entered.
@@ -120,6 +122,11 @@ func (in *Input) otherField(key string, raw []byte) error {
 	}
 
 	switch {
+	case key == "since" && in.past != nil:
+		_, err := in.past.Read(key, raw)
+		return err
+	case key == "since":
+		return relay.Invalid(key, "is only allowed in POST /api/webhooks; leave it out, and resend the earlier events")
 	case key == relay.RuleItemSuccess, key == relay.RuleItemGiveUp:
 		return relay.InvalidBecause(key, fmt.Sprintf("unknown field %q; move it into batch", key))
 	case !slices.Contains(SetByGateway, key):

@@ -11,6 +11,7 @@ import (
 type JSON struct {
 	ID        string `json:"id"`
 	Secret    string `json:"secret,omitempty"`
+	JobID     string `json:"job_id,omitempty"` // only at the creation, with since
 	PublicKey string `json:"public_key,omitempty"`
 	settingsJSON
 	Quarantined   []quarantineJSON    `json:"quarantined"`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -14,6 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
@@ -27,6 +29,7 @@ import (
 type Service struct {
 	Meta         Writer
 	Tester       Tester
+	Jobs         *jobs.Service
 	Waits        *waits.Service
 	DryRuns      *dryrun.Service
 	Judge        *attention.Judge
@@ -49,8 +52,9 @@ type Service struct {
 // When a method returns, the change is effective on all nodes.
 type Writer interface {
 	PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webhook, error)
-	// PutWebhookWithin refuses a new webhook if its customer already has limit webhooks. A limit of 0 means none.
-	PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error)
+	// CreateWebhook refuses a new webhook if its customer already has limit webhooks. A limit of 0 means none. since,
+	// which may be nil, is a job that starts with the webhook.
+	CreateWebhook(ctx context.Context, w *relay.Webhook, limit int, since *relay.ReplayJob) (*relay.Webhook, error)
 	DeleteWebhook(ctx context.Context, tenant uint32, id string) error
 	LiftQuarantine(ctx context.Context, tenant uint32, webhookID, plugin string) (*relay.Webhook, error)
 }
@@ -94,7 +98,7 @@ func (h Handler) Create() error {
 	}
 	w := New(h.Tenant, NewUUID(h.Random()), h.Node.Now().Unix())
 	w.Customer = h.Principal.Customer
-	in := Input{Handler: h, Webhook: w, IsNew: true}
+	in := Input{Handler: h, Webhook: w, IsNew: true, past: &jobs.Fields{}}
 	if err := in.Apply(body); err != nil {
 		return err
 	}
@@ -114,7 +118,17 @@ func (h Handler) Create() error {
 		return err
 	}
 
-	stored, err := h.Meta.PutWebhookWithin(h.Audited(w.ID, h.creationChanges(w)...), w, h.maxWebhooks())
+	past, warnings, err := h.Jobs.For(h.Request).JobOfNewWebhook(in.past, w)
+	if err != nil {
+		return err
+	}
+
+	changes := h.creationChanges(w)
+	if past != nil {
+		changes = append(changes, jobs.TimeDetail("since", past.Since), web.Detail("job_id", past.ID))
+	}
+
+	stored, err := h.Meta.CreateWebhook(h.Audited(w.ID, changes...), w, h.maxWebhooks(), past)
 	if err != nil {
 		return err
 	}
@@ -123,10 +137,13 @@ func (h Handler) Create() error {
 		return err
 	}
 	s.Secret = secret.Reveal()
+	if past != nil {
+		s.JobID = past.ID
+	}
 	h.SetETag(web.WebhookTag(stored))
 
 	aboutEvents := h.DryRuns.For(h.Request).WarnAboutEvents(context.Background(), nil, stored)
-	return h.Succeed(201, s, append(in.Warnings, aboutEvents...)...)
+	return h.Succeed(201, s, slices.Concat(in.Warnings, warnings, aboutEvents)...)
 }
 
 // change applies a change to the current version of the webhook. It retries if another node has changed the webhook in

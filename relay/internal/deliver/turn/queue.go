@@ -58,6 +58,35 @@ func (q *Queue[T]) LastOf(s Source) T { return q.bySource[s].At(q.LenOf(s) - 1) 
 // FirstOf returns the next delivery from a source, which must have one.
 func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].At(0) }
 
+// Prefer moves the first delivery of a source that matches to its front, and reports whether there was one.
+func (q *Queue[T]) Prefer(s Source, match func(T) bool) bool {
+	list := &q.bySource[s]
+	if match(list.At(0)) {
+		return true
+	}
+
+	found := false
+	first := list.Remove(func(item T) bool {
+		isFirst := !found && match(item)
+		found = found || isFirst
+		return isFirst
+	})
+	if found {
+		list.PushFront(first[0])
+	}
+	return found
+}
+
+// Has reports whether a delivery of a source matches.
+func (q *Queue[T]) Has(s Source, match func(T) bool) bool {
+	for i := range q.LenOf(s) {
+		if match(q.bySource[s].At(i)) {
+			return true
+		}
+	}
+	return false
+}
+
 // Push adds a delivery behind the others of its source.
 func (q *Queue[T]) Push(s Source, item T) {
 	q.bySource[s].Push(item)

@@ -48,8 +48,8 @@ func New(opt Options) *Counts { return &Counts{opt: opt, unsent: newUnsentCounte
 
 // Applied adds the effects of a log entry.
 func (c *Counts) Applied(r *partitionstate.Result) {
-	if r.Replayed > 0 {
-		c.oldest.searchFrom(r.FirstReplayed)
+	for _, d := range r.Resent {
+		c.oldest.searchFrom(d.Sequence)
 		c.replayedAt.Store(r.Time)
 	}
 

@@ -133,11 +133,9 @@ func (d *deliveryCounter) applied(r *partitionstate.Result, webhooks *registry.R
 			d.add(ownerOf(webhooks, e, t), t.Webhook, 1, now)
 		}
 	}
-	if r.Replayed > 0 { // replay commands create timers for their deliveries only
-		for _, t := range r.Timers {
-			if w := webhooks.Webhook(t.Webhook); w != nil {
-				d.add(w.Owner(), t.Webhook, 1, now)
-			}
+	for _, resent := range r.Resent {
+		if w := webhooks.Webhook(resent.Webhook); w != nil {
+			d.add(w.Owner(), resent.Webhook, 1, now)
 		}
 	}
 	werePending := len(r.ErasedEvents) == 0 // the outcomes of an erasure cancel failures

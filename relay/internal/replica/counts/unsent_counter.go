@@ -65,10 +65,8 @@ func (c *unsentCounter) applied(r *partitionstate.Result) {
 	for _, e := range r.ErasedEvents {
 		c.mark(e.Sequence/chunkEvents, 0)
 	}
-	if r.Replayed > 0 {
-		for _, t := range r.Timers {
-			c.mark(t.Sequence/chunkEvents, 0)
-		}
+	for _, d := range r.Resent {
+		c.mark(d.Sequence/chunkEvents, 0)
 	}
 }
 

@@ -56,7 +56,7 @@ func TestCancelledJobCountsTheStepInProgress(t *testing.T) {
 		time.AfterFunc(100*time.Millisecond, func() {
 			stopped <- errors.Join(s.Service.Jobs.Advance(t.Context(), p, job), runOnce(t.Context()))
 		})
-		cancelled, err := s.Service.Jobs.CancelJob(t.Context(), 1, job.ID)
+		cancelled, err := s.Service.Jobs.CancelJob(t.Context(), job, "ada")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestJobCanBeCancelledWhileNoWorkerRuns(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		cancelled, err := s.Service.Jobs.CancelJob(ctx, 1, job.ID)
+		cancelled, err := s.Service.Jobs.CancelJob(ctx, job, "ada")
 		if err != nil || cancelled.CancelledAt == 0 {
 			t.Errorf("the job is %+v, %v; want it cancelled", cancelled, err)
 		}
@@ -99,7 +99,7 @@ func TestJobIsNotFoundIfItsWebhookIsDeletedDuringTheCancellation(t *testing.T) {
 
 		result := make(chan error, 1)
 		go func() {
-			_, err := s.Service.Jobs.CancelJob(t.Context(), 1, job.ID)
+			_, err := s.Service.Jobs.CancelJob(t.Context(), job, "ada")
 			result <- err
 		}()
 		synctest.Wait()

@@ -1,11 +1,11 @@
-// Package jobs runs replay jobs, which send many deliveries again. Each partition processes its part of a job while
-// it has a leader. All progress is in the state, so the next leader continues where the last one stopped.
+// Package jobs runs the jobs that resend or skip many deliveries. Package resend decides which. Each partition processes
+// its part of a job while it has a leader. All progress is in the state, so the next leader continues where the last one
+// stopped.
 package jobs
 
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
@@ -15,10 +15,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/registry"
 )
-
-// stopWithin limits how long a cancellation waits for the partitions. A partition that is paused or has no leader
-// takes no steps, but does not report the end of its part either.
-const stopWithin = time.Second
 
 // Jobs starts replay jobs and reports their progress. It implements api.Jobs.
 type Jobs struct {
@@ -48,28 +44,6 @@ func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.Repla
 		job.DropQuotes()
 	}
 	return j.proposeJob(ctx, &metastate.PutJob{Job: job})
-}
-
-// CancelJob cancels a tenant's job. It waits up to stopWithin for the steps in progress, so that the job's progress
-// includes their deliveries.
-func (j *Jobs) CancelJob(ctx context.Context, tenant uint32, id string) (*relay.ReplayJob, error) {
-	job, err := j.proposeJob(ctx, &metastate.CancelJob{Stamp: j.stamp(), Tenant: tenant, ID: id})
-	if err != nil {
-		return nil, err
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, stopWithin)
-	defer cancel()
-	stopped, err := j.AwaitJob(ctx, job)
-	switch {
-	case err != nil:
-		return nil, err
-	case stopped == nil:
-		return nil, relay.NotFound("no such job; its webhook was deleted")
-	case stopped.CancelledAt == 0: // this node's replica is behind
-		return job, nil
-	}
-	return stopped, nil
 }
 
 func (j *Jobs) proposeJob(ctx context.Context, c metadata.Command) (*relay.ReplayJob, error) {

@@ -2,242 +2,258 @@ package jobs
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// maxScansPerTurn limits how much of a job is read before other jobs get their turn. Reading through many events can
-// take minutes.
-const maxScansPerTurn = 20
+// readsPerTurn limits how much of a job is read before other jobs get their turn. Reading through many events can take
+// minutes.
+const readsPerTurn = 20
 
-// maxFailuresInMemory limits the failures of a job that are held in memory. If there are more, they are read again in
-// batches.
-const maxFailuresInMemory = 1 << 18
-
-// part is one partition's part of a replay job. It holds the remaining events in ascending order, and is
-// rebuilt from the state by every new leader.
+// part is one partition's part of a job. Every new leader rebuilds it from the state.
 type part struct {
-	registry    *registry.Registry
-	p           *partition.Partition
-	job         *relay.ReplayJob
-	row         *partitionstate.JobProgressRow
-	readThrough uint64   // the state was read up to this sequence
-	pending     []uint64 // sequences that were read and not sent yet
-	complete    bool     // everything was read
+	p   *partition.Partition
+	job *relay.ReplayJob
+	// revision is that of the webhook's plugins when the part was built. They decide what a customer may resend.
+	revision uint32
 
-	waiting  []uint64           // of the events that a resend has read last, those whose delivery waits
-	byStatus relay.ResendCounts // of all events that a resend has read
-
-	readAtRevision uint32 // of the plugins when pending was read; only in a customer's job
-
-	ahead    *part // a further cursor; nil until waitingAhead
-	counting *part // a second cursor for counting; nil until countSome
-	counted  int
-
-	queue []*webhookPart // replaces pending in a job for all webhooks; nil until takeOfAll
+	survey *resend.Survey
+	hold   resend.Hold    // as the next step will leave it
+	reader *resend.Reader // nil until the first step
+	picks  []resend.Pick  // that were read and not taken yet
+	ahead  *resend.Reader // nil until waitingAhead
 }
 
-// hasPart reports whether a job includes a partition. Jobs older than the partition set do not.
-func (j *Jobs) hasPart(p *partition.Partition, job *relay.ReplayJob) bool {
-	placement := p.Placement()
-	return placement.Epoch <= j.meta.Members.Placement().PartitionSet && placement.ActiveSince < job.Number
+func (j *Jobs) newPart(
+	ctx context.Context, p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow,
+) (*part, error) {
+	opt, err := optionsIn(p, p.Reader(), j.registry, job)
+	if err != nil {
+		return nil, err
+	}
+	bySet, err := j.readOrders(ctx, job, p.Set)
+	if err != nil {
+		return nil, err
+	}
+
+	opt.InOrder = j.inOrder(job)
+	opt.Order = bySet[p.Set]
+	opt.Resumed = row.Done > 0
+	if !job.AllWebhooks { // the cursor of such a job only numbers its steps
+		opt.Done = row.Cursor
+	}
+
+	s := &part{p: p, job: job, revision: j.registry.Revision(job.Webhook), survey: resend.NewSurvey(opt)}
+	if !opt.InOrder {
+		p.SetHold(job.Number, &resend.Hold{})
+		s.survey.Complete = row.Counted
+	}
+	return s, nil
 }
 
-// countParts returns how many partitions a job includes. All nodes that know the job get the same number.
-func (j *Jobs) countParts(job *relay.ReplayJob) (n int) {
-	placed := j.meta.Members.Placement()
-	for _, p := range placed.Partitions[:placed.StartedCount()] {
-		if p.ActiveSince < job.Number {
-			n++
+// continueSurvey reads the part ahead for one turn.
+func (p *part) continueSurvey() error {
+	for range readsPerTurn {
+		if err := p.survey.Continue(p.p.Reader()); err != nil {
+			return err
+		}
+		if p.survey.Complete {
+			break
 		}
 	}
-	return n
+
+	if p.survey.Hold != nil {
+		p.hold = *p.survey.Hold
+		p.publishHold()
+	}
+	return nil
 }
 
-// unfinishedParts returns how many parts are unfinished in older partition sets and in that of p. The older ones go
-// first, because they may have events with the same ordering keys. index is the place of p among the current ones.
-func (j *Jobs) unfinishedParts(p *partition.Partition, job *relay.ReplayJob) (older, current, index int) {
-	placed := j.meta.Members.Placement()
-	for _, q := range placed.Partitions[:placed.StartedCount()] {
-		_, ended := job.PartitionProgress(int(q.Group))
-		switch {
-		case ended || q.ActiveSince >= job.Number:
-		case q.Epoch < p.Set:
-			older++
-		case q.Epoch == p.Set:
-			if int(q.Group) == int(p.ID) {
-				index = current
-			}
-			current++
-		}
-	}
-	return older, current, index
+func (p *part) publishHold() {
+	hold := p.hold
+	hold.Deferred = maps.Clone(hold.Deferred)
+	p.p.SetHold(p.job.Number, &hold)
 }
 
-func newPart(
-	webhooks *registry.Registry, p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow,
-) *part {
-	return &part{registry: webhooks, p: p, job: job, row: row, readThrough: row.Cursor}
-}
-
-// count counts the remaining events.
-func (p *part) count(ctx context.Context) (n int, err error) {
-	if p.job.AllWebhooks {
-		counts, err := p.countByWebhook(webhooksOf(p.registry, p.job))
-		for _, count := range counts {
-			n += count
-		}
-		return n, err
-	}
-	if p.job.Kind == relay.JobReplay && p.job.Failures == nil {
-		failures := p.failureQuery()
-		_, n, err = failures.Find(p.p.Reader(), 1)
-		return n, err
-	}
-	for all := newPart(p.registry, p.p, p.job, p.row); !all.complete; {
-		if err := ctx.Err(); err != nil {
-			return n, err
-		}
-		all.pending = nil
-		if err := all.fill(); err != nil {
-			return n, err
-		}
-		n += len(all.pending)
-		p.byStatus = all.byStatus
-	}
-	return n, nil
-}
-
-// countSome continues to count the remaining events, and reports whether it has finished.
-func (p *part) countSome(ctx context.Context) (complete bool, err error) {
-	if p.job.Kind == relay.JobReplay {
-		p.counted, err = p.count(ctx)
-		return true, err
-	}
-	if p.counting == nil {
-		p.counting = newPart(p.registry, p.p, p.job, p.row)
-	}
-	for all, i := p.counting, 0; i < maxScansPerTurn && !all.complete && err == nil; i++ {
-		all.pending = nil
-		err = all.fillFromEvents()
-		p.counted += len(all.pending)
-	}
-	return p.counting.complete, err
-}
-
-// take moves the next events into a step, at most limit. hasRoom is false if the webhook's owner has too many pending
-// deliveries.
-func (p *part) take(c *partitionstate.AdvanceJob, limit int) (hasRoom bool, err error) {
-	room, err := p.room()
-	if err != nil || room <= 0 {
-		return false, err
-	}
-
-	revision := p.revision(p.job.Webhook)
-	if p.job.Delivered && p.job.Customer != "" && revision != p.readAtRevision {
-		p.readAgain(c.From, revision)
-	}
-	if err := p.fill(); err != nil {
-		return false, err
-	}
-	switch n := min(len(p.pending), limit, room); {
-	case n > 0:
-		c.Sequences, c.To, p.pending = p.pending[:n], p.pending[n-1], p.pending[n:]
-	case !p.complete:
-		c.To = p.readThrough // no events to send up to here
-	}
-	c.End = len(p.pending) == 0 && p.complete
-	c.Revision = revision
-	return true, nil
-}
-
-// readAgain forgets the events after a sequence, because the plugins decide which of them a customer may resend.
-func (p *part) readAgain(after uint64, revision uint32) {
-	p.readThrough = after
-	p.pending = nil
-	p.complete = false
-	p.readAtRevision = revision
-}
-
-// maxWaitingResends limits the deliveries that a resend of delivered events has waiting in one partition.
-const maxWaitingResends = 1000
-
-// room returns how many deliveries the next step may queue. A resend of delivered events can be as large as the whole
-// retention, so it follows the receiver's pace, and leaves at least half of the owner's room to new events.
-func (p *part) room() (int, error) {
-	free := p.p.Counts.RoomForJob(p.job.Webhook)
-	if !p.job.Delivered {
-		return free, nil
-	}
-
-	results, err := partitionstate.LoadJobResults(p.p.Reader(), p.job.Number)
-	allowed := min(maxWaitingResends, (free+results.Waiting+1)/2)
-	return min(free, allowed-results.Waiting), err
-}
-
-// revision returns the revision of the plugin chain with which a webhook's deliveries are sent; 0: the original one.
-func (p *part) revision(webhook uint32) uint32 {
-	return p.registry.ReplayRevision(webhook, p.job.AsAccepted)
-}
-
-// fill reads until there are pending events, nothing is left, or maxScansPerTurn is reached.
+// fill reads until there are picks, nothing is left, or the turn is over.
 func (p *part) fill() (err error) {
-	for scans := 0; scans < maxScansPerTurn && len(p.pending) == 0 && !p.complete && err == nil; scans++ {
-		switch {
-		case p.job.Kind == relay.JobResend:
-			err = p.fillFromEvents()
-		case p.job.Failures != nil:
-			err = p.fillFromFailures()
-		default:
-			failures := p.failureQuery()
-			if p.pending, _, err = failures.Find(p.p.Reader(), maxFailuresInMemory); len(p.pending) > 0 {
-				p.readThrough = p.pending[len(p.pending)-1]
-			}
-			p.complete = len(p.pending) < maxFailuresInMemory
+	for range readsPerTurn {
+		if len(p.picks) > 0 || p.reader.Complete || err != nil {
+			break
 		}
+		p.picks, err = p.reader.Read(p.p.Reader())
 	}
 	return err
 }
 
-func (p *part) failureQuery() partitionstate.FailureQuery {
-	since, until := p.job.TimeRange()
-	return partitionstate.FailureQuery{
-		Webhook:   p.job.Webhook,
-		After:     p.readThrough,
-		Bound:     p.row.Bound,
-		Since:     since,
-		Until:     until,
-		MatchType: p.matchesType,
-		Cause:     p.job.Cause(),
-		Automatic: p.job.Automatic,
-		Dismissed: p.job.Dismissed,
+// take returns the picks of the next step. Of those that cause a request, there are at most limit. hasRoom is false if
+// the job must wait until an owner has fewer pending deliveries.
+func (p *part) take(limit int) (taken []resend.Pick, hasRoom bool, err error) {
+	if p.reader.Complete && len(p.picks) == 0 && len(p.hold.Deferred) > 0 {
+		p.returnToDeferred()
 	}
+
+	results, err := partitionstate.LoadJobResults(p.p.Reader(), p.job.Number)
+	if err == nil {
+		err = p.fill()
+	}
+	if err != nil {
+		return nil, false, err
+	}
+
+	queued := 0 // the webhooks of a step may have the same owner
+	for ; len(p.picks) > 0; p.picks = p.picks[1:] {
+		pick := p.picks[0]
+		if _, deferred := p.hold.Deferred[pick.Webhook]; deferred {
+			continue
+		}
+
+		needsRoom := pick.Action == resend.Send || pick.Action == resend.Repeat
+		isFull := needsRoom && queued >= p.room(pick.Webhook, results.Waiting)
+		if isFull && queued == 0 && p.job.AllWebhooks { // it must not delay the other owners
+			p.deferWebhook(pick)
+			continue
+		}
+		if isFull || limit == 0 || len(taken) == maxPerStep {
+			p.hold.Passed = pick.Sequence - 1
+			return taken, len(taken) > 0, nil
+		}
+
+		taken = append(taken, pick)
+		if needsRoom {
+			queued++
+		}
+		if pick.Action != resend.Replace {
+			limit--
+		}
+	}
+
+	p.hold.Passed = max(p.hold.Passed, p.reader.Through)
+	onlyDeferredLeft := p.reader.Complete && len(p.hold.Deferred) > 0
+	return taken, len(taken) > 0 || !onlyDeferredLeft, nil
 }
 
-// matchesType reports whether the job includes events of a type.
-func (p *part) matchesType(eventType string) bool {
-	return p.job.Event == "" || catalogue.PatternMatches(p.job.Event, eventType)
+func (p *part) deferWebhook(next resend.Pick) {
+	if p.hold.Deferred == nil {
+		p.hold.Deferred = map[uint32]uint64{}
+	}
+	p.hold.Deferred[next.Webhook] = next.Sequence - 1
 }
 
-// fillFromFailures reads the failures that the job lists by id.
-func (p *part) fillFromFailures() error {
-	p.complete = true
-	for _, id := range p.job.Failures {
-		f, err := partitionstate.LoadFailure(p.p.Reader(), p.job.Webhook, id)
+// returnToDeferred reads the part again for the webhooks that had no room.
+func (p *part) returnToDeferred() {
+	opt := p.survey.Options
+	opt.Webhooks = slices.Sorted(maps.Keys(p.hold.Deferred))
+	opt.Resumed = true
+
+	p.reader = resend.NewReader(opt)
+	p.hold.Passed = 0
+	p.hold.Deferred = nil
+	p.hold.Webhooks = opt.Webhooks
+}
+
+// ended reports whether all picks were taken.
+func (p *part) ended() bool { return p.reader.Complete && len(p.picks)+len(p.hold.Deferred) == 0 }
+
+const (
+	// maxWaiting limits the deliveries that a job has waiting in one partition, if it can be as large as the whole
+	// retention. It then follows the receiver's pace, and leaves at least half of the owner's room to new events.
+	maxWaiting = 1000
+	// minWaiting is how many deliveries a job may always have waiting while it holds ordering keys. Their new events
+	// could otherwise take all room, and wait for the job permanently.
+	minWaiting = 100
+)
+
+// room returns how many deliveries of a webhook the next step may queue. waiting is the number of those that it has.
+func (p *part) room(webhook uint32, waiting int) int {
+	free := p.p.Counts.RoomForJob(webhook)
+	if free <= 0 && len(p.hold.Last) > 0 {
+		pending := p.p.Counts.Deliveries(relay.WebhookSet{Ordinals: []uint32{webhook}})[webhook].Pending
+		return min(pending, minWaiting-waiting)
+	}
+
+	if p.job.Delivered || p.job.Past {
+		return min(free, min(maxWaiting, (free+waiting+1)/2)-waiting)
+	}
+	return free
+}
+
+// waitingAhead returns further waiting events of the job, whatever its steps have reached.
+func (p *part) waitingAhead() (waiting []uint64, err error) {
+	if p.ahead == nil {
+		opt := p.survey.Options
+		opt.InOrder = false
+		p.ahead = resend.NewReader(opt)
+	}
+
+	for range readsPerTurn {
+		if len(waiting) > 0 || p.ahead.Complete {
+			break
+		}
+
+		picks, err := p.ahead.Read(p.p.Reader())
 		if err != nil {
-			return err
+			return nil, err
 		}
-		replayable := f != nil && (f.State == relay.Dead || f.ResentAutomatically())
-		if replayable && f.QueueIndex <= p.row.Bound && f.Sequence > p.readThrough {
-			p.pending = append(p.pending, f.Sequence)
+		waiting = sequencesOf(picks, resend.TryNow)
+	}
+	return waiting, nil
+}
+
+func sequencesOf(picks []resend.Pick, action resend.Action) (sequences []uint64) {
+	for _, pick := range picks {
+		if pick.Action == action {
+			sequences = append(sequences, pick.Sequence)
 		}
 	}
-	slices.Sort(p.pending)
-	p.pending = slices.Compact(p.pending)
-	return nil
+	return sequences
+}
+
+// stepOf returns the command that does what picks say.
+func (p *part) stepOf(picks []resend.Pick, row *partitionstate.JobProgressRow) *partitionstate.JobStep {
+	j := p.job
+	webhooks := p.survey.Options.Registry
+	c := &partitionstate.JobStep{By: j.StartedBy}
+	c.AdvanceJob = partitionstate.AdvanceJob{
+		Job:          j.Number,
+		Webhook:      j.Webhook,
+		Revision:     webhooks.ReplayRevision(j.Webhook, j.AsAccepted),
+		Resend:       j.Kind == relay.JobResend,
+		From:         row.Cursor,
+		To:           p.hold.Passed,
+		End:          p.ended(),
+		CountResults: true,
+		Settled:      j.Kind == relay.JobResend && (j.Delivered || j.Customer == "") || j.Dismissed || j.Failures != nil,
+	}
+	if j.AllWebhooks {
+		c.To = row.Cursor + 1
+	}
+
+	for _, pick := range picks {
+		d := partitionstate.JobDelivery{Webhook: pick.Webhook, Revision: c.Revision, Sequence: pick.Sequence}
+		if j.AllWebhooks {
+			d.Revision = webhooks.ReplayRevision(pick.Webhook, j.AsAccepted)
+		}
+
+		switch {
+		case pick.Action == resend.Skip:
+			c.Skips = append(c.Skips, pick.Sequence)
+		case pick.Action == resend.Repeat:
+			c.Repeats = append(c.Repeats, d)
+		case j.AllWebhooks:
+			c.Deliveries = append(c.Deliveries, d)
+		default:
+			c.Sequences = append(c.Sequences, pick.Sequence)
+		}
+
+		if pick.Action == resend.Replace {
+			c.Replaced = append(c.Replaced, partitionstate.Replacement{DeliveryKey: pick.DeliveryKey, EventID: pick.ReplacedBy})
+		}
+	}
+	return c
 }

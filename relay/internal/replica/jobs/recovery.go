@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -61,14 +62,13 @@ func (j *Jobs) startAutomatic(ctx context.Context, w *relay.Webhook) error {
 		seed = binary.BigEndian.AppendUint64(seed, last.Number)
 	}
 	id := sha256.Sum256(seed)
-	_, err = j.StartJob(ctx, &relay.ReplayJob{
-		ID:        "job_" + hex.EncodeToString(id[:16]),
-		Store:     w.Store,
-		Webhook:   w.Ordinal,
-		Kind:      relay.JobReplay,
-		Automatic: true,
-		PerSecond: relay.AutomaticPerSecond,
-	})
+
+	job := (&resend.Selection{Basis: resend.ByFailure, Statuses: resend.OpenFailures, Reason: resend.Outage}).Job(w)
+	job.ID = "job_" + hex.EncodeToString(id[:16])
+	job.Store = w.Store
+	job.PerSecond = relay.AutomaticPerSecond
+
+	_, err = j.StartJob(ctx, job)
 	if e, ok := relay.AsError(err); ok {
 		j.logger.Debug("an automatic replay could not start yet", "webhook", w.ID, "error", e)
 		return nil

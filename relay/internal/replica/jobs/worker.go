@@ -1,11 +1,16 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -19,7 +24,7 @@ const (
 	jobRetryEvery = time.Second
 )
 
-// worker processes the replay jobs of a partition while this node leads it. All progress is in the state, so the
+// worker processes the jobs of a partition while this node leads it. All progress is in the state, so the
 // next leader's worker continues where this one stopped.
 type worker struct {
 	jobs  *Jobs
@@ -29,14 +34,14 @@ type worker struct {
 	polledAt time.Time // when replayOutages last looked
 }
 
-// Run processes the replay jobs of a partition, which this node leads, until ctx ends.
+// Run processes the jobs of a partition, which this node leads, until ctx ends.
 func (j *Jobs) Run(ctx context.Context, p *partition.Partition) {
 	w := worker{jobs: j, p: p, parts: map[uint64]*part{}}
 	for ctx.Err() == nil {
 		changed := j.meta.JobsChanged()
 		wait, err := w.runOnce(ctx)
 		if err != nil && ctx.Err() == nil {
-			j.logger.Warn("replay jobs failed and will be retried", "partition", p.ID, "error", err)
+			j.logger.Warn("jobs failed and will be retried", "partition", p.ID, "error", err)
 			wait = jobRetryEvery
 		}
 		select {
@@ -47,8 +52,7 @@ func (j *Jobs) Run(ctx context.Context, p *partition.Partition) {
 	}
 }
 
-// runOnce takes one step of every job and returns when the next step is due. An error ends the round, because jobs must
-// start in the order of their numbers.
+// runOnce takes one step of every job and returns when the next step is due.
 func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
 	if w.jobs.meta.CheckLease() != nil {
 		return jobRetryEvery, nil // the local metadata may be older than the progress in the partition
@@ -57,81 +61,132 @@ func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := w.deleteReported(ctx, open, last); err != nil {
+	if err := w.forgetClosed(ctx, open, last); err != nil {
 		return 0, err
 	}
+
 	wait := recoveryPoll
 	for _, j := range open {
-		if !w.jobs.hasPart(w.p, j) {
-			continue
+		again, jobErr := w.advance(ctx, j)
+		if errors.Is(jobErr, errNotBegun) { // jobs must begin in the order of their numbers
+			return 0, jobErr
 		}
-		again, err := w.advance(ctx, j)
-		if err != nil {
-			return 0, err
+		if jobErr != nil {
+			delete(w.parts, j.Number) // it may be incomplete, and the state says whether a step was applied
+			err = jobErr
 		}
 		wait = min(wait, again)
 	}
-	return wait, w.replayOutages(ctx)
+	return wait, cmp.Or(err, w.replayOutages(ctx))
 }
 
-// deleteReported deletes the progress rows of parts that were reported to the metadata group, and of deleted jobs. It
+var errNotBegun = errors.New("a job could not begin")
+
+// forgetClosed deletes the holds and the progress of jobs that all partitions have finished, and of deleted jobs. It
 // keeps the rows of jobs that this node does not know yet.
-func (w *worker) deleteReported(ctx context.Context, open []*relay.ReplayJob, last uint64) error {
+func (w *worker) forgetClosed(ctx context.Context, open []*relay.ReplayJob, last uint64) error {
+	isClosed := func(number uint64) bool {
+		return number <= last && !slices.ContainsFunc(open, func(j *relay.ReplayJob) bool { return j.Number == number })
+	}
+
+	for number := range w.p.Holds() {
+		if isClosed(number) {
+			w.release(number, nil)
+		}
+	}
+
 	begun, err := partitionstate.JobsInProgress(w.p.Reader())
-	if err != nil {
-		return err
-	}
-	waited := map[uint64]bool{}
-	for _, j := range open {
-		_, reported := j.PartitionProgress(int(w.p.ID))
-		waited[j.Number] = !reported
-	}
 	for _, number := range begun {
-		if waited[number] || number > last {
-			continue
-		}
-		delete(w.parts, number)
-		if err := w.propose(ctx, &partitionstate.AdvanceJob{Job: number, DeleteProgress: true}); err != nil {
-			return err
+		if err == nil && isClosed(number) {
+			delete(w.parts, number)
+			err = w.propose(ctx, &partitionstate.AdvanceJob{Job: number, DeleteProgress: true})
 		}
 	}
-	return nil
+	return err
+}
+
+// release replaces the hold of a job. Keys that it frees may still have resent events in older partitions.
+func (w *worker) release(job uint64, hold *resend.Hold) {
+	if d := w.p.Dispatcher(); d != nil {
+		d.RecheckPredecessors()
+	}
+	w.p.SetHold(job, hold)
 }
 
 // advance takes the next step of a job and returns how long to wait after it.
 func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration, error) {
+	if !j.AllWebhooks && w.jobs.registry.Webhook(j.Webhook) == nil {
+		return time.Second / stepsPerSecond, nil // it is just being created or deleted
+	}
+	if !w.jobs.hasPart(w.p, j) {
+		return time.Hour, w.holdKeysOfOlderSets(ctx, j)
+	}
 	if _, reported := j.PartitionProgress(int(w.p.ID)); reported {
 		return time.Hour, nil
 	}
+
 	row, err := partitionstate.LoadJobProgress(w.p.Reader(), j.Number)
 	switch {
 	case err != nil:
-		return 0, err
+		return 0, errors.Join(errNotBegun, err)
 	case row == nil && j.CancelledAt != 0 && !j.Automatic: // an automatic one must begin, or another one would follow
 		return 0, w.completePart(ctx, j, relay.JobProgress{})
 	case row == nil:
-		return 0, w.startPart(ctx, j)
+		if err := w.startPart(ctx, j); err != nil {
+			return 0, errors.Join(errNotBegun, err)
+		}
+		return 0, nil
 	case row.Ended || j.CancelledAt != 0:
+		delete(w.parts, j.Number)
+		w.release(j.Number, &resend.Hold{})
 		return 0, w.completePart(ctx, j, row.JobProgress)
 	}
-	// No wait is longer than that of a single delivery at the partition's share of the rate, or a step's part of a
-	// second. A longer one means that the clock was ahead when the step was taken.
-	_, rest := batchAndPause(j.PerSecond, w.jobs.countParts(j), 1)
-	if early := time.Duration(row.Due-w.jobs.stamp()) * time.Millisecond; early > 0 && early <= max(rest, time.Second/stepsPerSecond) {
-		return early, nil
+
+	s := w.parts[j.Number]
+	if s == nil || j.Customer != "" && s.revision != w.jobs.registry.Revision(j.Webhook) {
+		if s, err = w.jobs.newPart(ctx, w.p, j, row); err != nil {
+			return 0, err
+		}
+		w.parts[j.Number] = s
 	}
-	older, current, index := w.jobs.unfinishedParts(w.p, j)
-	if row.Counted && older > 0 {
-		return time.Hour, nil // the worker is woken when the older parts end
+	s.job = j // it says which partitions have finished
+
+	if !s.survey.Complete {
+		if err := s.continueSurvey(); err != nil || !s.survey.Complete {
+			return 0, err
+		}
 	}
-	return w.step(ctx, j, row, pace{j.PerSecond, current, index})
+	if !row.Counted {
+		return 0, w.storeCount(ctx, s, row)
+	}
+	return w.step(ctx, s, row)
+}
+
+// holdKeysOfOlderSets lets the keys of a job wait in a partition that is newer than the job.
+func (w *worker) holdKeysOfOlderSets(ctx context.Context, j *relay.ReplayJob) error {
+	if w.p.Holds()[j.Number] != nil {
+		return nil
+	}
+
+	bySet, err := w.jobs.readOrders(ctx, j, w.p.Set)
+	if err == nil {
+		w.p.SetHold(j.Number, bySet[w.p.Set].HoldAllOf())
+	}
+	return err
 }
 
 // startPart creates this partition's part of a job. The partition refuses if it has already started a later job. Then
 // this part was completed and deleted earlier, or the metadata group was restored from an older state. The part is
 // reported as empty.
 func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
-	if err := w.propose(ctx, &partitionstate.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}); err != nil {
+	if j.Past { // an event that was matched without the new webhook must be among those that the job covers
+		if err := w.p.AwaitAdmissions(ctx); err != nil {
+			return err
+		}
+	}
+
+	begin := &partitionstate.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}
+	if err := w.propose(ctx, begin); err != nil {
 		return err
 	}
 	if row, err := partitionstate.LoadJobProgress(w.p.Reader(), j.Number); err != nil || row != nil {
@@ -155,76 +210,108 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 	return w.jobs.meta.CatchUp(ctx)
 }
 
-// step first counts the part, then sends the next events. It returns how long to wait afterwards.
-func (w *worker) step(
-	ctx context.Context, j *relay.ReplayJob, row *partitionstate.JobProgressRow, pace pace,
-) (time.Duration, error) {
-	s := w.parts[j.Number]
-	if s == nil {
-		s = newPart(w.jobs.registry, w.p, j, row)
-		w.parts[j.Number] = s
-	}
-	c := &partitionstate.AdvanceJob{
-		Job:          j.Number,
-		Webhook:      j.Webhook,
-		Resend:       j.Kind == relay.JobResend,
-		From:         row.Cursor,
-		To:           row.Cursor,
-		CountResults: true,
-		Settled:      j.Delivered || resendsDropped(j) || j.Dismissed || j.Failures != nil,
-	}
-	if !row.Counted {
-		if complete, err := s.countSome(ctx); err != nil || !complete {
-			return 0, w.resetOnError(j, err)
+// storeCount stores the result of a part's survey.
+func (w *worker) storeCount(ctx context.Context, s *part, row *partitionstate.JobProgressRow) error {
+	count := s.survey.Count
+	if s.job.Waiting && count.ByStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
+		if err := w.tryNow(ctx, s.job, nil); err != nil {
+			return err
 		}
-		if j.Waiting && s.counting.byStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
-			if err := w.tryNow(ctx, j, nil); err != nil {
-				return 0, err
-			}
-		}
-
-		c.Counted, c.Count = true, s.counted
-		return 0, w.propose(ctx, c)
 	}
 
-	late, wait := pace.turn(time.Duration(w.jobs.stamp()-j.CreatedAt) * time.Millisecond)
-	if wait > 0 && row.Done < row.Count { // a part that has nothing left ends at once
+	return w.propose(ctx, &partitionstate.AdvanceJob{
+		Job: s.job.Number, From: row.Cursor, To: row.Cursor, Counted: true, Count: count.Count,
+	})
+}
+
+// step acts on the next deliveries if it is time. It returns how long to wait afterwards.
+func (w *worker) step(ctx context.Context, s *part, row *partitionstate.JobProgressRow) (time.Duration, error) {
+	j := s.job
+	older, current, index := w.jobs.unfinishedParts(w.p, j)
+	if older > 0 && j.Kind != relay.JobSkip {
+		return time.Hour, nil // the worker is woken when the older parts end
+	}
+
+	late, wait := pace{j.PerSecond, current, index}.turn(time.Duration(w.jobs.stamp()-j.CreatedAt) * time.Millisecond)
+	if row.Done >= row.Count { // a part that has nothing left ends at once
+		wait = 0
+	}
+	if wait = cmp.Or(w.untilDue(j, row), wait, w.untilDispatcherIsReady(s, row)); wait > 0 {
 		return wait, nil
 	}
 
-	// Deliveries that pile up could not be cancelled, and each node would send its own at the full rate. An automatic job
-	// must end, so that users can start theirs.
-	keepsPace := j.PerSecond > 0 && !j.Automatic && !j.AllWebhooks
-	if keepsPace && row.Done < row.Count && w.p.Stalled(j.Webhook) {
-		return time.Second / stepsPerSecond, nil
+	if s.reader == nil {
+		s.reader = resend.NewReader(s.survey.Options)
+		w.release(j.Number, w.p.Holds()[j.Number])
 	}
 
-	// Waiting deliveries need no room, and only their end makes room for the others.
-	if j.Waiting && w.p.Counts.RoomForJob(j.Webhook) == 0 {
-		waiting, err := s.waitingAhead()
-		if len(waiting) > 0 {
-			err = w.tryNow(ctx, j, waiting)
-		}
-		return jobRetryEvery, w.resetOnError(j, err)
+	most, _ := batchAndPause(j.PerSecond, current, maxPerStep)
+	picks, hasRoom, err := s.take(most)
+	if err != nil {
+		return 0, err
 	}
 
-	take := s.take
-	if j.AllWebhooks {
-		take = s.takeOfAll
+	waiting := sequencesOf(picks, resend.TryNow)
+	if !hasRoom && j.Waiting && w.p.Counts.RoomForJob(j.Webhook) == 0 { // only their end makes room for the others
+		waiting, err = s.waitingAhead()
 	}
-	most, _ := batchAndPause(j.PerSecond, pace.partitions, maxPerStep)
-	if hasRoom, err := take(c, most); err != nil || !hasRoom {
-		return jobRetryEvery, w.resetOnError(j, err) // the job continues when the owner has fewer pending deliveries
+	if len(waiting) > 0 {
+		err = w.tryNow(ctx, j, waiting)
 	}
-	if waiting := s.waitingAmong(c.Sequences); len(waiting) > 0 {
-		if err := w.tryNow(ctx, j, waiting); err != nil {
-			return 0, w.resetOnError(j, err)
-		}
+	if err != nil {
+		return 0, err
+	}
+	if !hasRoom {
+		s.publishHold()
+		return jobRetryEvery, nil // the job continues when the owner has fewer pending deliveries
 	}
 
-	_, rest := batchAndPause(j.PerSecond, pace.partitions, len(c.Sequences)+len(c.Deliveries))
-	c.Due = w.jobs.stamp() + (rest - late).Milliseconds()
-	return 0, w.resetOnError(j, w.propose(ctx, c)) // after an error, the state says whether the step was applied
+	c := s.stepOf(picks, row)
+	_, rest := batchAndPause(j.PerSecond, current, len(picks)-len(c.Replaced))
+	c.Stamp = w.jobs.stamp()
+	c.Due = c.Stamp + (rest - late).Milliseconds()
+
+	command := c.AdvanceJob.Encode()
+	if w.jobs.meta.FormatActive(state.Format12) {
+		command = c.Encode()
+	}
+	if _, err := w.p.Propose(ctx, command); err != nil {
+		return 0, err
+	}
+
+	s.publishHold()
+	return 0, nil
+}
+
+// untilDue returns how long the rate of a job delays its next step.
+func (w *worker) untilDue(j *relay.ReplayJob, row *partitionstate.JobProgressRow) time.Duration {
+	// No wait is longer than that of a single delivery at the partition's share of the rate, or a step's part of a
+	// second. A longer one means that the clock was ahead when the step was taken.
+	_, rest := batchAndPause(j.PerSecond, w.jobs.countParts(j), 1)
+	early := time.Duration(row.Due-w.jobs.stamp()) * time.Millisecond
+	if early > max(rest, time.Second/stepsPerSecond) {
+		return 0
+	}
+	return max(early, 0)
+}
+
+// untilDispatcherIsReady returns when to ask again if a step must wait for attempts, or 0.
+func (w *worker) untilDispatcherIsReady(s *part, row *partitionstate.JobProgressRow) time.Duration {
+	const attemptPoll = 20 * time.Millisecond
+
+	j := s.job
+	d := w.p.Dispatcher()
+	// An automatic job must end, so that users can start theirs.
+	keepsPace := j.PerSecond > 0 && j.Kind != relay.JobSkip && !j.Automatic && !j.AllWebhooks
+
+	switch {
+	case d == nil:
+	case s.reader == nil && len(s.hold.Last) > 0 && d.Overtaking(s.survey.Options.Webhooks):
+		return attemptPoll // only the outcome tells whether the event must be repeated
+	case keepsPace && row.Done < row.Count && d.Stalled(j.Webhook, j.Number):
+		return time.Second / stepsPerSecond // each node would send a pile of deliveries at the full rate
+	}
+	return 0
 }
 
 // tryNow makes waiting deliveries of a job due. With the job's time, all calls count as one request, and end a hold or
@@ -232,15 +319,6 @@ func (w *worker) step(
 func (w *worker) tryNow(ctx context.Context, j *relay.ReplayJob, sequences []uint64) error {
 	c := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: j.Webhook, Sequences: sequences}
 	_, err := w.p.Propose(ctx, c.Encode())
-	return err
-}
-
-// resetOnError discards the cached progress after an error, because it may be incomplete. The part is then read again
-// from the state.
-func (w *worker) resetOnError(j *relay.ReplayJob, err error) error {
-	if err != nil {
-		delete(w.parts, j.Number)
-	}
 	return err
 }
 

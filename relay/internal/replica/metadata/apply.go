@@ -44,7 +44,10 @@ func (m *machine) OnApplied(entries []cluster.Entry, results []any) {
 func (m *machine) updateCaches(r *metastate.Result) {
 	m.updatePlugins(r)
 	if r.Job != nil || r.Deleted && r.Webhook != nil {
-		m.jobsChanged.notify()
+		if err := (*Group)(m).loadRunningJobs(); err != nil {
+			m.opt.Logger.Error("failed to follow a change of jobs", "error", err)
+		}
+		defer m.jobsChanged.notify()
 	}
 	switch w := r.Webhook; {
 	case w == nil:

@@ -35,18 +35,21 @@ func (c *Changes) lastStamp() (int64, error) {
 
 // PutWebhook creates or changes a webhook.
 func (c *Changes) PutWebhook(ctx context.Context, w *relay.Webhook) (*relay.Webhook, error) {
-	return c.PutWebhookWithin(ctx, w, 0)
+	return c.CreateWebhook(ctx, w, 0, nil)
 }
 
-// PutWebhookWithin is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0
-// means none.
-func (c *Changes) PutWebhookWithin(ctx context.Context, w *relay.Webhook, limit int) (*relay.Webhook, error) {
+// CreateWebhook is PutWebhook, but refuses a new webhook if its customer already has limit webhooks. A limit of 0 means
+// none. since, which may be nil, is a job that starts with the webhook.
+func (c *Changes) CreateWebhook(
+	ctx context.Context, w *relay.Webhook, limit int, since *relay.ReplayJob,
+) (*relay.Webhook, error) {
 	command, err := c.webhookCommand(ctx, w)
 	if err != nil {
 		return nil, err
 	}
 
 	command.CustomerLimit = limit
+	command.Since = since
 	result, err := c.group.Propose(ctx, command)
 	if err != nil {
 		return nil, err

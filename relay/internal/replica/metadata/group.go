@@ -30,6 +30,7 @@ type Group struct {
 	// backupBarrier is the last entry that makes running backups inconsistent; see noteBackupBarrier.
 	backupBarrier atomic.Uint64
 	jobsChanged   broadcast
+	runningJobs   atomic.Pointer[map[uint32][]*relay.ReplayJob]
 	pauses        pauses
 	plainText     plainText
 	usedFormat    atomic.Int64 // the newest command format in use: no node that lacks it can join
@@ -143,11 +144,12 @@ func (g *Group) IsLocal() bool { return true }
 // ForgetLeader implements peer.Group.
 func (g *Group) ForgetLeader() {}
 
-// JobsChanged returns a channel that is closed when a replay job changes.
-func (g *Group) JobsChanged() <-chan struct{} { return g.jobsChanged.wait() }
-
 // loadState fills the in-memory copies.
 func (g *Group) loadState() error {
+	if err := g.loadRunningJobs(); err != nil {
+		return err
+	}
+
 	view := g.group.View()
 	var c registry.Snapshot
 	byOrdinal := map[uint32]*relay.Webhook{}

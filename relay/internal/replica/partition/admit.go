@@ -3,7 +3,10 @@ package partition
 import (
 	"context"
 	"slices"
+	"sync/atomic"
+	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
@@ -25,6 +28,11 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 	if err := p.meta.RequireFormat(ctx, partitionstate.EventNeeds(events)); err != nil {
 		return nil, err
 	}
+
+	admitting := p.admitting.Load()
+	admitting.Add(1)
+	defer admitting.Add(-1)
+
 	webhooks := p.opt.Registry
 	if err := matchWebhooks(p.opt.Cores, webhooks, events); err != nil {
 		return nil, err
@@ -54,6 +62,14 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 		return nil, err
 	}
 	return p.resolveConflicts(events, accepted)
+}
+
+// AwaitAdmissions waits until the events are stored whose webhooks were matched before the call, or ctx ends.
+func (p *Partition) AwaitAdmissions(ctx context.Context) error {
+	earlier := p.admitting.Swap(new(atomic.Int64))
+	for earlier.Load() > 0 && sleep.For(ctx, time.Millisecond) {
+	}
+	return ctx.Err()
 }
 
 // resolveConflicts corrects the conflicts that are duplicates with another kind of digest, or with their keys

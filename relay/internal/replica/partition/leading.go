@@ -62,6 +62,7 @@ func (l *leading) startDispatcher(term uint64) {
 		l.term.Store(term)
 		return
 	}
+	l.p.holds.Store(nil)
 	l.writer = newOutcomeWriter(l.p, term)
 	l.dispatcher = l.p.opt.Consumer.StartDispatcher(l.writer, term)
 	l.term.Store(term)
@@ -95,13 +96,11 @@ func (l *leading) dispatcherStopped() bool {
 	return l.dispatcher == nil
 }
 
-// Stalled reports whether this node leads, and resent deliveries of a webhook wait for their first attempt.
-func (p *Partition) Stalled(webhook uint32) bool {
+// Dispatcher returns the dispatcher of the partition, or nil unless this node delivers its events.
+func (p *Partition) Dispatcher() partitionstate.Dispatcher {
 	p.leading.applying.Lock()
-	d := p.leading.dispatcher
-	p.leading.applying.Unlock()
-
-	return d != nil && d.Stalled(webhook)
+	defer p.leading.applying.Unlock()
+	return p.leading.dispatcher
 }
 
 // resumeDispatcher starts a stopped dispatcher again if this node still leads in the given term. If it has just lost

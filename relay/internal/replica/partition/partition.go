@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/counts"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -62,8 +63,10 @@ type Partition struct {
 
 	Counts *counts.Counts // empty without a local replica; leading.applying guards Applied, Reset and Close
 
-	wantedCursor atomic.Uint64             // see WantCursor
-	closedIDs    atomic.Pointer[closedIDs] // see currentIDs
+	holds        atomic.Pointer[map[uint64]*resend.Hold] // by job; see SetHold
+	admitting    atomic.Pointer[atomic.Int64]            // see AwaitAdmissions
+	wantedCursor atomic.Uint64                           // see WantCursor
+	closedIDs    atomic.Pointer[closedIDs]               // see currentIDs
 
 	stopping sync.Once
 	stop     chan struct{}
@@ -73,6 +76,7 @@ type Partition struct {
 // newPartition returns a partition without a local replica.
 func (p *Partitions) newPartition(id Identity) *Partition {
 	partition := &Partition{Identity: id, host: &p.host, partitions: p, stop: make(chan struct{})}
+	partition.admitting.Store(new(atomic.Int64))
 	partition.Counts = counts.New(counts.Options{
 		Registry:    p.opt.Registry,
 		Now:         p.opt.Clock.Now,
@@ -287,7 +291,7 @@ func (p *Partition) proposeHere(ctx context.Context, command []byte) (int, error
 	if err != nil {
 		return 0, err
 	}
-	return result.Replayed, nil
+	return len(result.Resent), nil
 }
 
 // encodeRequest returns a request about this partition: its index, then v as JSON.

@@ -104,10 +104,28 @@ var retriesQuery = query.Define("deliveries.retries", func(s query.Source, args 
 
 // Dismiss dismisses failures.
 func (e *Events) Dismiss(ctx context.Context, byPartition map[int][]partitionstate.DeliveryKey) error {
+	return e.proposeFor(ctx, byPartition, func(keys []partitionstate.DeliveryKey) []byte {
+		return (&partitionstate.Dismiss{Stamp: e.stamp(), Deliveries: keys}).Encode()
+	})
+}
+
+// Withdraw takes back waiting deliveries of a job: see partitionstate.Withdraw.
+func (e *Events) Withdraw(
+	ctx context.Context, job uint64, by string, byPartition map[int][]partitionstate.DeliveryKey,
+) error {
+	return e.proposeFor(ctx, byPartition, func(keys []partitionstate.DeliveryKey) []byte {
+		return (&partitionstate.Withdraw{Stamp: e.stamp(), Job: job, By: by, Deliveries: keys}).Encode()
+	})
+}
+
+// proposeFor commits commands for deliveries, a few hundred at a time.
+func (e *Events) proposeFor(
+	ctx context.Context, byPartition map[int][]partitionstate.DeliveryKey,
+	command func([]partitionstate.DeliveryKey) []byte,
+) error {
 	_, err := inEach(e.partitions.Started(), func(p *Partition) (int, error) {
 		for chunk := range slices.Chunk(byPartition[p.Index], replayChunk) {
-			c := partitionstate.Dismiss{Stamp: e.stamp(), Deliveries: chunk}
-			if _, err := p.ProposeAtLeader(ctx, c.Encode()); err != nil {
+			if _, err := p.ProposeAtLeader(ctx, command(chunk)); err != nil {
 				return 0, err
 			}
 		}

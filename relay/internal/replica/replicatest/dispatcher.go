@@ -137,7 +137,13 @@ func (d *Dispatcher) run() {
 }
 
 // Stalled implements partitionstate.Dispatcher.
-func (d *Dispatcher) Stalled(uint32) bool { return false }
+func (d *Dispatcher) Stalled(uint32, uint64) bool { return false }
+
+// Overtaking implements partitionstate.Dispatcher.
+func (d *Dispatcher) Overtaking([]uint32) bool { return false }
+
+// RecheckPredecessors implements partitionstate.Dispatcher.
+func (d *Dispatcher) RecheckPredecessors() {}
 
 // StopForTransfer implements partitionstate.Dispatcher.
 func (d *Dispatcher) StopForTransfer() { d.Stop() }

@@ -29,6 +29,8 @@ type PutWebhook struct {
 	Webhook *relay.Webhook `json:"webhook"`
 	// CustomerLimit is how many webhooks the customer of a new webhook may have with it; 0: any number.
 	CustomerLimit int `json:"customer_limit,omitempty" since:"7"`
+	// Since is a job that starts with a new webhook, so that no live event can pass the events that it sends.
+	Since *relay.ReplayJob `json:"since,omitempty" since:"12"`
 }
 
 // DeleteWebhook deletes a tenant's webhook by its id.
@@ -263,7 +265,14 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 			return nil, err
 		}
 	}
-	return result, setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook)
+	if err := setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook); err != nil || c.Since == nil {
+		return result, err
+	}
+
+	c.Since.Webhook = webhook.Ordinal
+	result.Job = c.Since
+	_, err = putJob(w, index, &PutJob{Job: c.Since})
+	return result, err
 }
 
 // nextNumber increments the number in a row and returns it. No number is returned twice.

@@ -15,11 +15,13 @@ type PutJob struct {
 	Job *relay.ReplayJob `json:"job"`
 }
 
-// CancelJob ends a tenant's replay job early. Deliveries that were already queued are not cancelled.
+// CancelJob ends a tenant's job early. partitionstate.Withdraw takes back the deliveries that it has queued.
 type CancelJob struct {
 	Stamp  int64  `json:"stamp"` // unix ms
 	Tenant uint32 `json:"store"`
 	ID     string `json:"id"`
+	// StillWaiting allows it for a job that has ended, because some of its deliveries wait.
+	StillWaiting bool `json:"still_waiting,omitempty" since:"12,gateway"`
 }
 
 // CompleteJobPartition reports that a partition has finished its part of a job. Of is the number of partitions that
@@ -156,10 +158,10 @@ func cancelJob(w state.Batch, c *CancelJob) (*Result, error) {
 		return nil, err
 	case j == nil:
 		return nil, relay.NotFound("no such job; GET /api/webhooks/{id}/jobs lists a webhook's jobs")
-	case j.EndedAt != 0:
-		return nil, relay.Conflict("the job has already finished, so there is nothing to cancel")
 	case j.CancelledAt != 0:
 		return &Result{Job: j}, nil
+	case j.EndedAt != 0 && !c.StillWaiting:
+		return nil, relay.Conflict("the job has already finished, so there is nothing to cancel")
 	}
 	j.CancelledAt, j.Failures = c.Stamp, nil
 	return &Result{Job: j}, setJSON(w, keyJob(j), j)

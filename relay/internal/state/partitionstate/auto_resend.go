@@ -66,7 +66,12 @@ func (a *applier) takeOverResend(e *relay.Event, webhook uint32) (group uint64) 
 		a.deleteDeliveryRow(e.Sequence, webhook)
 		return row.OrderingGroup
 	}
-	return relay.OrderingGroup(e.OrderingKey, true)
+
+	group = relay.OrderingGroup(e.OrderingKey)
+	if group != 0 && !a.inOrder {
+		return group | 1 // before format 12, the resent events of a key have a group of their own
+	}
+	return group
 }
 
 // repeatResend replays a failure that an automatic resend has ended. It does nothing for other deliveries.

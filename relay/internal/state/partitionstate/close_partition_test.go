@@ -46,7 +46,7 @@ func TestClosedPartitionAcceptsOnlySystemEvents(t *testing.T) {
 		return e
 	}
 	r.accept(keyed("a", "cart"), keyed("b", "cart"), keyed("c", "shop"))
-	lines := []uint64{relay.OrderingGroup("cart", false), relay.OrderingGroup("shop", false)}
+	lines := []uint64{relay.OrderingGroup("cart"), relay.OrderingGroup("shop")}
 	owes := func(want ...uint64) {
 		t.Helper()
 		if owed, any, err := PendingOrderingGroups(r.rows, 3, lines); err != nil || !slices.Equal(owed, want) || any != (len(want) > 0) {

@@ -257,6 +257,7 @@ type Replay struct {
 	Webhook  uint32
 	Failures []string
 	Revision uint32
+	InOrder  bool `since:"12,gateway"` // see Resend
 }
 
 // Encode writes the command.
@@ -266,10 +267,15 @@ func (r *Replay) Encode() []byte {
 	for _, f := range r.Failures {
 		b = codec.AppendBytes(b, f)
 	}
-	if r.Revision == 0 {
+	if r.Revision == 0 && !r.InOrder {
 		return b // the encoding of releases without plugins
 	}
-	return binary.AppendUvarint(b, uint64(r.Revision))
+
+	b = binary.AppendUvarint(b, uint64(r.Revision))
+	if !r.InOrder {
+		return b
+	}
+	return append(b, codec.Flags(r.InOrder))
 }
 
 func readReplay(d *codec.Reader) *Replay {
@@ -280,6 +286,9 @@ func readReplay(d *codec.Reader) *Replay {
 	}
 	if len(d.Rest()) > 0 {
 		c.Revision = d.Uint32()
+	}
+	if len(d.Rest()) > 0 {
+		d.Flags(&c.InOrder)
 	}
 	return c
 }

@@ -24,20 +24,27 @@ type DeliveryKey struct {
 // Encode writes the command.
 func (d *Dismiss) Encode() []byte {
 	b := state.StampedCommand(kindDismiss, d.Stamp, 4+8*len(d.Deliveries))
-	b = codec.AppendUints(b, uint64(len(d.Deliveries)))
-	for _, key := range d.Deliveries {
+	return appendDeliveryKeys(b, d.Deliveries)
+}
+
+func readDismiss(d *codec.Reader) *Dismiss {
+	return &Dismiss{Stamp: d.Sint(), Deliveries: readDeliveryKeys(d)}
+}
+
+func appendDeliveryKeys(b []byte, keys []DeliveryKey) []byte {
+	b = codec.AppendUints(b, uint64(len(keys)))
+	for _, key := range keys {
 		b = codec.AppendUints(b, key.Sequence, uint64(key.Webhook))
 	}
 	return b
 }
 
-func readDismiss(d *codec.Reader) *Dismiss {
-	c := &Dismiss{Stamp: d.Sint()}
-	c.Deliveries = make([]DeliveryKey, d.Count())
-	for i := range c.Deliveries {
-		c.Deliveries[i] = DeliveryKey{d.Uint(), d.Uint32()}
+func readDeliveryKeys(d *codec.Reader) []DeliveryKey {
+	keys := make([]DeliveryKey, d.Count())
+	for i := range keys {
+		keys[i] = DeliveryKey{d.Uint(), d.Uint32()}
 	}
-	return c
+	return keys
 }
 
 func (a *applier) dismiss(c *Dismiss) {

@@ -17,9 +17,9 @@ type Leader interface {
 	// PendingInPredecessors takes ordering groups by webhook, and returns those that may have such deliveries. A webhook
 	// without an entry has none in any group. The call may take long.
 	PendingInPredecessors(groups map[uint32][]uint64) (map[uint32][]uint64, error)
-	// NewerSuccessors continues to read the Successors of this partition's ordering keys in newer partition sets. Both
-	// maps are by partition index, and readThrough has the last SuccessorPage.Through. The call may take long.
-	NewerSuccessors(webhook uint32, readThrough map[int]uint64) (map[int]SuccessorPage, error)
+	// HeldByJob reports whether a delivery of an ordering group must wait, because a job may still queue an earlier one.
+	// It does not block.
+	HeldByJob(tenant, webhook uint32, group, sequence uint64) bool
 	// NewerSent returns the id of an event of a subject that a webhook has got, and whose relay.Event.StateTime is after
 	// stateTime. It returns "" if there is none. The call may take long.
 	NewerSent(webhook uint32, of Subject, stateTime int64) (id string, err error)
@@ -54,6 +54,11 @@ type Dispatcher interface {
 	Stop()
 	// StopForTransfer is Stop for the case that another node leads next.
 	StopForTransfer()
-	// Stalled reports whether resent deliveries of a webhook wait for their first attempt.
-	Stalled(webhook uint32) bool
+	// Stalled reports whether deliveries of a job wait for their first attempt.
+	Stalled(webhook uint32, job uint64) bool
+	// Overtaking reports whether a delivery of some webhooks has begun before Leader.HeldByJob applied to it, and has no
+	// committed outcome yet.
+	Overtaking(webhooks []uint32) bool
+	// RecheckPredecessors makes ordering keys ask Leader.PendingInPredecessors again, because events were resent there.
+	RecheckPredecessors()
 }

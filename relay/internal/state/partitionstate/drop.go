@@ -7,11 +7,12 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-// Drop says why plugins have dropped a delivery. It is part of the delivery's final outcome. Only releases before 0.6.0
-// drop after an error, and AdoptErrors turns such a drop into a failure.
+// Drop says why plugins or a user have dropped a delivery. It is part of the delivery's final outcome. Only releases
+// before 0.6.0 drop after an error, and AdoptErrors turns such a drop into a failure.
 type Drop struct {
 	Cause DropCause
-	At    int64 // unix ms; only with DropAfterError
+	At    int64  // unix ms; only with DropAfterError
+	By    string `json:",omitempty"` // the name of a key or person; only with DropByUser
 }
 
 // DropCause is the cause of a Drop. Its numbers are stored.
@@ -22,6 +23,7 @@ const (
 	NoDrop DropCause = iota // also stored for all drops before format 10
 	DropDeliberate
 	DropAfterError // of a plugin with relay.OnErrorDrop
+	DropByUser     // the delivery is relay.Cancelled
 )
 
 // dropCauseShift puts the cause into the two high bits of a final outcome's state.
@@ -57,7 +59,7 @@ func LoadDrop(r state.Reader, e *relay.Event, webhook uint32) (Drop, error) {
 
 func dropIn(details []byte, at int64) Drop {
 	if endsWithPluginError(details) {
-		return Drop{DropAfterError, at}
+		return Drop{Cause: DropAfterError, At: at}
 	}
 	return Drop{Cause: DropDeliberate}
 }

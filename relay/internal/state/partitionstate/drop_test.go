@@ -30,12 +30,12 @@ func (r *rig) wantDrop(want Drop) {
 }
 
 func TestCauseOfADropIsStoredFromFormat10(t *testing.T) {
-	stored := Drop{DropAfterError, rigStart + 1}
+	stored := Drop{Cause: DropAfterError, At: rigStart + 1}
 	for format, want := range map[int]struct {
 		row                  string
 		withDetails, without Drop
 	}{
-		state.Format9:  {"0007040100", Drop{DropAfterError, rigStart}, Drop{}},
+		state.Format9:  {"0007040100", Drop{Cause: DropAfterError, At: rigStart}, Drop{}},
 		state.Format10: {"000784010082a0abfef962", stored, stored},
 	} {
 		r := newRig(t)

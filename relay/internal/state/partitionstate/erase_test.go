@@ -66,7 +66,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 	if again := r.accept(n).Accepted[0]; !again.Duplicate {
 		t.Errorf("published again: %+v", again)
 	}
-	if got := r.apply((&Resend{Stamp: r.stamp, Webhook: 1, Sequences: []uint64{1}}).Encode()); got.Replayed != 0 || len(r.failures(2)) != 0 {
+	if got := r.apply((&Resend{Stamp: r.stamp, Webhook: 1, Sequences: []uint64{1}}).Encode()); len(got.Resent) != 0 || len(r.failures(2)) != 0 {
 		t.Errorf("sent again: %+v; failures %v", got, r.failures(2))
 	}
 	// Readers of the change feed pass the event, whether its tenant is selected or not.
@@ -93,7 +93,7 @@ func TestErasedEventLeavesNoFailureOfAReplayOnDisk(t *testing.T) {
 	r := newRig(t)
 	r.accept(r.event("a", 2))
 	r.record(1, r.outcome(1, 2, relay.Dead, 3))
-	if got := r.apply((&Replay{Stamp: r.stamp, Webhook: 2, Failures: []string{r.failures(2)[0].ID}}).Encode()); got.Replayed != 1 {
+	if got := r.apply((&Replay{Stamp: r.stamp, Webhook: 2, Failures: []string{r.failures(2)[0].ID}}).Encode()); len(got.Resent) != 1 {
 		t.Fatalf("replayed %+v", got)
 	}
 	again := withRow(r.outcome(1, 2, relay.Dead, 1))

@@ -47,7 +47,7 @@ func TestEvictedEventsLeaveOnlyStatistics(t *testing.T) {
 	}
 
 	resend := &Resend{Stamp: r.stamp, Webhook: 7, Revision: 1, Sequences: []uint64{2, 3}}
-	if n := r.apply(resend.Encode()).Replayed; n != 1 {
+	if n := len(r.apply(resend.Encode()).Resent); n != 1 {
 		t.Fatalf("%d events were resent, want the failed one", n)
 	}
 	r.record(100, withRow(r.outcome(3, 7, relay.Succeeded, 1)), withRow(r.outcome(5, 7, relay.Succeeded, 2)))

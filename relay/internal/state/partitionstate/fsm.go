@@ -34,7 +34,8 @@ type Result struct {
 	Timers   []RetryTimer     // new timers
 	Outcomes []*relay.Outcome // the outcomes that took effect
 	Erased   *Erased          // by Erase, if the event exists
-	Replayed int              // deliveries that were queued again
+	Resent   []Resent         // deliveries that were queued again
+	Ended    []DeliveryKey    // deliveries that a job or a user has ended, ascending; they have Outcomes too
 	Dropped  int              // failures that were deleted, without those that were replayed
 	GiveUp   *EndWait         // for the dispatcher, if the delivery has no row
 	Failed   map[uint32]int   // changes of the number of failed deliveries, by webhook
@@ -45,19 +46,18 @@ type Result struct {
 
 	FailedAtSender map[uint32]int // the part of Failed with relay.AttemptError.AtSender
 
-	FirstReplayed uint64 // the earliest event of which a delivery was queued again
-	Checkpoint    uint64 // the id of a Checkpoint
+	Checkpoint uint64 // the id of a Checkpoint
 
 	ErasedEvents []*relay.Event // by Erase and EraseEvents
 
 	TryNow *TryNow // for the dispatcher
 }
 
-func (r *Result) countReplayed(sequence uint64) {
-	if r.Replayed == 0 || sequence < r.FirstReplayed {
-		r.FirstReplayed = sequence
-	}
-	r.Replayed++
+// Resent is a delivery that was queued again.
+type Resent struct {
+	DeliveryKey
+	OrderingGroup uint64
+	Job           uint64 // 0: it was resent by its id
 }
 
 // Accepted is the result of publishing one event.
@@ -140,6 +140,7 @@ type applier struct {
 	loggedWebhooks []uint32        // one per log index from firstAttempt on: the webhook of the logged attempt, or 0
 	erasedCheck    map[uint64]bool // the results of isErased, by sequence
 	job            uint64          // the job that counts the outcomes of the deliveries that this entry queues; 0: none
+	inOrder        bool            // those deliveries join the waiting ones of their ordering key
 }
 
 func (a *applier) run(data []byte) error {

@@ -57,11 +57,11 @@ func TestDeliveryIsRetriedFailsAndIsReplayed(t *testing.T) {
 		t.Fatalf("timers of the dead: %v", timers)
 	}
 	replay := &Replay{Stamp: r.stamp, Webhook: 7, Failures: []string{failures[0].ID, "fail_unknown", failures[0].ID}}
-	if got := r.apply(replay.Encode()); got.Replayed != 1 || len(got.Timers) != 1 {
+	if got := r.apply(replay.Encode()); len(got.Resent) != 1 || len(got.Timers) != 1 {
 		t.Fatalf("replay: %+v", got)
 	}
 	wrong := &Replay{Stamp: r.stamp, Webhook: 8, Failures: []string{failures[0].ID}}
-	if got := r.apply(wrong.Encode()); got.Replayed != 0 {
+	if got := r.apply(wrong.Encode()); len(got.Resent) != 0 {
 		t.Fatal("another webhook's failure was replayed")
 	}
 	r.record(s, withRow(r.outcome(s, 7, relay.Dead, 1)))

@@ -2,7 +2,6 @@ package partitionstate
 
 import (
 	"encoding/binary"
-	"slices"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -41,15 +40,19 @@ type AdvanceJob struct {
 	Settled bool `since:"9,gateway"`
 }
 
-// JobDelivery is a failed delivery that a step replays.
+// JobDelivery is a delivery that a step sends again.
 type JobDelivery struct {
 	Webhook, Revision uint32
 	Sequence          uint64
 }
 
 // Encode writes the command.
-func (a *AdvanceJob) Encode() []byte {
-	b := codec.AppendUints(state.StampedCommand(kindAdvanceJob, a.Stamp, 54+3*len(a.Sequences)), a.Job, uint64(a.Webhook))
+func (a *AdvanceJob) Encode() []byte { return a.encodeAs(kindAdvanceJob, nil) }
+
+// encodeAs writes a command that ends with the fields of a.
+func (a *AdvanceJob) encodeAs(kind byte, fieldsBefore []byte) []byte {
+	b := append(state.CommandHeader(kind, 64+len(fieldsBefore)+3*len(a.Sequences)), fieldsBefore...)
+	b = codec.AppendUints(binary.AppendVarint(b, a.Stamp), a.Job, uint64(a.Webhook))
 	flags := codec.Flags(a.Begin, a.End, a.DeleteProgress, a.Counted, a.Resend, a.Automatic, a.CountResults, a.Settled)
 	b = append(b, flags)
 	b = codec.AppendUints(b, uint64(a.Count), uint64(a.Revision), a.From, a.To)
@@ -115,7 +118,9 @@ func JobsInProgress(r state.Reader) (jobs []uint64, err error) {
 
 // advanceJob begins jobs only in the order of their numbers. So a job whose progress was deleted does not begin again,
 // even if the leader does not know yet that it ended.
-func (a *applier) advanceJob(c *AdvanceJob) {
+func (a *applier) advanceJob(c *AdvanceJob) { a.advanceJobBy(&JobStep{AdvanceJob: *c}) }
+
+func (a *applier) advanceJobBy(c *JobStep) {
 	stamp := a.advance(c.Stamp)
 	row, err := LoadJobProgress(a, c.Job)
 	a.setErr(err)
@@ -147,13 +152,13 @@ func (a *applier) lastJob() uint64 {
 }
 
 // takeStep queues the deliveries of one step and updates the progress.
-func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
+func (a *applier) takeStep(stamp int64, c *JobStep, row *JobProgressRow) {
 	if c.CountResults {
 		a.job = c.Job
 	}
 	for _, sequence := range c.Sequences {
 		if c.Resend {
-			a.resendInJob(stamp, row.Bound, c, sequence)
+			a.resendInJob(stamp, row.Bound, &c.AdvanceJob, sequence)
 		} else {
 			a.replayOne(stamp, row.Bound, JobDelivery{c.Webhook, c.Revision, sequence}, c.Settled)
 		}
@@ -165,10 +170,15 @@ func (a *applier) takeStep(stamp int64, c *AdvanceJob, row *JobProgressRow) {
 	for _, d := range c.Deliveries {
 		a.replayOne(stamp, row.Bound, d, c.Settled)
 	}
+	for _, d := range c.Repeats {
+		a.resendOne(stamp, &Resend{Webhook: d.Webhook, Revision: d.Revision}, d.Sequence)
+	}
+	a.countQueued(stamp, len(a.result.Resent))
+	skipped := a.endDeliveries(c)
+
 	row.Due = c.Due
-	row.Done += len(c.Sequences) + len(c.Deliveries)
-	row.Replayed += a.result.Replayed
-	a.countQueued(stamp, a.result.Replayed)
+	row.Done += len(c.Sequences) + len(c.Deliveries) + len(c.Repeats) + len(c.Skips)
+	row.Replayed += len(a.result.Resent) + skipped
 }
 
 // resendInJob resends an event, unless its delivery was dismissed.
@@ -204,59 +214,4 @@ func (a *applier) replayOne(stamp int64, bound uint64, d JobDelivery, named bool
 	if f, ok := a.failureAt(d.Webhook, p.Failure); ok {
 		a.requeueFailure(stamp, d.Webhook, d.Revision, p.Failure, &f)
 	}
-}
-
-// FailureQuery selects failures of a webhook.
-type FailureQuery struct {
-	Webhook      uint32
-	After        uint64                      // only events after this sequence
-	Bound        uint64                      // only failures up to this position in the queue
-	Since, Until int64                       // unix ms: when they failed
-	MatchType    func(eventType string) bool // nil: events of any type
-	Cause        relay.FailureCause
-	Automatic    bool // only those that an automatic replay must send again
-	Dismissed    bool // the dismissed failures instead of the open ones
-}
-
-// Find returns the sequences of the first limit events that have a selected failure, ascending, and the number of all
-// such events. It has to read all failures, because they are stored in the order of failing, but each ordering key must
-// be replayed in the order of its events.
-func (q *FailureQuery) Find(r state.Reader, limit int) (sequences []uint64, count int, err error) {
-	highest := uint64(1<<64 - 1)
-	lower, upper := state.KeyByWebhook(tableDead, q.Webhook, 0), state.KeyByWebhook(tableDead, q.Webhook, min(q.Bound, 1<<64-2)+1)
-	for _, f := range state.Rows(r, lower, upper, false, decodeFailure, &err) {
-		if !q.selects(&f) {
-			continue
-		}
-		if count++; f.Sequence < highest {
-			sequences = append(sequences, f.Sequence)
-		}
-		if len(sequences) >= 2*limit {
-			slices.Sort(sequences)
-			sequences = sequences[:limit]
-			highest = sequences[limit-1]
-		}
-	}
-	slices.Sort(sequences)
-	return sequences[:min(limit, len(sequences))], count, err
-}
-
-// Count returns the number of selected failures of each of some webhooks that has any. It ignores q.Webhook. The
-// webhooks must be ascending.
-func (q *FailureQuery) Count(r state.Reader, webhooks []uint32) (map[uint32]int, error) {
-	counts := map[uint32]int{}
-	return counts, failuresOf(r, webhooks, min(q.Bound, 1<<64-2)+1, func(f *relay.Failure) bool {
-		if q.selects(f) {
-			counts[f.Webhook]++
-		}
-		return true
-	})
-}
-
-func (q *FailureQuery) selects(f *relay.Failure) bool {
-	return f.State == relay.Dead && f.Dismissed == q.Dismissed && f.Sequence > q.After &&
-		q.Since <= f.FailedAt && f.FailedAt <= q.Until &&
-		(q.MatchType == nil || q.MatchType(f.EventType)) &&
-		q.Cause.Matches(f) &&
-		(!q.Automatic || f.Outage)
 }

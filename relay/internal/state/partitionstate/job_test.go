@@ -24,6 +24,21 @@ func (r *rig) addFailures(webhook uint32, n int) {
 	r.record(r.status().Sequence, outcomes[0]...)
 }
 
+// failedEvents returns the events of the open failures that match, ascending.
+func (r *rig) failedEvents(webhook uint32, bound uint64, match func(*relay.Failure) bool) (sequences []uint64) {
+	err := EachFailure(r.rows, []uint32{webhook}, bound, func(f *relay.Failure) {
+		if f.Open() && match(f) {
+			sequences = append(sequences, f.Sequence)
+		}
+	})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	slices.Sort(sequences)
+	return sequences
+}
+
 func (r *rig) step(c AdvanceJob) *Result {
 	r.t.Helper()
 	c.Stamp = r.stamp
@@ -77,8 +92,8 @@ func TestJobStepCountsOnce(t *testing.T) {
 			r.apply((&Replay{Stamp: r.stamp, Webhook: 7, Failures: []string{relay.FailureID(1, "", "7-4", 7)}}).Encode())
 			continue
 		}
-		if got := r.step(c.do); got.Replayed != c.replayed || len(got.Timers) != c.replayed {
-			t.Errorf("%s: %d replayed, want %d", c.name, got.Replayed, c.replayed)
+		if got := r.step(c.do); len(got.Resent) != c.replayed || len(got.Timers) != c.replayed {
+			t.Errorf("%s: %d replayed, want %d", c.name, len(got.Resent), c.replayed)
 		}
 		if got := r.jobStep(c.do.Job); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
@@ -93,59 +108,8 @@ func TestJobIgnoresLaterFailures(t *testing.T) {
 	r.addFailures(7, 2)
 	r.step(AdvanceJob{Job: 1, Webhook: 7, Begin: true})
 	r.addFailures(7, 2)
-	if got := r.step(AdvanceJob{Job: 1, Webhook: 7, To: 4, Sequences: []uint64{1, 2, 3, 4}}); got.Replayed != 2 {
-		t.Errorf("%d replayed, want the 2 of before", got.Replayed)
-	}
-}
-
-// Failures are returned in the order of their events, whatever the order of failing and the size of a page.
-func TestFailuresAreFoundInTheOrderOfEvents(t *testing.T) {
-	r := newRig(t)
-	r.addFailures(7, 10)
-	r.addFailures(8, 3)
-	first := r.failures(7)[9].FailedAt
-	for _, c := range []struct {
-		name  string
-		of    FailureQuery
-		most  int
-		want  []uint64
-		count int
-	}{
-		{"all", FailureQuery{Webhook: 7, Bound: math.MaxUint64, Until: math.MaxInt64}, 100, []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 10},
-		{"the first", FailureQuery{Webhook: 7, Bound: math.MaxUint64, Until: math.MaxInt64}, 3, []uint64{1, 2, 3}, 10},
-		{"those behind", FailureQuery{Webhook: 7, After: 7, Bound: math.MaxUint64, Until: math.MaxInt64}, 3, []uint64{8, 9, 10}, 3},
-		{"of before", FailureQuery{Webhook: 7, Bound: 5, Until: math.MaxInt64}, 9, []uint64{1, 3, 5, 7, 9}, 5},
-		{"until then", FailureQuery{Webhook: 7, Bound: math.MaxUint64, Until: first}, 9, []uint64{1, 3, 5, 7, 9}, 5},
-		{"since then", FailureQuery{Webhook: 7, Bound: math.MaxUint64, Since: first + 1, Until: math.MaxInt64}, 2, []uint64{2, 4}, 5},
-		{"nobody's", FailureQuery{Webhook: 9, Bound: math.MaxUint64, Until: math.MaxInt64}, 5, nil, 0},
-	} {
-		if got, count, err := c.of.Find(r.rows, c.most); err != nil || !slices.Equal(got, c.want) || count != c.count {
-			t.Errorf("%s: %v of %d, want %v of %d: %v", c.name, got, count, c.want, c.count, err)
-		}
-	}
-}
-
-// A job of one cause finds only the failures whose last attempt ended that way.
-func TestFailuresAreFoundByCause(t *testing.T) {
-	r := newRig(t)
-	r.addFailures(7, 3) // with status_500
-	late := r.accept(r.event("late", 7)).Accepted[0].Sequence
-	o := r.outcome(late, 7, relay.Dead, 3)
-	o.StatusCode, o.Error = 0, "timeout: the time ran out after 5s"
-	r.record(late, o)
-	for _, c := range []struct {
-		cause relay.FailureCause
-		want  []uint64
-	}{
-		{relay.FailureCause{}, []uint64{1, 2, 3, late}},
-		{relay.FailureCause{ResponseCode: 500}, []uint64{1, 2, 3}},
-		{relay.FailureCause{Error: "timeout: the time ran out after 30s"}, []uint64{late}},
-		{relay.FailureCause{ResponseCode: 500, Error: "timeout"}, nil},
-	} {
-		of := FailureQuery{Webhook: 7, Bound: math.MaxUint64, Until: math.MaxInt64, Cause: c.cause}
-		if got, count, err := of.Find(r.rows, 10); err != nil || !slices.Equal(got, c.want) || count != len(c.want) {
-			t.Errorf("%+v: %v of %d, want %v: %v", c.cause, got, count, c.want, err)
-		}
+	if got := r.step(AdvanceJob{Job: 1, Webhook: 7, To: 4, Sequences: []uint64{1, 2, 3, 4}}); len(got.Resent) != 2 {
+		t.Errorf("%d replayed, want the 2 of before", len(got.Resent))
 	}
 }
 
@@ -163,11 +127,8 @@ func TestJobSurvivesLeaderChanges(t *testing.T) {
 		if row := r.jobStep(5); row.Bound == 0 {
 			todo = []AdvanceJob{{Job: 5, Webhook: 7, Begin: true}}
 		} else {
-			of := FailureQuery{Webhook: 7, After: row.Cursor, Bound: row.Bound, Until: math.MaxInt64}
-			left, _, err := of.Find(r.rows, 1+rng.IntN(50))
-			if err != nil {
-				t.Fatal(err)
-			}
+			left := r.failedEvents(7, row.Bound, func(f *relay.Failure) bool { return f.Sequence > row.Cursor })
+			left = left[:min(len(left), 1+rng.IntN(50))]
 			for from := row.Cursor; len(left) > 0; { // the steps that this leader plans
 				n := min(1+rng.IntN(9), len(left))
 				todo = append(todo, AdvanceJob{Job: 5, Webhook: 7, From: from, To: left[n-1], Sequences: left[:n]})
@@ -183,8 +144,8 @@ func TestJobSurvivesLeaderChanges(t *testing.T) {
 				sent = append(sent, timer.Sequence)
 			}
 			late = append(late, c)
-			if again := r.step(late[rng.IntN(len(late))]); again.Replayed != 0 {
-				t.Fatalf("%d were sent by a command that came late", again.Replayed)
+			if again := r.step(late[rng.IntN(len(late))]); len(again.Resent) != 0 {
+				t.Fatalf("%d were sent by a command that came late", len(again.Resent))
 			}
 		}
 		r.check()

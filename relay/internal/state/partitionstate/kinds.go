@@ -33,6 +33,8 @@ const (
 	kindAdoptErrors
 	kindReleaseKept
 	kindShed
+	kindJobStep
+	kindWithdraw
 )
 
 // commands has, by kind, the format that introduced a command and the function that applies its body.
@@ -64,6 +66,8 @@ var commands = [256]struct {
 	kindAdoptErrors:      {state.Format11, applyWith(readAdoptErrors, (*applier).adoptErrors)},
 	kindReleaseKept:      {state.Format11, applyWith(readReleaseKept, (*applier).releaseKept)},
 	kindShed:             {state.Format12, applyWith(readShed, (*applier).shed)},
+	kindJobStep:          {state.Format12, applyWith(readJobStep, (*applier).jobStep)},
+	kindWithdraw:         {state.Format12, applyWith(readWithdraw, (*applier).withdraw)},
 	state.KindCheckpoint: {state.Format9, applyWith(state.ReadCheckpoint, (*applier).checkpoint)},
 }
 

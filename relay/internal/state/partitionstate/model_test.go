@@ -218,7 +218,7 @@ func (m *model) resendSome() {
 		m.state[p] = relay.Replaying
 		sent++
 	}
-	if got := m.apply(c.Encode()).Replayed; got != sent {
+	if got := len(m.apply(c.Encode()).Resent); got != sent {
 		m.t.Fatalf("%d sent again, want %d", got, sent)
 	}
 }

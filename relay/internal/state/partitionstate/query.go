@@ -102,6 +102,9 @@ type Delivery struct {
 
 	Drop         Drop   // as stored; LoadDrop completes it
 	SupersededBy string `json:",omitempty"` // see relay.Outcome.SupersededBy
+
+	Job      uint64 `json:",omitempty"` // see DeliveryRow.Job
+	LogIndex uint64 `json:",omitempty"` // about that of its final outcome; 0 if it has a row
 }
 
 // Deliveries returns the state of each of an event's deliveries, in the order of its targets.
@@ -159,6 +162,7 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 			at.State = p.State
 			at.Attempts = p.Attempts
 			at.Dismissed = p.Dismissed
+			at.Job = p.Job
 			at.AwaitsResend = p.AwaitsResend()
 			if p.State == relay.Retrying {
 				at.NextAt = p.Due
@@ -174,6 +178,7 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 				at.StatusCode = d.StatusCode
 			default:
 				*at = d
+				at.LogIndex = be64(k[9:])
 			}
 		}); err != nil {
 			return nil, err
@@ -194,6 +199,9 @@ func eachFinalOutcome(v []byte, fn func(Delivery)) error {
 		e.StatusCode = d.Int()
 		if e.Drop.Cause == DropAfterError {
 			e.Drop.At = d.Sint()
+		}
+		if e.Drop.Cause == DropByUser {
+			e.Drop.By = d.String()
 		}
 		if e.State == relay.Superseded {
 			e.SupersededBy = d.String()

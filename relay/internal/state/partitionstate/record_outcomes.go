@@ -67,6 +67,9 @@ func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int, dro
 	if drop.Cause == DropAfterError {
 		b = binary.AppendVarint(b, drop.At)
 	}
+	if drop.Cause == DropByUser {
+		b = codec.AppendBytes(b, drop.By)
+	}
 	if o.State == relay.Superseded {
 		b = codec.AppendBytes(b, o.SupersededBy)
 	}
@@ -85,6 +88,11 @@ func (a *applier) writeFinalOutcomes(ends finalOutcomes) {
 
 // recordOutcome records one outcome and reports whether it took effect.
 func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcomes) bool {
+	mayHaveEnded := !o.Test && o.Sequence <= a.fsm.status.EndedThrough
+	if mayHaveEnded && !a.stillWaits(stamp, o) {
+		return false
+	}
+
 	var was DeliveryRow
 	switch {
 	case o.Test:
@@ -287,6 +295,7 @@ func (a *applier) setFailure(webhook uint32, queueIndex uint64, change func(*rel
 // replay queues failures for delivery, due immediately. It skips those that do not exist or are already being replayed.
 func (a *applier) replay(c *Replay) {
 	stamp := a.advance(c.Stamp)
+	a.inOrder = c.InOrder
 	for _, id := range c.Failures {
 		f, err := LoadFailure(a, c.Webhook, id)
 		a.setErr(err)
@@ -313,7 +322,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	group := a.takeOverResend(e, webhook)
 	markReplaying(f)
 	a.set(state.KeyByWebhook(tableDead, webhook, queueIndex), encodeFailure(f))
-	a.writeDeliveryRow(f.Sequence, webhook, DeliveryRow{
+	a.queueAgain(f.Sequence, webhook, DeliveryRow{
 		State:         relay.Replaying,
 		Due:           stamp,
 		Failure:       queueIndex,
@@ -326,5 +335,4 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 	if was.openFailure() {
 		a.countFailed(webhook, f.Error, -1)
 	}
-	a.result.countReplayed(f.Sequence)
 }

@@ -25,10 +25,7 @@ func TestAutomaticJobReplaysFailuresOfAnOutageOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		failures := FailureQuery{Webhook: hook, Bound: row.Bound, Until: r.stamp, Automatic: true}
-		if replayed, _, err = failures.Find(r.rows, 9); err != nil {
-			t.Fatal(err)
-		}
+		replayed = r.failedEvents(hook, row.Bound, (*relay.Failure).AwaitsResend)
 		r.apply((&AdvanceJob{Stamp: r.stamp, Job: job, Webhook: hook, To: 9, Sequences: replayed, End: true}).Encode())
 		return replayed
 	}

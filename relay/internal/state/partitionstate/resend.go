@@ -24,6 +24,8 @@ type Resend struct {
 	Sequences  []uint64 // ascending
 	// SkipFilter takes the webhook out of the events' FilterErrors, so that its filter doesn't run again.
 	SkipFilter bool `since:"11,gateway"`
+	// InOrder puts the deliveries among the waiting ones of their ordering key.
+	InOrder bool `since:"12,gateway"`
 }
 
 // ResendOptions are the fields of Resend that a request chooses.
@@ -33,7 +35,7 @@ type ResendOptions struct{ AsAccepted, SkipFilter bool }
 func (r *Resend) Encode() []byte {
 	b := state.StampedCommand(kindResend, r.Stamp, 30+3*len(r.Sequences))
 	b = codec.AppendUints(b, uint64(r.Webhook), uint64(r.Revision))
-	return appendSequences(append(b, codec.Flags(r.Missing, r.AsAccepted, r.SkipFilter)), r.Sequences)
+	return appendSequences(append(b, codec.Flags(r.Missing, r.AsAccepted, r.SkipFilter, r.InOrder)), r.Sequences)
 }
 
 // appendSequences appends ascending sequences, each as the difference from the one before.
@@ -59,13 +61,14 @@ func readSequences(d *codec.Reader) []uint64 {
 
 func readResend(d *codec.Reader) *Resend {
 	c := &Resend{Stamp: d.Sint(), Webhook: d.Uint32(), Revision: d.Uint32()}
-	d.Flags(&c.Missing, &c.AsAccepted, &c.SkipFilter)
+	d.Flags(&c.Missing, &c.AsAccepted, &c.SkipFilter, &c.InOrder)
 	c.Sequences = readSequences(d)
 	return c
 }
 
 func (a *applier) resend(c *Resend) {
 	stamp := a.advance(c.Stamp)
+	a.inOrder = c.InOrder
 	for _, sequence := range c.Sequences {
 		a.resendOne(stamp, c, sequence)
 	}
@@ -118,8 +121,13 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 	}
 
 	p.OrderingGroup = a.takeOverResend(e, c.Webhook)
-	a.writeDeliveryRow(e.Sequence, c.Webhook, p)
-	a.result.countReplayed(e.Sequence)
+	a.queueAgain(e.Sequence, c.Webhook, p)
+}
+
+// queueAgain writes the row of a delivery that was not pending.
+func (a *applier) queueAgain(sequence uint64, webhook uint32, row DeliveryRow) {
+	a.writeDeliveryRow(sequence, webhook, row)
+	a.result.Resent = append(a.result.Resent, Resent{DeliveryKey{sequence, webhook}, row.OrderingGroup, row.Job})
 }
 
 // addTarget gives a stored event a further delivery. The caller must write its row.
@@ -146,81 +154,6 @@ func deliveryTo(r state.Reader, e *relay.Event, webhook uint32) (Delivery, error
 		return Delivery{}, err
 	}
 	return all[0], nil
-}
-
-// Missed reports whether a delivery has ended without reaching its webhook, and was not dismissed.
-func (d Delivery) Missed() bool { return d.State.Undelivered() && !d.Dismissed }
-
-// Candidate is an event that may be resent to a webhook.
-type Candidate struct {
-	*relay.Event           // without its data
-	Delivery     *Delivery // nil: the webhook is not among its targets
-}
-
-// FindToResend returns the events that match and were accepted from since to until (unix ms). They are ascending and
-// come after the sequence after. Those that have expired or lost their data are left out. It reads a few hundred events
-// and returns the last sequence that it read; 0 means that there are no more events.
-func FindToResend(
-	r state.Reader, w *relay.Webhook, since, until int64, after uint64, match func(*relay.Event) bool,
-) (found []Candidate, last uint64, err error) {
-	status, err := LoadStatus(r)
-	if err != nil {
-		return nil, 0, err
-	}
-	first, _, err := searchEventsByTime(r, since, status.Sequence+1)
-	if err != nil {
-		return nil, 0, err
-	}
-
-	scanned := 0
-	for e := range eventsBetween(r, max(first, after+1, status.ExpiredThrough+1), allEvents, &err) {
-		if e.AcceptedAt > until {
-			break
-		}
-
-		selected := e.Store == w.Store && e.ErasedAt == 0 && match(e)
-		if selected && e.Sequence <= status.BodiesEvictedThrough {
-			var readErr error
-			if selected, readErr = HasData(r, e.Sequence); readErr != nil {
-				return nil, 0, readErr
-			}
-		}
-		if selected {
-			found = append(found, Candidate{Event: e})
-		}
-
-		if scanned++; scanned >= maxScannedEvents {
-			last = e.Sequence
-			break
-		}
-	}
-	if err != nil {
-		return nil, 0, err
-	}
-	return found, last, addDeliveries(r, w.Ordinal, found)
-}
-
-// maxScannedEvents bounds the events that one call of FindToResend reads.
-const maxScannedEvents = 500
-
-func addDeliveries(r state.Reader, webhook uint32, all []Candidate) error {
-	var events []*relay.Event
-	var targeted []*Candidate
-	for i, c := range all {
-		if c.HasTarget(webhook) {
-			events = append(events, &relay.Event{Sequence: c.Sequence, Targets: []relay.Target{{Webhook: webhook}}})
-			targeted = append(targeted, &all[i])
-		}
-	}
-	if len(events) == 0 {
-		return nil
-	}
-
-	deliveries, err := deliveriesOf(r, events)
-	for i := range deliveries {
-		targeted[i].Delivery = &deliveries[i][0]
-	}
-	return err
 }
 
 // SendsAgain returns the webhook of an encoded Replay or Resend, and how many deliveries it starts at most. n is 0 for

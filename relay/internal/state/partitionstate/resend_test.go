@@ -1,7 +1,6 @@
 package partitionstate
 
 import (
-	"math"
 	"slices"
 	"testing"
 
@@ -19,13 +18,13 @@ func TestResentDeliveryCountsOnce(t *testing.T) {
 		r.check()
 		return got
 	}
-	if got := send(3, true, 1, 2, 3); got.Replayed != 1 || len(got.Timers) != 1 || got.Timers[0].Sequence != 3 {
+	if got := send(3, true, 1, 2, 3); len(got.Resent) != 1 || len(got.Timers) != 1 || got.Timers[0].Sequence != 3 {
 		t.Fatalf("missed by 3: %+v", got)
 	}
-	if got := send(3, false, 1, 2, 3, 99); got.Replayed != 1 || got.Timers[0].Sequence != 1 {
+	if got := send(3, false, 1, 2, 3, 99); len(got.Resent) != 1 || got.Timers[0].Sequence != 1 {
 		t.Fatalf("again to 3: %+v", got)
 	}
-	if got := send(5, false, 1); got.Replayed != 1 {
+	if got := send(5, false, 1); len(got.Resent) != 1 {
 		t.Fatalf("to a new target: %+v", got)
 	}
 	e, err := LoadHeader(r.rows, 1)
@@ -51,58 +50,6 @@ func TestResentDeliveryCountsOnce(t *testing.T) {
 		t.Fatalf("published again: %+v", got)
 	}
 	r.check()
-}
-
-func TestUndeliveredEventsAreFound(t *testing.T) {
-	r := newRig(t)
-	begin := r.stamp
-	for i := range uint64(1200) {
-		id := string([]byte{'a' + byte(i/26/26), 'a' + byte(i/26%26), 'a' + byte(i%26)})
-		switch i % 4 {
-		case 0:
-			r.accept(r.event(id))
-		case 1, 2:
-			r.accept(r.event(id, 7))
-		case 3:
-			e := r.event(id)
-			e.Event.Type = "other.type"
-			r.accept(e)
-		}
-		r.stamp += 1000
-	}
-	var outcomes []*relay.Outcome
-	for s := uint64(1); s <= 1200; s++ {
-		switch s % 4 { // sequences begin at 1
-		case 2:
-			outcomes = append(outcomes, r.outcome(s, 7, relay.Succeeded, 1))
-		case 3:
-			outcomes = append(outcomes, r.outcome(s, 7, relay.Cancelled, 0))
-		}
-	}
-	r.record(1200, outcomes...)
-	var got []uint64
-	for after, more := uint64(0), true; more; {
-		some, last, err := FindToResend(r.rows, &relay.Webhook{Store: 1, Ordinal: 7}, begin+100_000, math.MaxInt64, after,
-			func(e *relay.Event) bool { return e.Type == "order.created" })
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range some {
-			if c.Delivery == nil || c.Delivery.Missed() {
-				got = append(got, c.Sequence)
-			}
-		}
-		after, more = last, last != 0
-	}
-	var want []uint64
-	for s := uint64(101); s <= 1200; s++ {
-		if s%4 == 1 || s%4 == 3 {
-			want = append(want, s)
-		}
-	}
-	if !slices.Equal(got, want) {
-		t.Fatalf("%d missed, want %d: %v", len(got), len(want), got)
-	}
 }
 
 // A replay keeps its chain revision through retries and the backlog until it ends. The target of the event does not

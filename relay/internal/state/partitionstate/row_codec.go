@@ -21,16 +21,23 @@ type Status struct {
 	// Events were deleted for space up to this sequence, except for those with a pending or failed delivery.
 	EvictedThrough uint64 `since:"9"`
 	NewestEvicted  int64  `since:"9"` // when the newest of the deleted events was accepted, unix ms
+	// EndedThrough is the last event of which a delivery was skipped or withdrawn, maybe during an attempt.
+	EndedThrough uint64 `since:"12"`
 }
 
 func (s *Status) encode() []byte {
 	b := codec.AppendUints(append(make([]byte, 0, 64), 0), s.Sequence, s.LastAttempt, s.Cursor)
 	b = binary.AppendVarint(b, s.Stamp)
 	b = codec.AppendUints(b, uint64(s.Hour), s.ExpiredThrough, s.DetailsFrom, s.BodiesEvictedThrough)
-	if s.EvictedThrough == 0 && s.NewestEvicted == 0 {
+	if s.EvictedThrough == 0 && s.NewestEvicted == 0 && s.EndedThrough == 0 {
 		return b
 	}
-	return binary.AppendVarint(binary.AppendUvarint(b, s.EvictedThrough), s.NewestEvicted)
+
+	b = binary.AppendVarint(binary.AppendUvarint(b, s.EvictedThrough), s.NewestEvicted)
+	if s.EndedThrough == 0 {
+		return b
+	}
+	return binary.AppendUvarint(b, s.EndedThrough)
 }
 
 func decodeStatus(v []byte) (Status, error) {
@@ -48,6 +55,9 @@ func decodeStatus(v []byte) (Status, error) {
 	if len(d.Rest()) > 0 {
 		s.EvictedThrough = d.Uint()
 		s.NewestEvicted = d.Sint()
+	}
+	if len(d.Rest()) > 0 {
+		s.EndedThrough = d.Uint()
 	}
 	return s, d.End()
 }

@@ -1,0 +1,211 @@
+package jobs
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// This file reads jobs ahead in other partitions: for dry runs, and for keys that have events in several partition sets.
+
+// webhooksOf returns the webhooks of a job, ascending.
+func webhooksOf(r *registry.Registry, job *relay.ReplayJob) []uint32 {
+	if !job.AllWebhooks {
+		return []uint32{job.Webhook}
+	}
+
+	return slices.DeleteFunc(r.OfTenant(job.Store).Ordinals, func(webhook uint32) bool {
+		return slices.ContainsFunc(job.LeftOut, func(out relay.LeftOut) bool {
+			_, found := slices.BinarySearch(out.Webhooks, webhook)
+			return found
+		})
+	})
+}
+
+// anyWebhook reports whether one of the webhooks of a job has a property.
+func (j *Jobs) anyWebhook(job *relay.ReplayJob, has func(*relay.Webhook) bool) bool {
+	return slices.ContainsFunc(webhooksOf(j.registry, job), func(ordinal uint32) bool {
+		w := j.registry.Webhook(ordinal)
+		return w != nil && has(w)
+	})
+}
+
+// HasOrderedWebhooks reports whether a job sends events to an ordered webhook.
+func (j *Jobs) HasOrderedWebhooks(job *relay.ReplayJob) bool {
+	return job.Kind != relay.JobSkip && j.anyWebhook(job, func(w *relay.Webhook) bool { return w.Ordered })
+}
+
+// inOrder returns resend.Options.InOrder.
+func (j *Jobs) inOrder(job *relay.ReplayJob) bool {
+	return resend.KeepsOrder(job) && j.HasOrderedWebhooks(job) && j.meta.FormatActive(state.Format12)
+}
+
+// optionsIn returns the options for reading a job in a partition. If it has not begun there, it covers everything that
+// is stored now.
+func optionsIn(
+	p *partition.Partition, r state.Reader, webhooks *registry.Registry, job *relay.ReplayJob,
+) (resend.Options, error) {
+	opt := resend.Options{
+		Registry: webhooks,
+		IsUnsent: p.Counts.IsUnsent,
+		Job:      job,
+		Webhooks: webhooksOf(webhooks, job),
+		Set:      p.Set,
+	}
+
+	row, err := partitionstate.LoadJobProgress(r, job.Number)
+	if err != nil {
+		return opt, err
+	}
+	if row != nil {
+		opt.Bound = row.Bound
+		opt.Last = row.Last
+		return opt, nil
+	}
+
+	status, err := partitionstate.LoadStatus(r)
+	opt.Bound = status.LastAttempt
+	opt.Last = status.Sequence
+	return opt, err
+}
+
+// orders has a resend.Order for each partition set.
+type orders map[uint32]resend.Order
+
+// readOrders returns what the partitions of each set up to a last one must know of the other sets.
+func (j *Jobs) readOrders(ctx context.Context, job *relay.ReplayJob, lastSet uint32) (orders, error) {
+	all := j.partitions.Started()
+	if len(all) == 0 || all[0].Set == all[len(all)-1].Set || !j.inOrder(job) {
+		return nil, nil
+	}
+
+	var order resend.Order
+	var err error
+	if j.anyWebhook(job, func(w *relay.Webhook) bool { return w.LatestOnly != nil }) {
+		for _, p := range all {
+			if order, err = j.readOrder(ctx, p, job, order); err != nil {
+				return nil, err
+			}
+		}
+		order.Resent = nil // it includes the keys of events that turned out to be replaced
+	}
+
+	bySet := orders{}
+	for _, p := range all {
+		if _, known := bySet[p.Set]; !known {
+			bySet[p.Set] = order
+		}
+		if p.Set >= lastSet {
+			return bySet, nil
+		}
+		if order, err = j.readOrder(ctx, p, job, order); err != nil {
+			return nil, err
+		}
+	}
+
+	bySet[lastSet] = order // its partitions have not started yet
+	return bySet, nil
+}
+
+// readOrder returns an order with what a partition adds to it.
+func (j *Jobs) readOrder(
+	ctx context.Context, p *partition.Partition, job *relay.ReplayJob, order resend.Order,
+) (resend.Order, error) {
+	scope := query.Scope{Partitions: []int{p.Index}, Wait: query.FullWait}
+	for read := (orderRead{Job: job, Order: order}); ; {
+		results, err := orderQuery.In(ctx, j.events, read, scope)
+		if err != nil {
+			return order, err
+		}
+		if len(results.Warnings) > 0 || len(results.Parts) == 0 {
+			return order, query.ErrIncomplete
+		}
+
+		read = results.Parts[0].Value
+		if read.Complete {
+			read.Order.LeavePartition()
+			return read.Order, nil
+		}
+	}
+}
+
+// orderRead is how far orderQuery has come.
+type orderRead struct {
+	Job      *relay.ReplayJob
+	Order    resend.Order
+	Through  uint64
+	Complete bool
+}
+
+var orderQuery = query.Define("jobs.order", func(s query.Source, read orderRead) (orderRead, error) {
+	opt, err := optionsIn(partition.Of(s), s, s.Registry(), read.Job)
+	opt.InOrder = true
+	opt.Order = read.Order
+	opt.Resumed = read.Job.Number != 0
+
+	r := resend.NewReader(opt)
+	r.Through = read.Through
+	for began := time.Now(); err == nil && !r.Complete && time.Since(began) < maxQueryTime; {
+		if _, err = r.Read(s); err == nil {
+			err = s.Context().Err()
+		}
+	}
+	return orderRead{read.Job, r.Order, r.Through, r.Complete}, err
+})
+
+// maxQueryTime ends a query before its call to another node times out.
+const maxQueryTime = 20 * time.Second
+
+type countArgs struct {
+	Job     *relay.ReplayJob
+	Within  time.Duration
+	InOrder bool
+	Orders  orders
+}
+
+var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs) (relay.JobCount, error) {
+	ctx, cancel := context.WithTimeout(s.Context(), args.Within)
+	defer cancel()
+
+	opt, err := optionsIn(partition.Of(s), s, s.Registry(), args.Job)
+	opt.InOrder = args.InOrder
+	opt.Order = args.Orders[opt.Set]
+
+	survey := resend.NewSurvey(opt)
+	for err == nil && !survey.Complete && ctx.Err() == nil {
+		err = survey.Continue(s)
+	}
+
+	survey.Count.TimedOut = !survey.Complete
+	return survey.Count, err
+})
+
+// CountJob counts what a job would do, until the deadline of ctx.
+func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (sum relay.JobCount, err error) {
+	args := countArgs{Job: job, Within: maxQueryTime, InOrder: j.inOrder(job)}
+	args.Orders, err = j.readOrders(ctx, job, j.meta.Members.Placement().PartitionSet)
+	if ctx.Err() != nil {
+		return relay.JobCount{TimedOut: true}, nil
+	}
+	if err != nil {
+		return sum, err
+	}
+
+	if deadline, ok := ctx.Deadline(); ok {
+		args.Within = min(args.Within, time.Until(deadline))
+	}
+	results, err := countQuery.Complete(j.ctx, j.events, args) // the partial counts come after the deadline
+
+	for part := range results.Values {
+		sum.Add(part)
+	}
+	return sum, err
+}

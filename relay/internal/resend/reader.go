@@ -1,0 +1,263 @@
+package resend
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
+)
+
+// Options say which part of a job a Reader reads.
+type Options struct {
+	Registry *registry.Registry
+	IsUnsent func(state.Reader, *relay.Webhook, *relay.Event) (bool, error)
+
+	Job      *relay.ReplayJob
+	Webhooks []uint32 // ascending
+	Set      uint32   // of the partition
+
+	Bound, Last uint64 // see partitionstate.JobProgressRow
+	Done        uint64 // the job has passed the events up to this one; 0 if that is not known
+	Resumed     bool   // it may have sent events already
+
+	// InOrder lets the job keep ordering keys in order. That needs format 12.
+	InOrder bool
+	Order   Order // what is known from other partitions
+}
+
+// Action is what a job does with one delivery.
+type Action uint8
+
+// The values of Action.
+const (
+	Send    Action = iota
+	TryNow         // it waits, and becomes due
+	Repeat         // it was delivered, and is sent again after older events of its key
+	Replace        // it is recorded as superseded
+	Skip
+)
+
+// Pick is a delivery that a job acts on.
+type Pick struct {
+	partitionstate.DeliveryKey
+	Action     Action
+	Status     Status
+	ReplacedBy string // the id of an event; only with Replace
+	OutOfOrder bool   // the webhook may process it after a newer event of its key
+}
+
+// Reader reads the deliveries that a job acts on in one partition, in the order of their events.
+type Reader struct {
+	Options
+	Through  uint64 // the last event that was read
+	Complete bool
+
+	selection *Selection
+	repeats   *Selection
+	failures  failureList
+	// selectedOnly leaves out the events that follow the selected ones.
+	selectedOnly bool
+	// lastOfKey has the last event that the job may queue, for each key in Order.Resent. nil: it is not needed.
+	lastOfKey map[Key]uint64
+	outdated  bool // an event was picked before a newer one of its subject was known
+}
+
+// NewReader returns a reader of the events after Options.Done.
+func NewReader(opt Options) *Reader {
+	opt.Order = opt.Order.Clone()
+	opt.InOrder = opt.InOrder && KeepsOrder(opt.Job)
+	r := &Reader{
+		Options:   opt,
+		selection: SelectionOf(opt.Job),
+		repeats:   &Selection{Statuses: Delivered, Customer: opt.Job.Customer},
+	}
+
+	if !opt.InOrder { // otherwise the events that are done tell which keys were resent
+		r.Through = opt.Done
+	}
+	return r
+}
+
+// eventsPerRead bounds the work of one call of Read.
+const eventsPerRead = 500
+
+// Read returns the picks among the next events, which may be none. After an error, the reader must not be used.
+func (r *Reader) Read(s state.Reader) (picks []Pick, err error) {
+	w := &window{Options: &r.Options, state: s}
+	w.partition, err = partitionstate.LoadStatus(s)
+	if err != nil {
+		return nil, err
+	}
+
+	followed := r.follows()
+	events, through, err := r.nextEvents(w)
+	if err != nil {
+		return nil, err
+	}
+	deliveries, err := partitionstate.DeliveriesTo(s, events, r.Webhooks)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, e := range events {
+		for _, c := range w.candidates(e, deliveries[i]) {
+			if pick, ok := r.decide(&c); ok {
+				picks = append(picks, pick)
+			}
+		}
+
+		if r.follows() && !followed { // from here on, the events between the selected ones matter too
+			through = e.Sequence
+			break
+		}
+	}
+
+	r.Through = through
+	r.Complete = through >= r.Last
+	return picks, w.err
+}
+
+// follows reports whether later events can depend on those that were read.
+func (r *Reader) follows() bool {
+	return !r.selectedOnly && len(r.Order.Resent)+len(r.Order.Newest) > 0
+}
+
+// nextEvents returns the next events that can matter, and up to which sequence there are no others.
+func (r *Reader) nextEvents(w *window) (events []*relay.Event, through uint64, err error) {
+	first := r.Through + 1
+	through = r.Last
+
+	if r.selection.Basis == ByFailure {
+		if err := r.failures.readFrom(first, r, w.state); err != nil {
+			return nil, 0, err
+		}
+		through = min(through, r.failures.through)
+	} else if r.Through == 0 {
+		first, err = partitionstate.FirstEventSince(w.state, r.selection.Since)
+		if err != nil {
+			return nil, 0, err
+		}
+	}
+
+	if r.selection.Basis == ByFailure && !r.follows() {
+		sequences, more := r.failures.sequences(eventsPerRead)
+		if more {
+			through = sequences[len(sequences)-1]
+		}
+		events, err = partitionstate.LoadHeaders(w.state, sequences, 0)
+		return events, through, err
+	}
+
+	events, err = partitionstate.HeadersBetween(w.state, max(first, 1), through, eventsPerRead)
+	if len(events) == 0 {
+		return nil, through, err
+	}
+
+	newest := events[len(events)-1]
+	isPastRange := r.selection.Until != 0 && newest.AcceptedAt > r.selection.Until
+	if r.follows() || !isPastRange {
+		through = newest.Sequence
+	}
+	return events, through, err
+}
+
+// candidates returns the webhooks to which the job may send an event.
+func (w *window) candidates(e *relay.Event, deliveries []partitionstate.Delivery) (all []candidate) {
+	add := func(ordinal uint32, d *partitionstate.Delivery) {
+		if webhook := w.Registry.Webhook(ordinal); webhook != nil {
+			all = append(all, candidate{w, e, d, webhook, statusOf(d)})
+		}
+	}
+
+	for i, d := range deliveries {
+		add(d.Webhook, &deliveries[i])
+	}
+	if len(deliveries) == 0 && e.Store == w.Job.Store && !w.Job.AllWebhooks {
+		add(w.Job.Webhook, nil)
+	}
+	return all
+}
+
+// decide returns what the job does with a candidate, if anything, and notes what that means for later events.
+func (r *Reader) decide(c *candidate) (pick Pick, ok bool) {
+	pick = Pick{DeliveryKey: partitionstate.DeliveryKey{Sequence: c.event.Sequence, Webhook: c.webhook.Ordinal}}
+	pick.Status = c.status
+
+	key := c.key()
+	handled := c.event.Sequence <= r.Done || r.wasQueued(c)
+	selected := !handled && r.selects(c)
+
+	switch {
+	case r.Job.Kind == relay.JobSkip:
+		pick.Action = Skip
+		return pick, selected
+	case c.status == Waiting:
+		pick.Action = TryNow
+	}
+
+	if key == 0 || !r.InOrder {
+		pick.OutOfOrder = key != 0 && c.status&Skippable == 0
+		return pick, selected
+	}
+
+	arrivedAt, isResent := r.Order.Resent[key]
+	if handled || r.Resumed && r.Done == 0 {
+		r.noteSent(key, c)
+	}
+	if handled {
+		return pick, false
+	}
+
+	if isResent && c.status == Delivered && c.delivery.LogIndex < arrivedAt {
+		pick.Action = Repeat
+		pick.OutOfOrder = !selected
+		selected = selected || r.repeats.Matches(c.facts())
+	}
+
+	pick.ReplacedBy = r.replacement(c, selected && c.status != Waiting)
+	switch {
+	case c.status == Waiting && isResent: // it may arrive before the job is here
+		r.holdUntil(key, c)
+	case !selected || c.status == Waiting:
+	case pick.ReplacedBy != "":
+		pick.Action = Replace
+		return pick, c.status != Delivered
+	case pick.Action == Repeat || !r.arrivedInJob(c):
+		r.Order.Resent[key] = notArrived
+		r.holdUntil(key, c)
+	}
+	return pick, selected
+}
+
+func (r *Reader) selects(c *candidate) bool {
+	if r.selection.Basis == ByFailure {
+		return r.failures.selects(c.event.Sequence, c.webhook.Ordinal)
+	}
+	return r.selection.Matches(c.facts())
+}
+
+// wasQueued reports whether the job has queued a delivery that still waits or has failed again.
+func (r *Reader) wasQueued(c *candidate) bool {
+	return r.Resumed && c.delivery != nil && c.delivery.Job == r.Job.Number
+}
+
+// arrivedInJob reports whether a delivery has succeeded since the job began.
+func (r *Reader) arrivedInJob(c *candidate) bool {
+	return c.status == Delivered && c.delivery.LogIndex > r.Bound
+}
+
+// noteSent notes an event that the job may have sent earlier, under another leader for example.
+func (r *Reader) noteSent(key Key, c *candidate) {
+	switch {
+	case r.arrivedInJob(c):
+		r.Order.Resent[key] = max(r.Order.Resent[key], c.delivery.LogIndex)
+	case r.wasQueued(c) && c.status&Skippable != 0:
+		r.Order.Resent[key] = notArrived
+	}
+}
+
+func (r *Reader) holdUntil(key Key, c *candidate) {
+	if r.lastOfKey != nil {
+		r.lastOfKey[key] = c.event.Sequence
+	}
+}
