@@ -78,6 +78,12 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 	}
 
 	revision, chained := ChainOf(b.Node.Registry, a, v, e)
+	if b.webhook.Deleted && v == nil && s.Request != nil && e != nil && e.Data != nil {
+		// The chains are gone with the webhook, so only the hash can tell that no plugin has changed the request.
+		plain := render.NewRequest(s.Request.webhook, e.AppendBody(nil), nil, b.Node.PublicURL)
+		chained = s.Request.mismatch(&plain) != ""
+	}
+
 	// A replay may have run plugins that the webhook got after the event and no longer has.
 	mayBeMasked := chained && b.Principal.Customer != ""
 	mayBeKept := unsent(a) && b.Principal.Customer != ""
@@ -139,6 +145,9 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 		return nil
 	case x != nil && x.URLMissing != "":
 		b.explainMissing(s, true, x.URLMissing)
+		return nil
+	case b.webhook.Deleted:
+		b.explainNotRebuilt(s, "the webhook was deleted, and with it the settings of any plugins that made the request")
 		return nil
 	case x != nil && x.hash == 0:
 		b.explainNotRebuilt(s, noHash)

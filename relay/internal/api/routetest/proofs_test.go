@@ -126,3 +126,25 @@ func TestLogLeavesOutHeadersWhoseSettingsHaveChanged(t *testing.T) {
 		}
 	})
 }
+
+func TestLogOfADeletedWebhookHasItsResponsesAndOnlyVerifiedBodies(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n, path := startWithReceipts(t, `,"format":"slack"`)
+		n.PublishOrder(t)
+		formatted := loggedAttempts(t, n, path, 1)[0].Request.Body
+
+		pushScript(t, n, "hide", "export default e => ({event: e.event})")
+		n.Must(t, 200, "PATCH", path, `{"plugins":[{"name":"hide"}]}`, servertest.Confirmed)
+		n.PublishOrder(t)
+		loggedAttempts(t, n, path, 2)
+		n.Must(t, 200, "DELETE", path, "", servertest.Confirmed)
+
+		log := loggedAttempts(t, n, path, 2)
+		if a := log[0]; a.Response == nil || a.Request.Body != "" || !strings.Contains(a.Request.BodyMissing, "deleted") {
+			t.Errorf("with a plugin: %+v, %+v", a.Request, a.Response)
+		}
+		if r := log[1].Request; r.Body != formatted || r.Body == "" {
+			t.Errorf("with a format: %+v", r)
+		}
+	})
+}
