@@ -82,7 +82,7 @@ func TestResentEventDoesNotWaitForTheRetryOfALaterOne(t *testing.T) {
 		<-time.After(time.Second)
 
 		m.respond(200)
-		api.Must(t, 200, "POST", m.path+"/resend", allMissing+"}")
+		api.Must(t, 200, "POST", m.path+"/resend", `{"since":1,"missing":true}`)
 		<-time.After(5 * time.Second)
 		m.want(t, 1)
 

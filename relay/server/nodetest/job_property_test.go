@@ -98,7 +98,7 @@ func (s *updateStream) checkJob(j *jobTrial) {
 
 	latestOnly := strings.Contains(s.markets[j.marketplace], "latest_only")
 	if latestOnly && !j.skips() { // a state that is published during the job makes a repeat unnecessary
-		least -= j.count.ByStatus.Delivered
+		least -= max(j.count.ByStatus.Delivered, j.count.Repeated)
 	}
 
 	acted := job.Replayed + job.Skipped
