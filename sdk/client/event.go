@@ -153,6 +153,8 @@ type Delivery struct {
 	Attempts      int       `json:"attempts"`
 	NextAttemptAt time.Time `json:"next_attempt_at"`
 	ResponseCode  int       `json:"response_code"` // of the last attempt; 0 without a response
+	// DeletedWebhook is nil unless the webhook was deleted.
+	DeletedWebhook *DeletedWebhook `json:"deleted_webhook"`
 	// The following fields are set by GetEvent only.
 	LastAttemptAt   time.Time `json:"last_attempt_at"`
 	Error           string    `json:"error"`            // of the last attempt

@@ -43,7 +43,7 @@ func Explain(err error) error {
 	case e.ID != "" && e.Temporary():
 		return fmt.Errorf("%s. Retry with --id %s: the event is not accepted twice", InCommands(err.Error()), e.ID)
 	}
-	return errors.New(InCommands(err.Error()))
+	return errors.New(WithLocalTimes(InCommands(err.Error())))
 }
 
 func expired(chain []*x509.Certificate) bool {
@@ -55,6 +55,7 @@ func expired(chain []*x509.Certificate) bool {
 var RouteCommands = []struct{ Route, Command string }{
 	{"GET /api/webhooks", "webhooks list"},
 	{"GET /api/webhooks/{id}", "webhooks get {id}"},
+	{"GET /api/webhooks/{id}/logs", "webhooks logs {id}"},
 	{"GET /api/webhooks/{id}/replay", "webhooks failures {id}"},
 	{"POST /api/webhooks/{id}/replay", "webhooks resend {id} --failed"},
 	{"POST /api/webhooks/{id}/dismiss", "webhooks dismiss {id}"},

@@ -46,7 +46,7 @@ type eventListCmd struct {
 
 // Run lists the events.
 func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
-	webhook, err := s.OptionalWebhookID(ctx, c.Webhook)
+	webhook, err := s.WebhookOrDeletedID(ctx, c.Webhook)
 	if err != nil {
 		return err
 	}
@@ -236,12 +236,14 @@ func reasonOf(d *client.Delivery) string {
 	return cli.FailureReason(d.ResponseCode, d.Error)
 }
 
-// webhookNames returns the names of the deliveries' webhooks by id. It leaves out deleted
-// webhooks, and those that can't be read.
+// webhookNames returns the names of the deliveries' webhooks by id. It leaves out those that can't be read.
 func webhookNames(ctx context.Context, s *cli.Session, deliveries []client.Delivery) map[string]string {
 	wanted, names := map[string]bool{}, map[string]string{}
 	for _, d := range deliveries {
 		wanted[d.WebhookID] = true
+		if d.DeletedWebhook != nil {
+			names[d.WebhookID] = cli.DescribeDeleted(d.DeletedWebhook)
+		}
 	}
 	for w, err := range s.ListWebhooks(ctx) {
 		if err != nil {

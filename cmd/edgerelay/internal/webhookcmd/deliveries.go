@@ -74,7 +74,7 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 		ResponseCode: c.ResponseCode, Text: c.Text, Since: c.Since.Time, Until: c.Until.Time,
 		Limit: c.Limit, PluginBodies: c.PluginBodies,
 	}
-	id, err := s.WebhookID(ctx, c.ID)
+	id, err := s.WebhookOrDeletedID(ctx, c.ID)
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func (h Handler) List(w *relay.Webhook) error {
 		Position: placeOfAttempt,
 		Key:      evidenceKeyOf,
 		Loader:   evidenceLoader,
+		Needs:    web.OfIDs,
 		Show: func(a *relay.Attempt, stored evidence) (any, error) {
 			s, err := bodies.newJSON(a, stored)
 			if err != nil {
@@ -65,6 +66,9 @@ func (h Handler) List(w *relay.Webhook) error {
 			}
 			return s.HideInternals(h.Request), nil
 		},
+	}
+	if f.Text != "" {
+		list.Needs = web.OfData
 	}
 	return list.Respond(h.Request)
 }

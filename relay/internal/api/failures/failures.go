@@ -118,6 +118,7 @@ func (h Handler) List(w *relay.Webhook) error {
 		Key:      func(f *relay.Failure) uint64 { return f.Sequence },
 		Loader:   eventtypes.EventLoader,
 		Show:     h.newJSON,
+		Needs:    web.OfData, // failures that are deleted for space lose the data of their events too
 	}
 	return list.Respond(h.Request)
 }

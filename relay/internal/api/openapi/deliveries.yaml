@@ -5,7 +5,7 @@ paths:
       operationId: listAttempts
       tags: [Deliveries]
       summary: List a webhook's attempts
-      description: "Lists every HTTP request to the webhook, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null."
+      description: "Lists every HTTP request to the webhook, newest first. The log of a deleted webhook can be read until its events expire. Filtered pages may be short or even empty; continue until `next_cursor` is null."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -22,7 +22,7 @@ paths:
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Attempt'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Attempt'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, stored_since: {$ref: '#/components/schemas/StoredSince'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   /api/webhooks/{id}/stats:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
     get:
@@ -104,7 +104,7 @@ paths:
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Failure'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Failure'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, stored_since: {$ref: '#/components/schemas/StoredSince'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
     post:
       operationId: replayFailures
       tags: [Deliveries]
@@ -203,7 +203,7 @@ paths:
           description: One page of the list.
           content:
             application/json:
-              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Failure'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Failure'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}, stored_since: {$ref: '#/components/schemas/StoredSince'}, warnings: {$ref: '#/components/schemas/Warnings'}}}
   /api/failures/causes:
     get:
       operationId: listAllFailureCauses

@@ -36,9 +36,11 @@ func publishAndGetTime(t *testing.T, n *servertest.Node, id string, headers ...s
 func TestEmptySearchSaysHowFarBackItCouldLook(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--retention", "1h")
+		webhook := "/api/webhooks/" + n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, "").ID
 		expect := func(when string, want time.Time) {
 			t.Helper()
 			paths := []string{"/api/events?event_id=x", "/api/events?ref=x", "/api/events?text=nowhere"}
+			paths = append(paths, webhook+"/logs?event_id=x", webhook+"/replay", "/api/failures")
 			for _, path := range paths {
 				if got := storedSince(t, n, path); !got.Equal(want) {
 					t.Errorf("%s, %s: %v, want %v", when, path, got, want)

@@ -39,11 +39,8 @@ export function resultText({error, response_code: code, response_excerpt: excerp
 export function Delivery({d, e, webhook, uploaded, onChange}) {
   const [params, setParams] = useParams();
   const isOpen = params.webhook === d.webhook_id;
-  const name = webhook
-    ? html`<${Text}>${webhook.name}</>`
-    : webhook === null
-      ? 'Deleted webhook'
-      : d.webhook_id;
+  const deleted = d.deleted_webhook;
+  const name = (deleted ?? webhook)?.name ?? (webhook === null ? 'Deleted webhook' : d.webhook_id);
   const result = d.skipped_by ? `Skipped by ${d.skipped_by}.` : skipReasons[d.status] || resultText(d);
   const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
@@ -51,7 +48,12 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
         onClick=${() => setParams({webhook: isOpen ? '' : d.webhook_id})}>
       <${Badge} is=${d.status}/>
       <span class="story">
-        <b>${name}</b>
+        <b><${Text}>${name}</></b>
+        ${
+          deleted &&
+          html`<span class="soft">Webhook deleted <${Time} at=${deleted.deleted_at}/>
+          ${' · '}<span class="mono wrap"><${Text}>${deleted.url}</></span></span>`
+        }
         ${result && html`<span><${Text}>${result}</></span>`}
         ${d.will_resend && html`<span class="soft">It will be resent automatically.</span>`}
         ${d.waiting && html`<span class="soft"><${ApiText}>${d.waiting.message}</></span>`}
@@ -189,5 +191,5 @@ function Attempts({d, e, webhook}) {
       <${Attempt} a=${a} onEventPage hasPlugins=${webhook?.plugins.length > 0}/></details>`,
     );
   }}</>
-  ${webhook && html`<${Link} href=${'/webhooks/' + d.webhook_id}>Open webhook</>`}</div>`;
+  ${(webhook || d.deleted_webhook) && html`<${Link} href=${'/webhooks/' + d.webhook_id}>Open webhook</>`}</div>`;
 }
