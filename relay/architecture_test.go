@@ -60,11 +60,13 @@ var wrappers = map[string][]string{
 	"github.com/tetratelabs/wazero": {"plugins"},
 	"go.opentelemetry.io":           {internal + "tracing"},
 	"github.com/hashicorp/go-hclog": {"cluster"},
-	"github.com/cespare/xxhash":     {"relay", "relay/internal/state/partitionstate", "cluster", "cluster/clustertest"},
-	"github.com/santhosh-tekuri":    {"relay/schema", servertest + "/contract"},
-	"github.com/yuin/goldmark":      {"relay/docs"},
-	"cel.dev/cel-go":                {"relay/filter"},
-	"github.com/evanw/esbuild":      {program + "/internal/typescript"},
+	"github.com/cespare/xxhash": {
+		"relay", internal + "state/partitionstate", internal + "deliver/render", "cluster", "cluster/clustertest",
+	},
+	"github.com/santhosh-tekuri": {"relay/schema", servertest + "/contract"},
+	"github.com/yuin/goldmark":   {"relay/docs"},
+	"cel.dev/cel-go":             {"relay/filter"},
+	"github.com/evanw/esbuild":   {program + "/internal/typescript"},
 	"golang.org/x/text": { // messages; legacy encodings; normal forms of names
 		"relay/schema", api + "/web", api + "/plan", "relay/userinput", internal + "content",
 		program + "/internal/applycmd",

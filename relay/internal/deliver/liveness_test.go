@@ -57,6 +57,8 @@ type leasedPartition struct{ partitionstate.Leader }
 
 func (leasedPartition) HasLease() bool { return true }
 
+func (leasedPartition) HeldByJob(_, _ uint32, _, _ uint64) bool { return false }
+
 func (e *Engine) leadPartition() *Dispatcher {
 	return &Dispatcher{
 		engine:          e,

@@ -106,7 +106,7 @@ func TestPredecessorsAreCurrent(t *testing.T) {
 			return src != nil
 		})
 		known := func() (known bool, err error) {
-			pending, err := src.PendingInPredecessors(map[uint32][]uint64{w.Ordinal: {relay.OrderingGroup("k") | 1}})
+			pending, err := src.PendingInPredecessors(map[uint32][]uint64{w.Ordinal: {relay.OrderingGroup("k")}})
 			return len(pending[w.Ordinal]) > 0, err
 		}
 		r.WaitFor("nothing is pending in the old partition", func() bool {
