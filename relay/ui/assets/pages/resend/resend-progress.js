@@ -18,6 +18,8 @@ import {errorTitle} from '../../text/delivery-error.js';
 import {failurePaths} from '../failures/failure-text.js';
 
 const maxAge = 3600e3; // ms; older jobs aren't shown
+const maxOpen = 10; // the API's limit of running jobs
+const maxRecent = 3;
 
 export const isOpen = job => job.status === 'running' || job.results?.waiting > 0;
 
@@ -38,14 +40,14 @@ export function useResends(reload) {
  * @param {{id?: string, withRecent: boolean}} props
  */
 export function ResendProgress({id, withRecent}) {
-  const {data: jobs = [], reload} = useApi(failurePaths(id).jobs + '?limit=3');
+  const {data: jobs = [], reload} = useApi(failurePaths(id).jobs + '?limit=' + maxOpen);
   const isBusy = jobs.some(isOpen);
   useResends(reload);
   useInterval(1000, reload, isBusy);
   useEffect(() => (isBusy ? announceResend : undefined), [isBusy]); // the cleanup runs when the last job ends
 
   const isRecent = job => Date.parse(job.ended_at) > Date.now() - maxAge;
-  const shown = jobs.filter(job => isOpen(job) || (withRecent && isRecent(job)));
+  const shown = jobs.filter((job, i) => isOpen(job) || (withRecent && i < maxRecent && isRecent(job)));
   if (shown.length === 0) return null;
 
   const title = shown.some(job => job.kind === 'skip') ? 'Resends and skips' : 'Resends';
