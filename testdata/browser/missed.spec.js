@@ -144,7 +144,7 @@ test('the overview lists strangers and customers, and alarms about a shop withou
   await expect(page.getByText('Everything is all right.')).toBeVisible();
 });
 
-test('a corrected filter offers the skipped events, and not the delivered ones', async ({
+test('a corrected filter offers the skipped events, and repeats the newer one', async ({
   page,
   node,
   receiver,
@@ -165,11 +165,11 @@ test('a corrected filter offers the skipped events, and not the delivered ones',
     .click();
 
   const dialog = page.getByRole('dialog');
-  await expect(dialog).toContainText('2 events will be sent');
+  await expect(dialog).toContainText('3 events will be sent: 2 skipped, 1 repeated to keep the order');
   await expect(dialog).toContainText('Deliveries to "Orders" are ordered');
   await look(page, 'resend');
-  await dialog.getByRole('button', {name: 'Resend 2 events'}).click();
-  await expect(dialog).toContainText('2 delivered, 0 failed, 0 waiting');
+  await dialog.getByRole('button', {name: 'Resend 3 events'}).click();
+  await expect(dialog).toContainText('3 delivered, 0 failed, 0 waiting');
   await look(page, 'resent');
 });
 

@@ -173,3 +173,15 @@ func TestWithoutATerminalOnlyARealResendNeedsYes(t *testing.T) {
 		s.run(t, resend+" --yes").Want(t, 0)
 	})
 }
+
+func TestWithoutATerminalASkipNeedsYes(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		s := startUnattendedShop(t)
+		s.run(t, "webhooks create --name held --url http://127.0.0.1:1/ --events order.* --paused").Want(t, 0)
+		s.run(t, "publish order.created --sample").Want(t, 0)
+
+		const skip = "webhooks skip held --event order.*"
+		s.run(t, skip).Want(t, 1, "this skips 1 delivery", "add --yes")
+		s.run(t, skip+" --yes").Want(t, 0, "skipped 1")
+	})
+}
