@@ -268,7 +268,10 @@ test('after an outage, the list offers automatic resends and a resend', async ({
   await page.locator('[data-outage]').getByRole('button', {name: 'Resend'}).click();
 
   // The outage starts at the first failure, which is too late as the time of an event.
-  await page.getByRole('dialog').getByRole('combobox').first().selectOption('Failed, waiting and skipped');
+  await page
+    .getByRole('dialog')
+    .getByLabel('Events', {exact: true})
+    .selectOption('Failed, waiting and skipped');
   await expect(page.getByText('Choose a start date.')).toBeVisible();
   await expect(page.getByRole('dialog').getByLabel('From', {exact: true})).toHaveValue('');
   await page.keyboard.press('Escape');
