@@ -77,8 +77,8 @@ data-dir: /var/lib/edgerelay
 # turned into failures. The limit shrinks as the disk fills.
 #max-backlog: 20000000
 
-# How much request and response detail of successful deliveries is logged, in bytes per second and webhook. Failures
-# don't count toward it.
+# How many bytes of full details of successful attempts are logged per second and webhook. Beyond that, the log has the
+# first 256 bytes of each response. Failures don't count toward it.
 #evidence-bytes: 4096
 
 

@@ -32,7 +32,7 @@ export interface Attempt {
   rule: 'success' | 'give_up' | 'back_off' | 'item_success' | 'item_give_up' | null;
   /**
    * The request that the event was part of; null if it was not sent in an array. `request.body` has only this event.
-   * The response to several events is not kept.
+   * `response` is the start of the response to the whole request.
    */
   batch: AttemptBatch | null;
   /**
@@ -44,13 +44,15 @@ export interface Attempt {
   /**
    * The HTTP request; null if a plugin prevented it. Signatures, the values of your own headers and those of headers
    * set by plugins are shown as `***`.
-   * The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if
-   * the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook
-   * has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if
-   * `evidence` is `reduced`.
+   * The body is recreated from the event with the plugins of that attempt, and is shown only if it is the one that was
+   * sent. Otherwise it is null, and `body_missing` says why. What plugins may have changed is then left out too: `url`,
+   * and also `method` and `Content-Type` if `evidence` is `reduced`.
    */
   request: Message | null;
-  /** The HTTP response. */
+  /**
+   * The HTTP response; null if there was none, or if it was erased or deleted. If `evidence` is `reduced`, it has the
+   * first 256 bytes of the body and no headers.
+   */
   response: Message | null;
   /**
    * The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and
@@ -63,8 +65,8 @@ export interface Attempt {
    */
   plugin_bodies_missing?: string;
   /**
-   * How much is stored of the attempt. `full`: request and response details. `reduced`: only status code, time and
-   * size, as for most successful attempts.
+   * How much is stored of the attempt. `full`: request and response details. `reduced`: status code, time, size and the
+   * start of the response, as for most successful attempts.
    */
   evidence: 'full' | 'reduced';
   /** The node that made the request. */
@@ -421,11 +423,23 @@ export interface DeletedFailures {
   until: string;
 }
 
+/** What remains of a deleted webhook until its events expire. */
+export interface DeletedWebhook {
+  id: string;
+  name: string;
+  /** The last URL. Its query and any token in its path are masked for all keys. */
+  url: string;
+  customer: string | null;
+  deleted_at: string;
+}
+
 /** One event on its way to one webhook. */
 export interface Delivery {
   /** Sent as the header `X-Webhook-Delivery`. */
   id: string;
   webhook_id: string;
+  /** Present if the webhook was deleted, as long as `GET /api/deleted-webhooks` lists it. */
+  deleted_webhook?: DeletedWebhook;
   /** `superseded`: it was skipped for a newer event, because of the webhook's `latest_only`. */
   status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled' | 'superseded';
   /**
@@ -1315,6 +1329,13 @@ export interface ListCustomersQuery {
   status?: 'problem';
 }
 
+export interface ListDeletedWebhooksQuery {
+  /** Maximum number of results. By default all. */
+  limit?: number;
+  /** Search in name, URL and customer (ignoring case), or an exact id. At most 200 bytes. */
+  text?: string;
+}
+
 export interface ListEventTypesQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
@@ -1341,7 +1362,7 @@ export interface ListEventsQuery {
    * delivery has used up its attempts. Responses have `dead` for `failed`.
    */
   status?: 'pending' | 'retrying' | 'succeeded' | 'failed' | 'filtered' | 'cancelled' | 'superseded' | 'dead';
-  /** Only events that matched this webhook. */
+  /** Only events that matched this webhook, which may have been deleted. */
   webhook_id?: string;
   /** Only events that name this customer. */
   customer?: string;
@@ -1496,8 +1517,12 @@ export interface Message {
   url?: string;
   /** Why the settings with which a request was made are not known. It then has no `url`. */
   url_missing?: string;
-  /** Why the data of a request's event is gone, for example because it was erased. */
+  /**
+   * Why a request has no `body`, for example because its event was erased, or because its plugins now make another one.
+   */
   body_missing?: string;
+  /** Why some `headers` of a request are left out. */
+  headers_missing?: string;
   headers: Record<string, string>;
   body: string | null;
   /** The exact bytes of a request's body. Present if they are not UTF-8. */
@@ -4131,8 +4156,8 @@ export class Routes extends Caller {
   /**
    * List a webhook's attempts.
    *
-   * Lists every HTTP request to the webhook, newest first. Filtered pages may be short or even empty; continue until
-   * `next_cursor` is null.
+   * Lists every HTTP request to the webhook, newest first. The log of a deleted webhook can be read until its events
+   * expire. Filtered pages may be short or even empty; continue until `next_cursor` is null.
    */
   listAttempts(id: string, query?: ListAttemptsQuery, options?: CallOptions): AsyncGenerator<Attempt> {
     return this.list(path`/api/webhooks/${id}/logs`, query, options);
@@ -4871,11 +4896,23 @@ export class Routes extends Caller {
   /**
    * Delete a webhook.
    *
-   * Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409 if
-   * the tenant has given the webhook plugins or a filter.
+   * Cancels its waiting deliveries. Its failed deliveries are deleted a day later. Its name, masked URL and log stay
+   * until its events expire. The key of a portal link gets 409 if the tenant has given the webhook plugins or a filter.
    */
   deleteWebhook(id: string, options?: CallOptions): Promise<void> {
     return this.delete(path`/api/webhooks/${id}`, {}, options);
+  }
+
+  /**
+   * List deleted webhooks.
+   *
+   * Lists the deleted webhooks whose attempts `GET /api/webhooks/{id}/logs` still lists, the last created first. They
+   * are kept until their events expire: up to 1,000 of the tenant's own, and 100 of each customer. Beyond that, the one
+   * that existed for the shortest time is removed. Filtered pages may be short or even empty; continue until
+   * `next_cursor` is null.
+   */
+  listDeletedWebhooks(query?: ListDeletedWebhooksQuery, options?: CallOptions): AsyncGenerator<DeletedWebhook> {
+    return this.list('/api/deleted-webhooks', query, options);
   }
 
   /**

@@ -13,23 +13,23 @@ from ._run import AsyncRunner, Runner
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
 "BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "Concern", "ConfirmBackupRequest",
 "CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
-"DeletedFailures", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
-"DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "ErasureDeliverie", "Event",
-"EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
-"GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
+"DeletedFailures", "DeletedWebhook", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest",
+"Dismissed", "DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "ErasureDeliverie",
+"Event", "EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial",
+"GetEventQuery", "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
 "InboundRequest", "InboundRetry", "InboundRetryFailure", "InboundSample", "InboundTest", "InboundTestResult",
 "InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "Key", "KeyWithKey", "LatestOnly",
 "LatestOnlyInput", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
-"ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListEventTypesQuery",
-"ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery", "ListOutagesQuery",
-"ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery", "ListWebhooksQuery",
-"LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage",
-"Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
-"PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
-"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
-"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
-"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "Reference",
-"RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
+"ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListDeletedWebhooksQuery",
+"ListEventTypesQuery", "ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery",
+"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery",
+"ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage",
+"NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange",
+"PlannedEventType", "PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview",
+"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
+"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome",
+"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
+"Reference", "RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
 "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus",
 "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
@@ -97,7 +97,7 @@ class Attempt(TypedDict):
     """The webhook's rule that decided the attempt; null if none did."""
     batch: AttemptBatch | None
     """The request that the event was part of; null if it was not sent in an array. `request.body` has only this event.
-    The response to several events is not kept.
+    `response` is the start of the response to the whole request.
     """
     duration_ms: float
     """From the DNS lookup to the last response header. It includes the body only if a rule reads more than the status.
@@ -107,13 +107,14 @@ class Attempt(TypedDict):
     request: Message | None
     """The HTTP request; null if a plugin prevented it. Signatures, the values of your own headers and those of headers
     set by plugins are shown as `***`.
-    The body is recreated from the event with the plugins of that attempt. It is null if the event's data is gone, if
-    the plugins took longer than 1 s for this response (request fewer attempts), and in the event stream if the webhook
-    has plugins. What plugins may have changed is then left out too: `url`, and also `method` and `Content-Type` if
-    `evidence` is `reduced`.
+    The body is recreated from the event with the plugins of that attempt, and is shown only if it is the one that was
+    sent. Otherwise it is null, and `body_missing` says why. What plugins may have changed is then left out too: `url`,
+    and also `method` and `Content-Type` if `evidence` is `reduced`.
     """
     response: Message | None
-    """The HTTP response."""
+    """The HTTP response; null if there was none, or if it was erased or deleted. If `evidence` is `reduced`, it has the
+    first 256 bytes of the body and no headers.
+    """
     plugins: list[PluginRun]
     """The result of each plugin in this attempt. Empty if the webhook has no plugins, or if `evidence` is `reduced` and
     the request has no `plugin_bodies`.
@@ -123,8 +124,8 @@ class Attempt(TypedDict):
     `output` of a plugin.
     """
     evidence: Literal["full", "reduced"]
-    """How much is stored of the attempt. `full`: request and response details. `reduced`: only status code, time and
-    size, as for most successful attempts.
+    """How much is stored of the attempt. `full`: request and response details. `reduced`: status code, time, size and
+    the start of the response, as for most successful attempts.
     """
     node: str
     """The node that made the request."""
@@ -463,12 +464,25 @@ class DeletedFailures(TypedDict):
     """The last deletion."""
 
 
+class DeletedWebhook(TypedDict):
+    """What remains of a deleted webhook until its events expire."""
+
+    id: str
+    name: str
+    url: str
+    """The last URL. Its query and any token in its path are masked for all keys."""
+    customer: str | None
+    deleted_at: str
+
+
 class Delivery(TypedDict):
     """One event on its way to one webhook."""
 
     id: str
     """Sent as the header `X-Webhook-Delivery`."""
     webhook_id: str
+    deleted_webhook: NotRequired[DeletedWebhook]
+    """Present if the webhook was deleted, as long as `GET /api/deleted-webhooks` lists it."""
     status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled", "superseded"]
     """`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."""
     superseded_by: NotRequired[str]
@@ -1321,6 +1335,13 @@ class ListCustomersQuery(TypedDict):
     """With `problem`, only customers with a webhook that `GET /api/problems` lists."""
 
 
+class ListDeletedWebhooksQuery(TypedDict):
+    limit: NotRequired[int]
+    """Maximum number of results. By default all."""
+    text: NotRequired[str]
+    """Search in name, URL and customer (ignoring case), or an exact id. At most 200 bytes."""
+
+
 class ListEventTypesQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
@@ -1347,7 +1368,7 @@ class ListEventsQuery(TypedDict):
     the delivery has used up its attempts. Responses have `dead` for `failed`.
     """
     webhook_id: NotRequired[str]
-    """Only events that matched this webhook."""
+    """Only events that matched this webhook, which may have been deleted."""
     customer: NotRequired[str]
     """Only events that name this customer."""
     ref: NotRequired[str]
@@ -1496,7 +1517,11 @@ class Message(TypedDict):
     url_missing: NotRequired[str]
     """Why the settings with which a request was made are not known. It then has no `url`."""
     body_missing: NotRequired[str]
-    """Why the data of a request's event is gone, for example because it was erased."""
+    """Why a request has no `body`, for example because its event was erased, or because its plugins now make another
+    one.
+    """
+    headers_missing: NotRequired[str]
+    """Why some `headers` of a request are left out."""
     headers: dict[str, str]
     body: str | None
     body_base64: NotRequired[str]
@@ -3894,8 +3919,8 @@ class Routes(Runner):
     def list_attempts(self, id: str, /, **query: Unpack[ListAttemptsQuery]) -> Iterator[Attempt]:
         """List a webhook's attempts.
 
-        Lists every HTTP request to the webhook, newest first. Filtered pages may be short or even empty; continue until
-        `next_cursor` is null.
+        Lists every HTTP request to the webhook, newest first. The log of a deleted webhook can be read until its events
+        expire. Filtered pages may be short or even empty; continue until `next_cursor` is null.
         """
         return self._each(self._pages(path("/api/webhooks/{id}/logs", id), query=query))
 
@@ -4507,10 +4532,21 @@ class Routes(Runner):
     def delete_webhook(self, id: str, /) -> None:
         """Delete a webhook.
 
-        Cancels its waiting deliveries. Its failed deliveries are deleted a day later. The key of a portal link gets 409
-        if the tenant has given the webhook plugins or a filter.
+        Cancels its waiting deliveries. Its failed deliveries are deleted a day later. Its name, masked URL and log stay
+        until its events expire. The key of a portal link gets 409 if the tenant has given the webhook plugins or a
+        filter.
         """
         self._run(self._delete(path("/api/webhooks/{id}", id)))
+
+    def list_deleted_webhooks(self, **query: Unpack[ListDeletedWebhooksQuery]) -> Iterator[DeletedWebhook]:
+        """List deleted webhooks.
+
+        Lists the deleted webhooks whose attempts `GET /api/webhooks/{id}/logs` still lists, the last created first.
+        They are kept until their events expire: up to 1,000 of the tenant's own, and 100 of each customer. Beyond that,
+        the one that existed for the shortest time is removed. Filtered pages may be short or even empty; continue until
+        `next_cursor` is null.
+        """
+        return self._each(self._pages("/api/deleted-webhooks", query=query))
 
     def rotate_secret(self, id: str, /, **body: Unpack[RotateSecretRequest]) -> WebhookWithSecret:
         """Rotate the secret.
@@ -4852,6 +4888,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def delete_webhook(self, id: str, /) -> None:
         await self._run(self._delete(path("/api/webhooks/{id}", id)))
+
+    def list_deleted_webhooks(self, **query: Unpack[ListDeletedWebhooksQuery]) -> AsyncGenerator[DeletedWebhook, None]:
+        return self._each(self._pages("/api/deleted-webhooks", query=query))
 
     async def rotate_secret(self, id: str, /, **body: Unpack[RotateSecretRequest]) -> WebhookWithSecret:
         return cast("WebhookWithSecret", await self._run(self._one("POST", path("/api/webhooks/{id}/secret/rotate", id), body=body)))
