@@ -129,6 +129,9 @@ type JobCount struct {
 	ByStatus ResendCounts `json:",omitzero"`
 	// Repeated is the part of Count that was delivered, and is sent again only to follow older events of its key.
 	Repeated int
+	// NewestStates is the part of ByStatus.Delivered, without Repeated, that does no harm if it arrives again, because it
+	// is the newest state of a key: see LatestOnly.
+	NewestStates int
 	// Replaced is the part of Count that is not sent, because a newer event replaces it: see LatestOnly.
 	Replaced int
 	// OutOfOrder has the ordered webhooks that may get an old event after a newer one.
@@ -141,6 +144,7 @@ func (c *JobCount) Add(o JobCount) {
 	c.TimedOut = c.TimedOut || o.TimedOut
 	c.ByStatus.Add(o.ByStatus)
 	c.Repeated += o.Repeated
+	c.NewestStates += o.NewestStates
 	c.Replaced += o.Replaced
 
 	if c.OutOfOrder == nil {

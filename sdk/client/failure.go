@@ -162,6 +162,8 @@ type Replayed struct {
 	ByStatus *ResendCounts `json:"by_status"`
 	// Repeated is the part of Count that the receiver has, and gets again so that each key ends with its newest event.
 	Repeated int `json:"repeated"`
+	// NewestStates are the other delivered events that can arrive again without harm: see LatestOnly.
+	NewestStates int `json:"newest_states"`
 	// Replaced is the part of Count that is not sent, because latest_only has a newer event.
 	Replaced int `json:"replaced"`
 

@@ -41,7 +41,7 @@ func TestEveryChangeExceptPublishingIsAudited(t *testing.T) {
 func TestSupportKeysReadAndReplayOnly(t *testing.T) {
 	replays := []string{
 		"POST /api/webhooks/{id}/replay", "POST /api/failures/replay", "POST /api/webhooks/{id}/resend",
-		"DELETE /api/jobs/{id}",
+		"DELETE /api/jobs/{id}", "POST /api/webhooks/{id}/skip",
 		"POST /api/webhooks/{id}/try-now", "POST /api/webhooks/{id}/dismiss", "POST /api/failures/dismiss",
 		"POST /api/webhooks/{id}/unsent/resend", "DELETE /api/webhooks/{id}/unsent", "DELETE /api/refused-events",
 		"DELETE /api/attention/{id}",

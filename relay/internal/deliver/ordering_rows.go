@@ -128,12 +128,19 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	}
 	q := o.byGroup[group]
 	q.wantsRows = false
+
+	first := rows.later
+	if len(rows.deliveries) > 0 {
+		first = rows.deliveries[0].sequence
+	}
+
 	switch {
 	case q.head != 0:
 	case q.written != written: // a row that was written meanwhile may belong before those that were read
 		l.ordering.startNext(q)
-	case len(rows.deliveries) > 0 && o.holdBack(q, rows.deliveries[0].sequence):
-	case len(rows.deliveries) > 0 && rows.deliveries[0].source != q.source: // each source reads only what it has room for
+	case first != 0 && o.holdBack(q, first):
+	case len(rows.deliveries) > 0 && rows.deliveries[0].source != q.source:
+		// Each source reads only what it has room for.
 		q.source = rows.deliveries[0].source
 		o.startNext(q)
 	default:

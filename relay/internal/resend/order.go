@@ -9,6 +9,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/registry"
 )
 
 // Key identifies an ordering key of a webhook.
@@ -44,10 +45,21 @@ func (o Order) Clone() Order {
 	return clone
 }
 
-// LeavePartition prepares the order for another partition, whose events are all later.
-func (o Order) LeavePartition() {
-	for key := range o.Resent {
+// AddResent adds the keys that the job sends in a partition of an older set.
+func (o Order) AddResent(older Order) {
+	for key := range older.Resent {
 		o.Resent[key] = notArrived
+	}
+}
+
+// AddNewest adds the newest events that another partition knows.
+func (o Order) AddNewest(other Order, webhooks *registry.Registry) {
+	for subject, version := range other.Newest {
+		w := webhooks.Webhook(binary.BigEndian.Uint32(subject[:]))
+		known, ok := o.Newest[subject]
+		if w != nil && w.LatestOnly != nil && (!ok || w.LatestOnly.Replaces(version.StateOrder, known.StateOrder)) {
+			o.Newest[subject] = version
+		}
 	}
 }
 
@@ -95,21 +107,22 @@ func (c *candidate) willArrive() bool {
 	return c.status == Delivered || c.status&Skippable != 0 && mayBeSent
 }
 
-// replacement notes a candidate among the events of its subject. It returns the id of a newer one, or "".
-func (r *Reader) replacement(c *candidate, selected bool) (eventID string) {
-	latest := c.webhook.LatestOnly
-	if latest == nil || !selected && !c.willArrive() || !catalogue.AnyMatches(latest.Events, c.event.Type) {
-		return ""
-	}
+// isState reports whether a newer event can replace the candidate.
+func (c *candidate) isState() bool {
+	return c.webhook.LatestOnly != nil && catalogue.AnyMatches(c.webhook.LatestOnly.Events, c.event.Type)
+}
 
+// noteVersion notes a candidate among the events of its subject. It returns the id of a newer one, or "".
+func (r *Reader) noteVersion(c *candidate, selected bool) (eventID string) {
 	var subject Subject
 	of := partitionstate.SubjectOf(c.event.OrderingKey, c.event.Type, c.event.Customer)
-	copy(subject[copy(subject[:], of[:]):], binary.BigEndian.AppendUint32(nil, c.webhook.Ordinal))
+	binary.BigEndian.PutUint32(subject[:], c.webhook.Ordinal)
+	copy(subject[4:], of[:])
 
 	own := relay.StateOrder{Time: c.event.StateTime(), Set: r.Set, Sequence: c.event.Sequence}
 	newest, known := r.Order.Newest[subject]
 	switch {
-	case known && latest.Replaces(newest.StateOrder, own):
+	case known && c.webhook.LatestOnly.Replaces(newest.StateOrder, own):
 		return newest.EventID
 	case known && newest.StateOrder != own || !known && selected:
 		r.Order.Newest[subject] = Version{c.event.ID, own}

@@ -20,30 +20,11 @@ type Options struct {
 	Done        uint64 // the job has passed the events up to this one; 0 if that is not known
 	Resumed     bool   // it may have sent events already
 
-	// InOrder lets the job keep ordering keys in order. That needs format 12.
+	// InOrder lets the job look at the other events of ordering keys.
 	InOrder bool
-	Order   Order // what is known from other partitions
-}
-
-// Action is what a job does with one delivery.
-type Action uint8
-
-// The values of Action.
-const (
-	Send    Action = iota
-	TryNow         // it waits, and becomes due
-	Repeat         // it was delivered, and is sent again after older events of its key
-	Replace        // it is recorded as superseded
-	Skip
-)
-
-// Pick is a delivery that a job acts on.
-type Pick struct {
-	partitionstate.DeliveryKey
-	Action     Action
-	Status     Status
-	ReplacedBy string // the id of an event; only with Replace
-	OutOfOrder bool   // the webhook may process it after a newer event of its key
+	// OnlySends is set before format 12. The job then repeats no events, and leaves replaced ones as they are.
+	OnlySends bool
+	Order     Order // what is known from other partitions
 }
 
 // Reader reads the deliveries that a job acts on in one partition, in the order of their events.
@@ -72,6 +53,9 @@ func NewReader(opt Options) *Reader {
 		repeats:   &Selection{Statuses: Delivered, Customer: opt.Job.Customer},
 	}
 
+	if opt.Job.Automatic { // nobody has agreed to duplicates
+		r.repeats = &Selection{}
+	}
 	if !opt.InOrder { // otherwise the events that are done tell which keys were resent
 		r.Through = opt.Done
 	}
@@ -101,7 +85,7 @@ func (r *Reader) Read(s state.Reader) (picks []Pick, err error) {
 
 	for i, e := range events {
 		for _, c := range w.candidates(e, deliveries[i]) {
-			if pick, ok := r.decide(&c); ok {
+			if pick := r.decide(&c); pick.Action != Leave {
 				picks = append(picks, pick)
 			}
 		}
@@ -176,88 +160,4 @@ func (w *window) candidates(e *relay.Event, deliveries []partitionstate.Delivery
 		add(w.Job.Webhook, nil)
 	}
 	return all
-}
-
-// decide returns what the job does with a candidate, if anything, and notes what that means for later events.
-func (r *Reader) decide(c *candidate) (pick Pick, ok bool) {
-	pick = Pick{DeliveryKey: partitionstate.DeliveryKey{Sequence: c.event.Sequence, Webhook: c.webhook.Ordinal}}
-	pick.Status = c.status
-
-	key := c.key()
-	handled := c.event.Sequence <= r.Done || r.wasQueued(c)
-	selected := !handled && r.selects(c)
-
-	switch {
-	case r.Job.Kind == relay.JobSkip:
-		pick.Action = Skip
-		return pick, selected
-	case c.status == Waiting:
-		pick.Action = TryNow
-	}
-
-	if key == 0 || !r.InOrder {
-		pick.OutOfOrder = key != 0 && c.status&Skippable == 0
-		return pick, selected
-	}
-
-	arrivedAt, isResent := r.Order.Resent[key]
-	if handled || r.Resumed && r.Done == 0 {
-		r.noteSent(key, c)
-	}
-	if handled {
-		return pick, false
-	}
-
-	if isResent && c.status == Delivered && c.delivery.LogIndex < arrivedAt {
-		pick.Action = Repeat
-		pick.OutOfOrder = !selected
-		selected = selected || r.repeats.Matches(c.facts())
-	}
-
-	pick.ReplacedBy = r.replacement(c, selected && c.status != Waiting)
-	switch {
-	case c.status == Waiting && isResent: // it may arrive before the job is here
-		r.holdUntil(key, c)
-	case !selected || c.status == Waiting:
-	case pick.ReplacedBy != "":
-		pick.Action = Replace
-		return pick, c.status != Delivered
-	case pick.Action == Repeat || !r.arrivedInJob(c):
-		r.Order.Resent[key] = notArrived
-		r.holdUntil(key, c)
-	}
-	return pick, selected
-}
-
-func (r *Reader) selects(c *candidate) bool {
-	if r.selection.Basis == ByFailure {
-		return r.failures.selects(c.event.Sequence, c.webhook.Ordinal)
-	}
-	return r.selection.Matches(c.facts())
-}
-
-// wasQueued reports whether the job has queued a delivery that still waits or has failed again.
-func (r *Reader) wasQueued(c *candidate) bool {
-	return r.Resumed && c.delivery != nil && c.delivery.Job == r.Job.Number
-}
-
-// arrivedInJob reports whether a delivery has succeeded since the job began.
-func (r *Reader) arrivedInJob(c *candidate) bool {
-	return c.status == Delivered && c.delivery.LogIndex > r.Bound
-}
-
-// noteSent notes an event that the job may have sent earlier, under another leader for example.
-func (r *Reader) noteSent(key Key, c *candidate) {
-	switch {
-	case r.arrivedInJob(c):
-		r.Order.Resent[key] = max(r.Order.Resent[key], c.delivery.LogIndex)
-	case r.wasQueued(c) && c.status&Skippable != 0:
-		r.Order.Resent[key] = notArrived
-	}
-}
-
-func (r *Reader) holdUntil(key Key, c *candidate) {
-	if r.lastOfKey != nil {
-		r.lastOfKey[key] = c.event.Sequence
-	}
 }

@@ -20,12 +20,13 @@ const (
 	Delivered
 	Recovered // it has failed, and an automatic resend has delivered it; only with ByFailure
 	Dropped   // by a plugin
-	Cancelled // by a user, for example
+	Skipped   // by a user of the sender
+	Cancelled // for another reason
 	Replaced  // by a newer event
 	NotSent   // the event has no delivery to the webhook
 
 	// Missed has the events that a webhook should have got, and that don't wait for an attempt.
-	Missed = AwaitsResend | Failed | Dropped | Cancelled | NotSent
+	Missed = AwaitsResend | Failed | Dropped | Skipped | Cancelled | NotSent
 )
 
 // statusOf returns the status of a delivery, which may be nil.
@@ -39,6 +40,8 @@ func statusOf(d *partitionstate.Delivery) Status {
 		return AwaitsResend
 	case d.Dismissed:
 		return Dismissed
+	case d.Drop.Cause == partitionstate.DropByUser:
+		return Skipped
 	}
 	return finalStatuses[d.State]
 }
@@ -138,10 +141,10 @@ func (s *Selection) Matches(d Facts) bool {
 	return d.Status == Waiting || d.Settings.PassesFilter()
 }
 
-// keptFromCustomer reports whether the sender's filter, channels or plugins may have kept an event from the customer.
+// keptFromCustomer reports whether the sender may have kept an event from the customer.
 func (s *Selection) keptFromCustomer(d Facts) bool {
 	switch {
-	case d.Status == Dropped, s.Reason == Unsent && d.Status != NotSent:
+	case d.Status&(Dropped|Skipped) != 0, s.Reason == Unsent && d.Status != NotSent:
 		return true
 	case s.Statuses&Delivered != 0 && d.Settings.LostPlugins():
 		return true

@@ -36,7 +36,7 @@ func TestSelectionOfEvents(t *testing.T) {
 		"delivered":                {missed, Delivered, settings{}, false},
 		"dismissed":                {missed, Dismissed, settings{}, false},
 		"replaced":                 {missed, Replaced, settings{}, false},
-		"skipped by a user":        {missed, Cancelled, settings{}, true},
+		"skipped by a user":        {missed, Skipped, settings{}, true},
 		"no longer subscribed":     {missed, Failed, settings{unsubscribed: true}, false},
 		"filtered now":             {missed, NotSent, settings{filtered: true}, false},
 		"filtered, but waiting":    {Selection{Statuses: Waiting}, Waiting, settings{filtered: true}, true},
@@ -49,6 +49,7 @@ func TestSelectionOfEvents(t *testing.T) {
 		"other reason":             {Selection{Statuses: Missed, Reason: SwitchedOff}, NotSent, settings{}, false},
 
 		"customer":                    {ofCustomer, Delivered, settings{}, true},
+		"customer, skipped":           {ofCustomer, Skipped, settings{}, false},
 		"customer, dropped":           {ofCustomer, Dropped, settings{}, false},
 		"customer, filtered earlier":  {ofCustomer, NotSent, settings{filteredEarlier: true}, false},
 		"customer, a plugin was lost": {ofCustomer, Delivered, settings{lostPlugins: true}, false},

@@ -26,13 +26,16 @@ func NewSurvey(opt Options) *Survey {
 	return s
 }
 
+// firstSequence is that of a partition's first event.
+const firstSequence = 1
+
 func (s *Survey) restart() {
 	s.Count = relay.JobCount{OutOfOrder: map[uint32]bool{}}
 	s.reader = NewReader(s.Options)
 
 	s.reader.lastOfKey = map[Key]uint64{}
 	for key := range s.Options.Order.Resent {
-		s.reader.lastOfKey[key] = 1 // it waits until the job has reached this partition
+		s.reader.lastOfKey[key] = firstSequence // the job passes it only after the older partitions have finished
 	}
 }
 
@@ -47,7 +50,7 @@ func (s *Survey) Continue(from state.Reader) error {
 		return err
 	}
 
-	if r.selectedOnly && len(r.Order.Resent) > 0 {
+	if r.selectedOnly && len(r.Order.Resent)+len(r.Order.Newest) > 0 {
 		s.Hold = r.Order.HoldAllOf()
 		s.restart()
 		return nil
@@ -83,7 +86,11 @@ func (s *Survey) count(pick Pick) {
 	if pick.OutOfOrder {
 		n.OutOfOrder[pick.Webhook] = true
 	}
-	if pick.OutOfOrder && pick.Action == Repeat {
+
+	switch {
+	case pick.OutOfOrder && pick.Action == Repeat:
 		n.Repeated++
+	case pick.IsState && pick.Status == Delivered && s.reader.InOrder:
+		n.NewestStates++
 	}
 }

@@ -2538,6 +2538,11 @@ export interface Replayed {
   /** With the `dry_run` of a resend: what has become of these events so far. */
   by_status?: ReplayedByStatus;
   /**
+   * With `dry_run`: how many of the delivered events, without `repeated`, are the newest state of a key by
+   * `latest_only`. It does no harm if they arrive again.
+   */
+  newest_states?: number;
+  /**
    * With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that
    * each ordering key ends with its newest event.
    */
@@ -4320,7 +4325,8 @@ export class Routes extends Caller {
    *
    * Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before, and
    * count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none of its
-   * deliveries wait.
+   * deliveries wait. A delivery that awaited an automatic resend keeps waiting. In an ordered webhook, a key may end
+   * with an old event, so the response can have the warning `out_of_order`.
    */
   cancelJob(id: string, options?: CallOptions): Promise<Job> {
     return this.one('DELETE', path`/api/jobs/${id}`, {}, options);

@@ -223,31 +223,6 @@ func number(v *float64, times float64, unit string) string {
 	return fmt.Sprintf("%.1f%s", *v*times, unit)
 }
 
-type webhookTryNowCmd struct {
-	ID string `arg:"" name:"webhook" help:"Name or id of the webhook."`
-}
-
-// Run attempts the waiting deliveries.
-func (c *webhookTryNowCmd) Run(ctx context.Context, s *cli.Session) error {
-	id, err := s.WebhookID(ctx, c.ID)
-	if err != nil {
-		return err
-	}
-	t, err := s.TryNow(ctx, id)
-	if err != nil {
-		return err
-	}
-
-	return s.Print(t.Answer, func(w io.Writer) {
-		if t.Pending == 0 {
-			fmt.Fprintln(w, "no deliveries are waiting")
-			return
-		}
-		fmt.Fprintf(w, "%d %s due now. To see the attempts, run %s\n",
-			t.Pending, cli.Plural(t.Pending, "delivery is", "deliveries are"), s.Command("webhooks", "logs", id))
-	})
-}
-
 type webhookGiveUpCmd struct {
 	ID      string `arg:"" name:"webhook" help:"Name or id of the webhook."`
 	EventID string `arg:"" name:"event-id" help:"Id of the event."`

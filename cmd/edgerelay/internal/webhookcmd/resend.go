@@ -218,13 +218,13 @@ func describeParts(r *client.Replayed) string {
 }
 
 // duplicateWarnings returns a warning if a dry run has selected events that were delivered. The node itself warns of
-// those that it repeats to keep the order.
+// those that it repeats to keep the order, and the newest state of a key does no harm.
 func duplicateWarnings(r *client.Replayed) []string {
-	if r.ByStatus == nil || r.ByStatus.Delivered <= r.Repeated {
+	if r.ByStatus == nil || r.ByStatus.Delivered <= r.Repeated+r.NewestStates {
 		return nil
 	}
 
-	n := r.ByStatus.Delivered - r.Repeated
+	n := r.ByStatus.Delivered - r.Repeated - r.NewestStates
 	return []string{fmt.Sprintf("this includes %s%d %s already delivered; add --missing to leave delivered events out",
 		cli.Unless(!r.AtLeast, "at least "), n, cli.Plural(n, "event that was", "events that were"))}
 }

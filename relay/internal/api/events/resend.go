@@ -162,6 +162,10 @@ func (h Handler) restrictCustomer(
 		return notFound
 	}
 
+	if d.Drop.Cause == partitionstate.DropByUser {
+		return relay.FieldConflict("event_id", "the sender has skipped this event; ask the sender to resend it")
+	}
+
 	settled := d.State == relay.Succeeded || d.State == relay.Superseded
 	if settled && e.Data != nil && !h.stillAllows(w, e) {
 		const message = "the webhook has changed since this event was published; ask the sender to resend it"

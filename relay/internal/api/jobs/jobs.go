@@ -114,9 +114,18 @@ func (h Handler) Cancel() error {
 	if err != nil {
 		return err
 	}
+	if j.Kind == relay.JobSkip && h.Principal.Customer != "" {
+		return &relay.Error{Code: relay.CodeForbidden, Message: "the sender skips these events; ask the sender to stop"}
+	}
+
 	j, err = h.Jobs.CancelJob(h.Audited(h.PathID, h.cancelDetails(j)...), j, h.userName())
 	if err != nil {
 		return err
 	}
-	return h.Result(h.loadJSON(j))
+
+	s, err := h.loadJSON(j)
+	if err != nil {
+		return err
+	}
+	return h.Succeed(200, s, h.warnStoppedHalfway(j, s)...)
 }

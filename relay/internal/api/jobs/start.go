@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
@@ -98,7 +99,13 @@ func (h Handler) NewJob(f *Fields, w *relay.Webhook, selection *resend.Selection
 	return j
 }
 
-func (h Handler) userName() string { return cmp.Or(h.Principal.Name, h.Principal.Actor) }
+// userName returns who has sent the request, in words that can follow "skipped by".
+func (h Handler) userName() string {
+	if h.Principal.Actor == access.ActorOpen {
+		return "a local user"
+	}
+	return cmp.Or(h.Principal.Name, h.Principal.Actor)
+}
 
 func (h Handler) newID() string { return "job_" + hex.EncodeToString(web.RandomBytes(h.Random(), 16)) }
 
@@ -134,11 +141,12 @@ type ReplayedJSON struct {
 	Job      *jobJSON      `json:"job,omitempty"`
 	LeftOut  []leftOutJSON `json:"left_out,omitempty"`
 	// Only with dry_run.
-	Count    *int                `json:"count,omitempty"`
-	AtLeast  bool                `json:"at_least,omitempty"`
-	ByStatus *relay.ResendCounts `json:"by_status,omitempty"`
-	Repeated int                 `json:"repeated,omitempty"`
-	Replaced int                 `json:"replaced,omitempty"`
+	Count        *int                `json:"count,omitempty"`
+	AtLeast      bool                `json:"at_least,omitempty"`
+	ByStatus     *relay.ResendCounts `json:"by_status,omitempty"`
+	Repeated     int                 `json:"repeated,omitempty"`
+	Replaced     int                 `json:"replaced,omitempty"`
+	NewestStates int                 `json:"newest_states,omitempty"`
 }
 
 // StartOrCount starts a job with a selection, or only counts its deliveries if dry_run is set. If the job ends soon,
@@ -174,7 +182,8 @@ func (h Handler) countFor(limit time.Duration, j *relay.ReplayJob) (relay.JobCou
 func (h Handler) count(w *relay.Webhook, j *relay.ReplayJob) (ReplayedJSON, []relay.Warning, error) {
 	n, err := h.countFor(countWithin, j)
 	s := ReplayedJSON{
-		Count: &n.Count, AtLeast: n.TimedOut, Repeated: n.Repeated, Replaced: n.Replaced, LeftOut: h.leftOut(j),
+		Count: &n.Count, AtLeast: n.TimedOut, LeftOut: h.leftOut(j),
+		Repeated: n.Repeated, Replaced: n.Replaced, NewestStates: n.NewestStates,
 	}
 	if j.Kind == relay.JobResend {
 		s.ByStatus = &n.ByStatus

@@ -63,6 +63,17 @@ func outOfOrder(names []string, repeated int) []relay.Warning {
 	return []relay.Warning{{Code: "out_of_order", Message: message}}
 }
 
+// warnStoppedHalfway warns if a cancelled job may have sent old events of a key without the newer ones.
+func (h Handler) warnStoppedHalfway(j *relay.ReplayJob, s *jobJSON) []relay.Warning {
+	if j.Past || s.Results == nil || s.Results.Succeeded == 0 || !h.Jobs.HasOrderedWebhooks(j) {
+		return nil
+	}
+
+	const message = "the job has stopped halfway, so an ordering key may have ended with an old event; " +
+		"if the receiver keeps the last write, resend the time range, including delivered events"
+	return []relay.Warning{{Code: "out_of_order", Message: message}}
+}
+
 // warnPastRetention warns if a resend of all events begins before those that are still kept.
 func (h Handler) warnPastRetention(j *relay.ReplayJob) []relay.Warning {
 	const margin = time.Hour // a range of exactly the retention needs no warning

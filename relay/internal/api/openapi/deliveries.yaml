@@ -347,11 +347,12 @@ paths:
       description: >-
         Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before,
         and count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none
-        of its deliveries wait.
+        of its deliveries wait. A delivery that awaited an automatic resend keeps waiting. In an ordered webhook, a key
+        may end with an old event, so the response can have the warning `out_of_order`.
       responses:
         "200":
           description: The job.
-          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Job'}}}}}
+          content: {application/json: {schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Job'}, warnings: {$ref: '#/components/schemas/Warnings'}}}}}
         "409": {$ref: '#/components/responses/Conflict'}
   /api/webhooks/{id}/resend:
     parameters: [{$ref: '#/components/parameters/WebhookId'}]
@@ -583,6 +584,7 @@ components:
             waiting: {type: integer, minimum: 0}
             skipped: {type: integer, minimum: 0}
             delivered: {type: integer, minimum: 0}
+        newest_states: {type: integer, minimum: 0, description: "With `dry_run`: how many of the delivered events, without `repeated`, are the newest state of a key by `latest_only`. It does no harm if they arrive again."}
         repeated: {type: integer, minimum: 0, description: "With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that each ordering key ends with its newest event."}
         replaced: {type: integer, minimum: 0, description: "With `dry_run`: how many of `count` are not sent, because `latest_only` has a newer event."}
         at_least: {const: true, description: "With `dry_run`: counting stopped after 10 s, and there are more than `count`."}

@@ -16,7 +16,7 @@ import (
 func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 	byReason := j.unavailable(job.Store)
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		results, err := failuresQuery.Complete(context.WithoutCancel(ctx), j.events, failuresArgs{job, byReason[reason]})
+		results, err := failuresQuery.Complete(ctx, j.events, failuresArgs{job, byReason[reason]})
 		if err != nil {
 			return err
 		}
@@ -24,11 +24,13 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 		out := relay.LeftOut{Reason: reason}
 		for counts := range results.Values {
 			for webhook, n := range counts {
-				out.Webhooks, out.Deliveries = append(out.Webhooks, webhook), out.Deliveries+n
+				out.Webhooks = append(out.Webhooks, webhook)
+				out.Deliveries += n
 			}
 		}
 		slices.Sort(out.Webhooks)
-		if out.Webhooks = slices.Compact(out.Webhooks); out.Deliveries > 0 {
+		out.Webhooks = slices.Compact(out.Webhooks)
+		if out.Deliveries > 0 {
 			job.LeftOut = append(job.LeftOut, out)
 		}
 	}

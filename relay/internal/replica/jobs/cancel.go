@@ -45,10 +45,13 @@ func (j *Jobs) CancelJob(ctx context.Context, job *relay.ReplayJob, by string) (
 	if !j.meta.FormatActive(state.Format12) {
 		return job, nil
 	}
+	if job.Customer != "" { // the customer may resend these events again
+		by = ""
+	}
 	return job, j.withdraw(job, by)
 }
 
-// withdraw takes back the waiting deliveries of a job in all partitions. One that is unavailable doesn't stop the others.
+// withdraw takes back the waiting deliveries of a job in all partitions that are available.
 func (j *Jobs) withdraw(job *relay.ReplayJob, by string) error {
 	args := waitingArgs{Job: job.Number, From: map[int]uint64{}}
 	for {

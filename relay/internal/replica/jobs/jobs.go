@@ -1,6 +1,6 @@
-// Package jobs runs the jobs that resend or skip many deliveries. Package resend decides which. Each partition processes
-// its part of a job while it has a leader. All progress is in the state, so the next leader continues where the last one
-// stopped.
+// Package jobs runs the jobs that resend or skip many deliveries. Package resend decides which. Each partition
+// processes its part of a job while it has a leader. All progress is in the state, so the next leader continues where
+// the last one stopped.
 package jobs
 
 import (

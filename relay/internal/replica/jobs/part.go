@@ -17,10 +17,9 @@ const readsPerTurn = 20
 
 // part is one partition's part of a job. Every new leader rebuilds it from the state.
 type part struct {
-	p   *partition.Partition
-	job *relay.ReplayJob
-	// revision is that of the webhook's plugins when the part was built. They decide what a customer may resend.
-	revision uint32
+	partition *partition.Partition
+	job       *relay.ReplayJob
+	rules     rules // with which it was built
 
 	survey *resend.Survey
 	hold   resend.Hold    // as the next step will leave it
@@ -32,6 +31,13 @@ type part struct {
 func (j *Jobs) newPart(
 	ctx context.Context, p *partition.Partition, job *relay.ReplayJob, row *partitionstate.JobProgressRow,
 ) (*part, error) {
+	rules := j.rulesOf(job)
+	if rules.InOrder && !rules.OnlySends {
+		p.SetHold(job.Number, nil) // the keys are not known yet
+	} else {
+		p.SetHold(job.Number, &resend.Hold{})
+	}
+
 	opt, err := optionsIn(p, p.Reader(), j.registry, job)
 	if err != nil {
 		return nil, err
@@ -41,25 +47,23 @@ func (j *Jobs) newPart(
 		return nil, err
 	}
 
-	opt.InOrder = j.inOrder(job)
+	opt.InOrder = rules.InOrder
+	opt.OnlySends = rules.OnlySends
 	opt.Order = bySet[p.Set]
 	opt.Resumed = row.Done > 0
 	if !job.AllWebhooks { // the cursor of such a job only numbers its steps
 		opt.Done = row.Cursor
 	}
 
-	s := &part{p: p, job: job, revision: j.registry.Revision(job.Webhook), survey: resend.NewSurvey(opt)}
-	if !opt.InOrder {
-		p.SetHold(job.Number, &resend.Hold{})
-		s.survey.Complete = row.Counted
-	}
-	return s, nil
+	survey := resend.NewSurvey(opt)
+	survey.Complete = row.Counted && !opt.InOrder
+	return &part{partition: p, job: job, rules: rules, survey: survey}, nil
 }
 
 // continueSurvey reads the part ahead for one turn.
 func (p *part) continueSurvey() error {
 	for range readsPerTurn {
-		if err := p.survey.Continue(p.p.Reader()); err != nil {
+		if err := p.survey.Continue(p.partition.Reader()); err != nil {
 			return err
 		}
 		if p.survey.Complete {
@@ -77,7 +81,7 @@ func (p *part) continueSurvey() error {
 func (p *part) publishHold() {
 	hold := p.hold
 	hold.Deferred = maps.Clone(hold.Deferred)
-	p.p.SetHold(p.job.Number, &hold)
+	p.partition.SetHold(p.job.Number, &hold)
 }
 
 // fill reads until there are picks, nothing is left, or the turn is over.
@@ -86,7 +90,7 @@ func (p *part) fill() (err error) {
 		if len(p.picks) > 0 || p.reader.Complete || err != nil {
 			break
 		}
-		p.picks, err = p.reader.Read(p.p.Reader())
+		p.picks, err = p.reader.Read(p.partition.Reader())
 	}
 	return err
 }
@@ -98,7 +102,7 @@ func (p *part) take(limit int) (taken []resend.Pick, hasRoom bool, err error) {
 		p.returnToDeferred()
 	}
 
-	results, err := partitionstate.LoadJobResults(p.p.Reader(), p.job.Number)
+	results, err := partitionstate.LoadJobResults(p.partition.Reader(), p.job.Number)
 	if err == nil {
 		err = p.fill()
 	}
@@ -171,9 +175,9 @@ const (
 
 // room returns how many deliveries of a webhook the next step may queue. waiting is the number of those that it has.
 func (p *part) room(webhook uint32, waiting int) int {
-	free := p.p.Counts.RoomForJob(webhook)
+	free := p.partition.Counts.RoomForJob(webhook)
 	if free <= 0 && len(p.hold.Last) > 0 {
-		pending := p.p.Counts.Deliveries(relay.WebhookSet{Ordinals: []uint32{webhook}})[webhook].Pending
+		pending := p.partition.Counts.Deliveries(relay.WebhookSet{Ordinals: []uint32{webhook}})[webhook].Pending
 		return min(pending, minWaiting-waiting)
 	}
 
@@ -196,7 +200,7 @@ func (p *part) waitingAhead() (waiting []uint64, err error) {
 			break
 		}
 
-		picks, err := p.ahead.Read(p.p.Reader())
+		picks, err := p.ahead.Read(p.partition.Reader())
 		if err != nil {
 			return nil, err
 		}
@@ -218,6 +222,9 @@ func sequencesOf(picks []resend.Pick, action resend.Action) (sequences []uint64)
 func (p *part) stepOf(picks []resend.Pick, row *partitionstate.JobProgressRow) *partitionstate.JobStep {
 	j := p.job
 	webhooks := p.survey.Options.Registry
+	resendsSettled := j.Kind == relay.JobResend && (j.Delivered || j.Customer == "")
+	replaysSettled := j.Dismissed || j.Failures != nil
+
 	c := &partitionstate.JobStep{By: j.StartedBy}
 	c.AdvanceJob = partitionstate.AdvanceJob{
 		Job:          j.Number,
@@ -228,7 +235,7 @@ func (p *part) stepOf(picks []resend.Pick, row *partitionstate.JobProgressRow) *
 		To:           p.hold.Passed,
 		End:          p.ended(),
 		CountResults: true,
-		Settled:      j.Kind == relay.JobResend && (j.Delivered || j.Customer == "") || j.Dismissed || j.Failures != nil,
+		Settled:      resendsSettled || replaysSettled,
 	}
 	if j.AllWebhooks {
 		c.To = row.Cursor + 1
@@ -252,7 +259,8 @@ func (p *part) stepOf(picks []resend.Pick, row *partitionstate.JobProgressRow) *
 		}
 
 		if pick.Action == resend.Replace {
-			c.Replaced = append(c.Replaced, partitionstate.Replacement{DeliveryKey: pick.DeliveryKey, EventID: pick.ReplacedBy})
+			replacement := partitionstate.Replacement{DeliveryKey: pick.DeliveryKey, EventID: pick.ReplacedBy}
+			c.Replaced = append(c.Replaced, replacement)
 		}
 	}
 	return c

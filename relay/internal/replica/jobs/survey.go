@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -14,7 +15,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/registry"
 )
 
-// This file reads jobs ahead in other partitions: for dry runs, and for keys that have events in several partition sets.
+// This file reads jobs ahead in other partitions: for dry runs, and for keys with events in several partition sets.
 
 // webhooksOf returns the webhooks of a job, ascending.
 func webhooksOf(r *registry.Registry, job *relay.ReplayJob) []uint32 {
@@ -43,9 +44,24 @@ func (j *Jobs) HasOrderedWebhooks(job *relay.ReplayJob) bool {
 	return job.Kind != relay.JobSkip && j.anyWebhook(job, func(w *relay.Webhook) bool { return w.Ordered })
 }
 
-// inOrder returns resend.Options.InOrder.
-func (j *Jobs) inOrder(job *relay.ReplayJob) bool {
-	return resend.KeepsOrder(job) && j.HasOrderedWebhooks(job) && j.meta.FormatActive(state.Format12)
+// rules are the settings on which the picks of a job depend.
+type rules struct {
+	InOrder, OnlySends bool // see resend.Options
+	LatestOnly         bool
+	Revision           uint32 // of the plugins, which decide what a customer may resend
+}
+
+func (j *Jobs) rulesOf(job *relay.ReplayJob) rules {
+	r := rules{
+		InOrder:   resend.KeepsOrder(job) && j.HasOrderedWebhooks(job),
+		OnlySends: !j.meta.FormatActive(state.Format12),
+	}
+
+	r.LatestOnly = r.InOrder && j.anyWebhook(job, func(w *relay.Webhook) bool { return w.LatestOnly != nil })
+	if job.Customer != "" {
+		r.Revision = j.registry.Revision(job.Webhook)
+	}
+	return r
 }
 
 // optionsIn returns the options for reading a job in a partition. If it has not begun there, it covers everything that
@@ -83,58 +99,69 @@ type orders map[uint32]resend.Order
 // readOrders returns what the partitions of each set up to a last one must know of the other sets.
 func (j *Jobs) readOrders(ctx context.Context, job *relay.ReplayJob, lastSet uint32) (orders, error) {
 	all := j.partitions.Started()
-	if len(all) == 0 || all[0].Set == all[len(all)-1].Set || !j.inOrder(job) {
+	rules := j.rulesOf(job)
+	if len(all) == 0 || all[0].Set == all[len(all)-1].Set || !rules.InOrder || rules.OnlySends {
 		return nil, nil
 	}
 
-	var order resend.Order
-	var err error
-	if j.anyWebhook(job, func(w *relay.Webhook) bool { return w.LatestOnly != nil }) {
-		for _, p := range all {
-			if order, err = j.readOrder(ctx, p, job, order); err != nil {
-				return nil, err
-			}
+	// The first round finds the subjects that the job selects, and the second their newest events in all sets.
+	known := resend.Order{}.Clone()
+	for round := 0; round < 2 && rules.LatestOnly; round++ {
+		found, err := j.readOrder(ctx, all, job, known)
+		if err != nil {
+			return nil, err
 		}
-		order.Resent = nil // it includes the keys of events that turned out to be replaced
+		for _, order := range found {
+			known.AddNewest(order, j.registry)
+		}
+	}
+
+	older := slices.DeleteFunc(slices.Clone(all), func(p *partition.Partition) bool { return p.Set >= lastSet })
+	found, err := j.readOrder(ctx, older, job, known)
+	if err != nil {
+		return nil, err
 	}
 
 	bySet := orders{}
-	for _, p := range all {
-		if _, known := bySet[p.Set]; !known {
-			bySet[p.Set] = order
+	for i, p := range older {
+		if _, ok := bySet[p.Set]; !ok {
+			bySet[p.Set] = known.Clone()
 		}
-		if p.Set >= lastSet {
-			return bySet, nil
-		}
-		if order, err = j.readOrder(ctx, p, job, order); err != nil {
-			return nil, err
-		}
+		known.AddResent(found[i])
 	}
-
-	bySet[lastSet] = order // its partitions have not started yet
+	bySet[lastSet] = known
 	return bySet, nil
 }
 
-// readOrder returns an order with what a partition adds to it.
+// readOrder returns what each of some partitions adds to an order.
 func (j *Jobs) readOrder(
-	ctx context.Context, p *partition.Partition, job *relay.ReplayJob, order resend.Order,
-) (resend.Order, error) {
-	scope := query.Scope{Partitions: []int{p.Index}, Wait: query.FullWait}
-	for read := (orderRead{Job: job, Order: order}); ; {
-		results, err := orderQuery.In(ctx, j.events, read, scope)
-		if err != nil {
-			return order, err
+	ctx context.Context, partitions []*partition.Partition, job *relay.ReplayJob, known resend.Order,
+) (found []resend.Order, err error) {
+	read := func(args orderRead, indexes ...int) ([]query.Part[orderRead], error) {
+		results, err := orderQuery.In(ctx, j.events, args, query.Scope{Partitions: indexes, Wait: query.FullWait})
+		if len(results.Warnings) > 0 || len(results.Parts) < len(indexes) {
+			return nil, cmp.Or[error](err, query.ErrIncomplete)
 		}
-		if len(results.Warnings) > 0 || len(results.Parts) == 0 {
-			return order, query.ErrIncomplete
-		}
-
-		read = results.Parts[0].Value
-		if read.Complete {
-			read.Order.LeavePartition()
-			return read.Order, nil
-		}
+		return results.Parts, err
 	}
+
+	indexes := []int{}
+	for _, p := range partitions {
+		indexes = append(indexes, p.Index)
+	}
+
+	parts, err := read(orderRead{Job: job, Order: known}, indexes...)
+	for _, part := range parts {
+		for !part.Value.Complete {
+			more, err := read(part.Value, part.Partition)
+			if err != nil {
+				return nil, err
+			}
+			part = more[0]
+		}
+		found = append(found, part.Value.Order)
+	}
+	return found, err
 }
 
 // orderRead is how far orderQuery has come.
@@ -165,10 +192,10 @@ var orderQuery = query.Define("jobs.order", func(s query.Source, read orderRead)
 const maxQueryTime = 20 * time.Second
 
 type countArgs struct {
-	Job     *relay.ReplayJob
-	Within  time.Duration
-	InOrder bool
-	Orders  orders
+	Job    *relay.ReplayJob
+	Within time.Duration
+	Rules  rules
+	Orders orders
 }
 
 var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs) (relay.JobCount, error) {
@@ -176,7 +203,8 @@ var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs)
 	defer cancel()
 
 	opt, err := optionsIn(partition.Of(s), s, s.Registry(), args.Job)
-	opt.InOrder = args.InOrder
+	opt.InOrder = args.Rules.InOrder
+	opt.OnlySends = args.Rules.OnlySends
 	opt.Order = args.Orders[opt.Set]
 
 	survey := resend.NewSurvey(opt)
@@ -190,7 +218,7 @@ var countQuery = query.Define("jobs.count", func(s query.Source, args countArgs)
 
 // CountJob counts what a job would do, until the deadline of ctx.
 func (j *Jobs) CountJob(ctx context.Context, job *relay.ReplayJob) (sum relay.JobCount, err error) {
-	args := countArgs{Job: job, Within: maxQueryTime, InOrder: j.inOrder(job)}
+	args := countArgs{Job: job, Within: maxQueryTime, Rules: j.rulesOf(job)}
 	args.Orders, err = j.readOrders(ctx, job, j.meta.Members.Placement().PartitionSet)
 	if ctx.Err() != nil {
 		return relay.JobCount{TimedOut: true}, nil

@@ -10,7 +10,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/resend"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -142,24 +141,24 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 		return 0, w.completePart(ctx, j, row.JobProgress)
 	}
 
-	s := w.parts[j.Number]
-	if s == nil || j.Customer != "" && s.revision != w.jobs.registry.Revision(j.Webhook) {
-		if s, err = w.jobs.newPart(ctx, w.p, j, row); err != nil {
+	pt := w.parts[j.Number]
+	if pt == nil || pt.rules != w.jobs.rulesOf(j) {
+		if pt, err = w.jobs.newPart(ctx, w.p, j, row); err != nil {
 			return 0, err
 		}
-		w.parts[j.Number] = s
+		w.parts[j.Number] = pt
 	}
-	s.job = j // it says which partitions have finished
+	pt.job = j // it says which partitions have finished
 
-	if !s.survey.Complete {
-		if err := s.continueSurvey(); err != nil || !s.survey.Complete {
+	if !pt.survey.Complete {
+		if err := pt.continueSurvey(); err != nil || !pt.survey.Complete {
 			return 0, err
 		}
 	}
 	if !row.Counted {
-		return 0, w.storeCount(ctx, s, row)
+		return 0, w.storeCount(ctx, pt, row)
 	}
-	return w.step(ctx, s, row)
+	return w.step(ctx, pt, row)
 }
 
 // holdKeysOfOlderSets lets the keys of a job wait in a partition that is newer than the job.
@@ -211,22 +210,22 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 }
 
 // storeCount stores the result of a part's survey.
-func (w *worker) storeCount(ctx context.Context, s *part, row *partitionstate.JobProgressRow) error {
-	count := s.survey.Count
-	if s.job.Waiting && count.ByStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
-		if err := w.tryNow(ctx, s.job, nil); err != nil {
+func (w *worker) storeCount(ctx context.Context, pt *part, row *partitionstate.JobProgressRow) error {
+	count := pt.survey.Count
+	if pt.job.Waiting && count.ByStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
+		if err := w.tryNow(ctx, pt.job, nil); err != nil {
 			return err
 		}
 	}
 
 	return w.propose(ctx, &partitionstate.AdvanceJob{
-		Job: s.job.Number, From: row.Cursor, To: row.Cursor, Counted: true, Count: count.Count,
+		Job: pt.job.Number, From: row.Cursor, To: row.Cursor, Counted: true, Count: count.Count,
 	})
 }
 
 // step acts on the next deliveries if it is time. It returns how long to wait afterwards.
-func (w *worker) step(ctx context.Context, s *part, row *partitionstate.JobProgressRow) (time.Duration, error) {
-	j := s.job
+func (w *worker) step(ctx context.Context, pt *part, row *partitionstate.JobProgressRow) (time.Duration, error) {
+	j := pt.job
 	older, current, index := w.jobs.unfinishedParts(w.p, j)
 	if older > 0 && j.Kind != relay.JobSkip {
 		return time.Hour, nil // the worker is woken when the older parts end
@@ -236,24 +235,24 @@ func (w *worker) step(ctx context.Context, s *part, row *partitionstate.JobProgr
 	if row.Done >= row.Count { // a part that has nothing left ends at once
 		wait = 0
 	}
-	if wait = cmp.Or(w.untilDue(j, row), wait, w.untilDispatcherIsReady(s, row)); wait > 0 {
+	if wait = cmp.Or(w.untilDue(j, row), wait, w.untilDispatcherIsReady(pt, row)); wait > 0 {
 		return wait, nil
 	}
 
-	if s.reader == nil {
-		s.reader = resend.NewReader(s.survey.Options)
+	if pt.reader == nil {
+		pt.reader = resend.NewReader(pt.survey.Options)
 		w.release(j.Number, w.p.Holds()[j.Number])
 	}
 
 	most, _ := batchAndPause(j.PerSecond, current, maxPerStep)
-	picks, hasRoom, err := s.take(most)
+	picks, hasRoom, err := pt.take(most)
 	if err != nil {
 		return 0, err
 	}
 
 	waiting := sequencesOf(picks, resend.TryNow)
 	if !hasRoom && j.Waiting && w.p.Counts.RoomForJob(j.Webhook) == 0 { // only their end makes room for the others
-		waiting, err = s.waitingAhead()
+		waiting, err = pt.waitingAhead()
 	}
 	if len(waiting) > 0 {
 		err = w.tryNow(ctx, j, waiting)
@@ -262,24 +261,24 @@ func (w *worker) step(ctx context.Context, s *part, row *partitionstate.JobProgr
 		return 0, err
 	}
 	if !hasRoom {
-		s.publishHold()
+		pt.publishHold()
 		return jobRetryEvery, nil // the job continues when the owner has fewer pending deliveries
 	}
 
-	c := s.stepOf(picks, row)
+	c := pt.stepOf(picks, row)
 	_, rest := batchAndPause(j.PerSecond, current, len(picks)-len(c.Replaced))
 	c.Stamp = w.jobs.stamp()
 	c.Due = c.Stamp + (rest - late).Milliseconds()
 
 	command := c.AdvanceJob.Encode()
-	if w.jobs.meta.FormatActive(state.Format12) {
+	if !pt.rules.OnlySends {
 		command = c.Encode()
 	}
 	if _, err := w.p.Propose(ctx, command); err != nil {
 		return 0, err
 	}
 
-	s.publishHold()
+	pt.publishHold()
 	return 0, nil
 }
 
@@ -296,17 +295,17 @@ func (w *worker) untilDue(j *relay.ReplayJob, row *partitionstate.JobProgressRow
 }
 
 // untilDispatcherIsReady returns when to ask again if a step must wait for attempts, or 0.
-func (w *worker) untilDispatcherIsReady(s *part, row *partitionstate.JobProgressRow) time.Duration {
+func (w *worker) untilDispatcherIsReady(pt *part, row *partitionstate.JobProgressRow) time.Duration {
 	const attemptPoll = 20 * time.Millisecond
 
-	j := s.job
+	j := pt.job
 	d := w.p.Dispatcher()
 	// An automatic job must end, so that users can start theirs.
 	keepsPace := j.PerSecond > 0 && j.Kind != relay.JobSkip && !j.Automatic && !j.AllWebhooks
 
 	switch {
 	case d == nil:
-	case s.reader == nil && len(s.hold.Last) > 0 && d.Overtaking(s.survey.Options.Webhooks):
+	case pt.reader == nil && len(pt.hold.Last) > 0 && d.Overtaking(pt.survey.Options.Webhooks):
 		return attemptPoll // only the outcome tells whether the event must be repeated
 	case keepsPace && row.Done < row.Count && d.Stalled(j.Webhook, j.Number):
 		return time.Second / stepsPerSecond // each node would send a pile of deliveries at the full rate

@@ -17,7 +17,8 @@ func (p *Partition) Holds() map[uint64]*resend.Hold {
 	return nil
 }
 
-// SetHold says which deliveries wait for a job, or with nil that the job is over. Only the worker of the jobs calls it.
+// SetHold says which deliveries wait for a job, or with nil that this is not known or the job is over.
+// Only the worker of the jobs calls it.
 func (p *Partition) SetHold(job uint64, hold *resend.Hold) {
 	holds := map[uint64]*resend.Hold{}
 	maps.Copy(holds, p.Holds())

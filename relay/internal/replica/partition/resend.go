@@ -61,7 +61,9 @@ func (e *Events) Replay(ctx context.Context, w *relay.Webhook, failures []string
 	revision := e.opt.Registry.ReplayRevision(w.Ordinal, asAccepted)
 	replay := func(p *Partition) (total int, _ error) {
 		for chunk := range slices.Chunk(failures, replayChunk) {
-			c := partitionstate.Replay{Stamp: e.stamp(), Webhook: w.Ordinal, Failures: chunk, Revision: revision, InOrder: true}
+			c := partitionstate.Replay{
+				Stamp: e.stamp(), Webhook: w.Ordinal, Failures: chunk, Revision: revision, InOrder: true,
+			}
 			replayed, err := p.ProposeAtLeader(ctx, c.Encode())
 			if err != nil {
 				return total, err

@@ -83,6 +83,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command withdraw":        (&Withdraw{Stamp: 7, Job: 9, By: "ada", Deliveries: []DeliveryKey{{300, 3}}}).Encode(),
 		"command resend in order": (&Resend{Stamp: 7, Webhook: 3, Sequences: []uint64{5}, InOrder: true}).Encode(),
 		"command replay in order": (&Replay{Stamp: 7, Webhook: 3, Failures: []string{"fail_1"}, InOrder: true}).Encode(),
+		"row resent dismissed":    (&DeliveryRow{State: relay.Replaying, Failure: 4, Job: 9, Before: FromDismissed}).encode(),
 		"row status ended":        (&Status{Sequence: 1, EndedThrough: 300}).encode(),
 		"command shed":            (&Shed{Stamp: 7, Webhook: 3, Sequences: []uint64{3, 300}}).Encode(),
 		"command release kept":    (&ReleaseKept{Stamp: 7, Sequences: []uint64{3, 300}}).Encode(),

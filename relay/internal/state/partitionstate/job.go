@@ -116,10 +116,10 @@ func JobsInProgress(r state.Reader) (jobs []uint64, err error) {
 	return jobs, err
 }
 
-// advanceJob begins jobs only in the order of their numbers. So a job whose progress was deleted does not begin again,
-// even if the leader does not know yet that it ended.
 func (a *applier) advanceJob(c *AdvanceJob) { a.advanceJobBy(&JobStep{AdvanceJob: *c}) }
 
+// advanceJobBy begins jobs only in the order of their numbers. So a job whose progress was deleted does not begin
+// again, even if the leader does not know yet that it ended.
 func (a *applier) advanceJobBy(c *JobStep) {
 	stamp := a.advance(c.Stamp)
 	row, err := LoadJobProgress(a, c.Job)

@@ -104,7 +104,7 @@ type Delivery struct {
 	SupersededBy string `json:",omitempty"` // see relay.Outcome.SupersededBy
 
 	Job      uint64 `json:",omitempty"` // see DeliveryRow.Job
-	LogIndex uint64 `json:",omitempty"` // about that of its final outcome; 0 if it has a row
+	LogIndex uint64 `json:",omitempty"` // about that of its last final outcome; 0: it has none
 }
 
 // Deliveries returns the state of each of an event's deliveries, in the order of its targets.
@@ -176,6 +176,7 @@ func deliveriesScanned(r state.Reader, events []*relay.Event) (out [][]Delivery,
 			case at == nil:
 			case hasRow[at]:
 				at.StatusCode = d.StatusCode
+				at.LogIndex = be64(k[9:])
 			default:
 				*at = d
 				at.LogIndex = be64(k[9:])

@@ -144,6 +144,7 @@ func (a *applier) recordOutcome(stamp int64, o *relay.Outcome, ends *finalOutcom
 			Revision:      was.Revision,
 			OrderingGroup: was.OrderingGroup,
 			Job:           was.Job,
+			Before:        was.Before,
 		}
 		if !o.HadRow {
 			p.OrderingGroup = o.OrderingGroup
@@ -330,6 +331,7 @@ func (a *applier) requeueFailure(stamp int64, webhook, revision uint32, queueInd
 		Revision:      revision,
 		OrderingGroup: group,
 		Job:           a.job,
+		Before:        a.resentFrom(was),
 	})
 	a.countState(f.Sequence, webhook, was.Accepted, relay.Dead, f.EventType, -1)
 	if was.openFailure() {

@@ -120,8 +120,23 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		}
 	}
 
+	row, _ := a.deliveryRow(e.Sequence, c.Webhook)
+	p.Before = a.resentFrom(row)
 	p.OrderingGroup = a.takeOverResend(e, c.Webhook)
 	a.queueAgain(e.Sequence, c.Webhook, p)
+}
+
+// resentFrom returns DeliveryRow.Before for a delivery that is queued again. was is its row, or zero.
+func (a *applier) resentFrom(was DeliveryRow) ResentFrom {
+	switch {
+	case !a.inOrder || a.job == 0: // only a JobStep stores it
+		return FromOther
+	case was.Dismissed:
+		return FromDismissed
+	case was.AwaitsResend():
+		return FromAwaitingResend
+	}
+	return FromOther
 }
 
 // queueAgain writes the row of a delivery that was not pending.

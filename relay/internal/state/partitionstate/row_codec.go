@@ -67,14 +67,28 @@ func decodeStatus(v []byte) (Status, error) {
 type DeliveryRow struct {
 	State         relay.State // Retrying, Backlog, Replaying or Dead
 	Attempts      int
-	Due           int64  // unix ms: when its timer is due, if Retrying or Replaying, or if it AwaitsResend
-	Failure       uint64 // position in the dead-letter queue; 0: none. A pending delivery with a position is a replay
-	Accepted      int64  // when the event was accepted, unix ms; selects the statistics bucket
-	Revision      uint32 // of the plugin chain, if a replay selected another than the target's; otherwise 0
-	OrderingGroup uint64 // relay.OrderingGroup; 0: no ordering key
-	Job           uint64 `since:"8"` // the job that queued it and counts its outcome; 0: none
-	Dismissed     bool   `since:"9"` // see relay.Failure.Dismissed
+	Due           int64      // unix ms: when its timer is due, if Retrying or Replaying, or if it AwaitsResend
+	Failure       uint64     // position in the dead-letter queue; 0: none. A pending delivery with a position is a replay
+	Accepted      int64      // when the event was accepted, unix ms; selects the statistics bucket
+	Revision      uint32     // of the plugin chain, if a replay selected another than the target's; otherwise 0
+	OrderingGroup uint64     // relay.OrderingGroup; 0: no ordering key
+	Job           uint64     `since:"8"`  // the job that queued it and counts its outcome; 0: none
+	Dismissed     bool       `since:"9"`  // see relay.Failure.Dismissed
+	Before        ResentFrom `since:"12"` // what Withdraw must restore; only while the delivery of a job waits
 }
+
+// ResentFrom says which kind of failure a job has queued. Its numbers are stored.
+type ResentFrom byte
+
+// The values of ResentFrom.
+const (
+	FromOther ResentFrom = iota
+	FromDismissed
+	FromAwaitingResend
+)
+
+// versionBeforeShift puts DeliveryRow.Before into two bits of the row's version.
+const versionBeforeShift = 4
 
 // versionWithJob is the bit in the version of a DeliveryRow that ends with a job.
 const versionWithJob = 4
@@ -94,6 +108,7 @@ func (d *DeliveryRow) encode() []byte {
 	if d.Dismissed {
 		b[0] |= versionDismissed
 	}
+	b[0] |= byte(d.Before) << versionBeforeShift
 	return b
 }
 
@@ -138,12 +153,13 @@ func decodeDeliveryRow(v []byte) (DeliveryRow, error) {
 	d := codec.NewReader(v)
 	version := d.Byte()
 	p := DeliveryRow{State: relay.State(d.Byte()), Attempts: d.Int(), Due: d.Sint(), Failure: d.Uint(), Accepted: d.Sint()}
-	p.Revision, p.OrderingGroup = readTail(&d, version&^(versionWithJob|versionDismissed))
+	p.Revision, p.OrderingGroup = readTail(&d, version&(versionWithJob-1))
+	p.Before = ResentFrom(version >> versionBeforeShift)
 	p.Dismissed = version&versionDismissed != 0
 	if version&versionWithJob != 0 {
 		p.Job = d.Uint()
 	}
-	if p.State > relay.Replaying {
+	if p.State > relay.Replaying || p.Before > FromAwaitingResend {
 		d.Fail()
 	}
 	return p, d.End()

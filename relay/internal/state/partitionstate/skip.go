@@ -76,13 +76,18 @@ func (a *applier) recordEnd(w waiting, o *relay.Outcome, drop Drop, ends *finalO
 	ends.add(a.fsm.status.LastAttempt, o, w.row.Attempts, drop)
 }
 
-// skip cancels a delivery in the name of a user. If it has failed before, it leaves the list of failures.
+// skip cancels a delivery in the name of a user, or with "" in nobody's. A failure leaves the list of failures.
 func (a *applier) skip(w waiting, by string, ends *finalOutcomes) {
 	o := a.stopWaiting(w, relay.Cancelled)
 	if w.row.Failure != 0 {
 		a.dropFailure(o.Sequence, o.Webhook, w.row.Failure)
 	}
-	a.recordEnd(w, o, Drop{Cause: DropByUser, By: by}, ends)
+
+	var drop Drop
+	if by != "" {
+		drop = Drop{Cause: DropByUser, By: by}
+	}
+	a.recordEnd(w, o, drop, ends)
 }
 
 // stillWaits reports whether an outcome applies to a delivery that may have ended since the dispatcher took it. If the
@@ -120,7 +125,7 @@ func (a *applier) stillWaits(stamp int64, o *relay.Outcome) bool {
 }
 
 // Withdraw takes back deliveries that a job has queued and that still wait. Each gets the state that it had before. One
-// that the job has created is skipped.
+// that the job has created is skipped, and one that awaited an automatic resend keeps waiting without the job.
 type Withdraw struct {
 	Stamp      int64
 	Job        uint64
@@ -148,9 +153,14 @@ func (a *applier) withdraw(c *Withdraw) {
 			continue
 		}
 
-		if before := a.lastEnd(key); before == relay.Pending {
+		switch before := a.lastEnd(key); {
+		case w.row.Before == FromAwaitingResend: // later events of its key must not pass it
+			a.countResult(c.Job, relay.Cancelled)
+			w.row.Job = 0
+			a.set(keyDelivery(key.Sequence, key.Webhook), w.row.encode())
+		case before == relay.Pending:
 			a.skip(w, c.By, &ends)
-		} else {
+		default:
 			a.restore(w, before)
 		}
 	}
@@ -169,8 +179,14 @@ func (a *applier) restore(w waiting, before relay.State) {
 		}
 
 		f.State = relay.Dead
-		a.countFailed(o.Webhook, f.Error, 1)
-		row := DeliveryRow{State: relay.Dead, Attempts: f.Attempts, Failure: w.row.Failure, Accepted: w.row.Accepted}
+		f.Dismissed = w.row.Before == FromDismissed
+		if f.Open() {
+			a.countFailed(o.Webhook, f.Error, 1)
+		}
+
+		row := DeliveryRow{
+			State: relay.Dead, Attempts: f.Attempts, Failure: w.row.Failure, Accepted: w.row.Accepted, Dismissed: f.Dismissed,
+		}
 		a.set(keyDelivery(o.Sequence, o.Webhook), row.encode())
 	})
 }

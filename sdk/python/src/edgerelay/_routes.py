@@ -2479,6 +2479,10 @@ class Replayed(TypedDict):
     """With `dry_run`: the number of deliveries that would be queued."""
     by_status: NotRequired[ReplayedByStatus]
     """With the `dry_run` of a resend: what has become of these events so far."""
+    newest_states: NotRequired[int]
+    """With `dry_run`: how many of the delivered events, without `repeated`, are the newest state of a key by
+    `latest_only`. It does no harm if they arrive again.
+    """
     repeated: NotRequired[int]
     """With `dry_run`: how many of `count` are later events that the receiver already has. They are sent again so that
     each ordering key ends with its newest event.
@@ -4054,7 +4058,8 @@ class Routes(Runner):
 
         Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before,
         and count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none
-        of its deliveries wait.
+        of its deliveries wait. A delivery that awaited an automatic resend keeps waiting. In an ordered webhook, a key
+        may end with an old event, so the response can have the warning `out_of_order`.
         """
         return cast("Job", self._run(self._one("DELETE", path("/api/jobs/{id}", id))))
 
