@@ -234,8 +234,12 @@ func (p *permits) take() {
 	r.left--
 }
 
-// putBack undoes take. The permit keeps its time, so it may have expired.
-func (p *permits) putBack() { p.runs = slices.Insert(p.runs, 0, p.taken) }
+// putBack undoes take, unless all permits have become void since. The permit keeps its time, so it may have expired.
+func (p *permits) putBack() {
+	if p.taken.left > 0 {
+		p.runs = slices.Insert(p.runs, 0, p.taken)
+	}
+}
 
 func (p *permits) left() (n int) {
 	for _, r := range p.runs {

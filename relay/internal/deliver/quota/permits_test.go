@@ -192,3 +192,16 @@ func TestEveryNodeHasTurnsInSlowNetworks(t *testing.T) {
 		}
 	}
 }
+
+func TestPermitOfAVoidQuotaIsNotReturned(t *testing.T) {
+	now := time.Now()
+	var held permits
+	held.add(permitRun{first: now, left: 2, spacing: time.Second, late: time.Second}, 0)
+	held.take()
+
+	held = permits{} // the owner has changed
+	held.putBack()
+	if _, ok := held.next(now); ok {
+		t.Error("the node has a permit")
+	}
+}
