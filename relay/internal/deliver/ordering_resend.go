@@ -82,9 +82,12 @@ func (l *lane) yieldToEarlier() bool {
 	return true
 }
 
-// yieldFailedHead lets an earlier event go first if the active delivery waits for a retry.
+// yieldFailedHead lets an earlier event go first if the active delivery waits for a retry. That may take long even if
+// it is due, because the circuit breaker holds retries.
 func (o *orderQueues) yieldFailedHead(q *orderQueue) {
-	if q.preceded && q.headHasFailed() && o.lane.parked[q.head] == nil {
+	isBusy := q.started == q.head || slices.Contains(q.uncommitted, q.head)
+	if q.preceded && q.headHasFailed() && !isBusy {
+		o.lane.unpark(q.head)
 		o.deactivate(q)
 	}
 }

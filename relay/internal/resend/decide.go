@@ -1,6 +1,9 @@
 package resend
 
-import "github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
 
 // Action is what a job does with one delivery.
 type Action uint8
@@ -23,6 +26,8 @@ type Pick struct {
 	ReplacedBy string // the id of an event; only with Replace
 	OutOfOrder bool   // the webhook may process it after a newer event of its key
 	IsState    bool   // see relay.LatestOnly
+	// FirstOfGroup is its ordering group, if it is the first event of that group which the job sends.
+	FirstOfGroup uint64
 }
 
 // decide returns what the job does with a candidate, and notes what that means for later events.
@@ -53,7 +58,7 @@ func (r *Reader) decide(c *candidate) Pick {
 		r.addReplacement(&pick, c)
 	}
 	if !r.OnlySends {
-		r.noteKey(key, c, pick.Action, handled)
+		r.noteKey(&pick, key, c, handled)
 	}
 	return pick
 }
@@ -109,12 +114,15 @@ func (r *Reader) addReplacement(pick *Pick, c *candidate) {
 }
 
 // noteKey notes what a candidate means for the later events of its key.
-func (r *Reader) noteKey(key Key, c *candidate, action Action, handled bool) {
+func (r *Reader) noteKey(pick *Pick, key Key, c *candidate, handled bool) {
 	_, isResent := r.Order.Resent[key]
 	mayBeSentEarlier := handled || r.Resumed && r.Done == 0 // under another leader, for example
 
 	switch {
-	case action == Send || action == Repeat:
+	case pick.Action == Send || pick.Action == Repeat:
+		if !isResent {
+			pick.FirstOfGroup = relay.OrderingGroup(c.event.OrderingKey)
+		}
 		r.Order.Resent[key] = notArrived
 		r.holdUntil(key, c)
 	case handled && r.wasQueued(c) && c.status&Skippable != 0:

@@ -105,8 +105,8 @@ func TestEverythingMaskedIsEncrypted(t *testing.T) {
 		fields := map[string]bool{}
 		fieldNames(n.Document(t), "#/components/schemas/NewWebhook", fields)
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			s, _ := setting.Find(name) // a plain setting has no secret
-			if !s.Plain && !strings.Contains(strings.Join(requests, ""), `"`+name+`":`) {
+			s, _ := setting.Find(name) // a plain setting has no secret, and neither has a time
+			if !s.Plain && name != "since" && !strings.Contains(strings.Join(requests, ""), `"`+name+`":`) {
 				t.Errorf("no request sets %s: add it to fullWebhooks", name)
 			}
 		}

@@ -91,6 +91,23 @@ func TestResentEventDoesNotWaitForTheRetryOfALaterOne(t *testing.T) {
 	})
 }
 
+func TestJobAttemptsTheRetryThatItsEventsWaitFor(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		api := servertest.Start(t).API
+		m := newMarketplace(t, api, `,"retry":{"initial_delay_ms":3600000,"max_delay_ms":3600000}`)
+		updates := history(refunded, refunded)
+		m.respond(422)
+		publishUpdates(t, api, updates[0])
+		<-time.After(time.Second)
+		m.missWhileOff(t, api, updates[1])
+
+		m.respond(200)
+		api.Must(t, 200, "POST", m.path+"/resend", `{"since":1,"missing":true}`)
+		<-time.After(5 * time.Second)
+		m.want(t, 1, 2)
+	})
+}
+
 func TestNewerEventsThatHaveArrivedFollowTheResentOnes(t *testing.T) {
 	for name, route := range map[string]func(*marketplace) (path, request string){
 		"resend":       func(m *marketplace) (string, string) { return m.path + "/resend", allMissing },

@@ -187,35 +187,53 @@ func (p *part) room(webhook uint32, waiting int) int {
 	return free
 }
 
-// waitingAhead returns further waiting events of the job, whatever its steps have reached.
-func (p *part) waitingAhead() (waiting []uint64, err error) {
+// waitingFor returns the events whose waiting deliveries become due with a step, ascending, by webhook. These are the
+// selected ones, and retries that the resent events of their key would wait for.
+func (p *part) waitingFor(picks []resend.Pick, hasRoom bool) (_ map[uint32][]uint64, err error) {
+	if !hasRoom && p.job.Waiting && p.partition.Counts.RoomForJob(p.job.Webhook) == 0 {
+		picks, err = p.waitingAhead() // only their end makes room for the others
+	}
+
+	waiting := map[uint32][]uint64{}
+	for _, pick := range picks {
+		if pick.Action == resend.TryNow {
+			waiting[pick.Webhook] = append(waiting[pick.Webhook], pick.Sequence)
+		}
+		if pick.FirstOfGroup == 0 {
+			continue
+		}
+
+		first, err := partitionstate.ReadOrderingGroup(p.partition.Reader(), pick.Webhook, pick.FirstOfGroup, 1)
+		if err != nil {
+			return nil, err
+		}
+		if len(first) > 0 && first[0].Sequence < pick.Sequence && first[0].State == relay.Retrying {
+			waiting[pick.Webhook] = append(waiting[pick.Webhook], first[0].Sequence)
+		}
+	}
+
+	for _, sequences := range waiting {
+		slices.Sort(sequences)
+	}
+	return waiting, err
+}
+
+// waitingAhead returns picks with further waiting events of the job, whatever its steps have reached.
+func (p *part) waitingAhead() (picks []resend.Pick, err error) {
 	if p.ahead == nil {
 		opt := p.survey.Options
 		opt.InOrder = false
 		p.ahead = resend.NewReader(opt)
 	}
 
+	waits := func(pick resend.Pick) bool { return pick.Action == resend.TryNow }
 	for range readsPerTurn {
-		if len(waiting) > 0 || p.ahead.Complete {
+		if p.ahead.Complete || err != nil || slices.ContainsFunc(picks, waits) {
 			break
 		}
-
-		picks, err := p.ahead.Read(p.partition.Reader())
-		if err != nil {
-			return nil, err
-		}
-		waiting = sequencesOf(picks, resend.TryNow)
+		picks, err = p.ahead.Read(p.partition.Reader())
 	}
-	return waiting, nil
-}
-
-func sequencesOf(picks []resend.Pick, action resend.Action) (sequences []uint64) {
-	for _, pick := range picks {
-		if pick.Action == action {
-			sequences = append(sequences, pick.Sequence)
-		}
-	}
-	return sequences
+	return picks, err
 }
 
 // stepOf returns the command that does what picks say.

@@ -213,7 +213,7 @@ func (w *worker) completePart(ctx context.Context, j *relay.ReplayJob, done rela
 func (w *worker) storeCount(ctx context.Context, pt *part, row *partitionstate.JobProgressRow) error {
 	count := pt.survey.Count
 	if pt.job.Waiting && count.ByStatus.Waiting > 0 { // the first steps would otherwise wait behind a hold
-		if err := w.tryNow(ctx, pt.job, nil); err != nil {
+		if err := w.tryNow(ctx, pt.job, pt.job.Webhook, nil); err != nil {
 			return err
 		}
 	}
@@ -250,12 +250,9 @@ func (w *worker) step(ctx context.Context, pt *part, row *partitionstate.JobProg
 		return 0, err
 	}
 
-	waiting := sequencesOf(picks, resend.TryNow)
-	if !hasRoom && j.Waiting && w.p.Counts.RoomForJob(j.Webhook) == 0 { // only their end makes room for the others
-		waiting, err = pt.waitingAhead()
-	}
-	if len(waiting) > 0 {
-		err = w.tryNow(ctx, j, waiting)
+	waiting, err := pt.waitingFor(picks, hasRoom)
+	for webhook, sequences := range waiting {
+		err = cmp.Or(err, w.tryNow(ctx, j, webhook, sequences))
 	}
 	if err != nil {
 		return 0, err
@@ -315,8 +312,8 @@ func (w *worker) untilDispatcherIsReady(pt *part, row *partitionstate.JobProgres
 
 // tryNow makes waiting deliveries of a job due. With the job's time, all calls count as one request, and end a hold or
 // a Retry-After only once.
-func (w *worker) tryNow(ctx context.Context, j *relay.ReplayJob, sequences []uint64) error {
-	c := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: j.Webhook, Sequences: sequences}
+func (w *worker) tryNow(ctx context.Context, j *relay.ReplayJob, webhook uint32, sequences []uint64) error {
+	c := partitionstate.TryNow{Stamp: j.CreatedAt, Webhook: webhook, Sequences: sequences}
 	_, err := w.p.Propose(ctx, c.Encode())
 	return err
 }
