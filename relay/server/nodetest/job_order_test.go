@@ -168,6 +168,24 @@ func TestOnlyTheKeysOfASlowJobWaitForIt(t *testing.T) {
 	})
 }
 
+func TestKeysOfAJobWaitInPartitionsThatAreAddedWhileItRuns(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		const products = 60
+		api := servertest.Start(t).API
+		m := newMarketplace(t, api, "")
+		updates := rounds(2, products)
+		m.missWhileOff(t, api, updates[:products]...)
+
+		id := startJob(t, api, m.path+"/resend", allMissing+`,"per_second":1}`)
+		addPartitions(t, api)
+		publishUpdates(t, api, updates[products:]...)
+
+		awaitJob(t, api, id)
+		m.drain(t, api)
+		m.wantNewest(t, 2, products, 2*products)
+	})
+}
+
 func TestJobSendsOnlyTheNewestOfItsOwnEvents(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		const products = 10

@@ -638,6 +638,7 @@ components:
         kind: {enum: [replay, resend, skip], description: "`replay` sends failed deliveries, and `resend` the events of a time range. `skip` ends waiting deliveries."}
         status: {enum: [running, finished, cancelled], description: "`finished`: all deliveries are queued or skipped. The job can be cancelled until `results.waiting` is 0."}
         started_by: {type: string, description: "The name of the key or user. Absent if it is not known, or hidden from a customer."}
+        restores_order: {type: boolean, description: "True if the job was started by cancelling another one. It only repeats newer events of the ordering keys that would otherwise end with an old event."}
         count: {type: [integer, 'null'], minimum: 0, description: "The number of deliveries when the job started; null until they are counted."}
         done: {type: integer, minimum: 0, description: The number processed so far.}
         replayed: {type: integer, minimum: 0, description: "The number queued for delivery. The others were already waiting, or have expired."}

@@ -100,7 +100,8 @@ type orders map[uint32]resend.Order
 func (j *Jobs) readOrders(ctx context.Context, job *relay.ReplayJob, lastSet uint32) (orders, error) {
 	all := j.partitions.Started()
 	rules := j.rulesOf(job)
-	if len(all) == 0 || all[0].Set == all[len(all)-1].Set || !rules.InOrder || rules.OnlySends {
+	isOneSet := len(all) == 0 || all[0].Set == max(lastSet, all[len(all)-1].Set) // lastSet may not have started yet
+	if isOneSet || !rules.InOrder || rules.OnlySends {
 		return nil, nil
 	}
 
