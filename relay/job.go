@@ -39,6 +39,9 @@ type ReplayJob struct {
 	WhileOff bool `json:"while_switched_off,omitempty" since:"8"`
 	// Past selects only the events that have no delivery to the webhook, because they are older.
 	Past bool `json:"past,omitempty" since:"12"`
+	// RestoresSince is set if the job selects nothing, and only restores the order of keys after a job with the same
+	// fields was cancelled. It is when that one was created, in unix ms.
+	RestoresSince int64 `json:"restores_since,omitempty" since:"12"`
 
 	// Delivered lets a resend select the events that the webhook has already got too.
 	Delivered bool `json:"delivered,omitempty" since:"9"`

@@ -26,6 +26,7 @@ func (memoryPartition) HasLease() bool        { return true }
 func (memoryPartition) WantedCursor() uint64  { return 0 }
 
 func (memoryPartition) HeldByJob(_, _ uint32, _, _ uint64) bool { return false }
+func (memoryPartition) Skips(uint32) bool                       { return false }
 
 func (memoryPartition) SetPositions(*partitionstate.Positions) {}
 

@@ -50,17 +50,15 @@ type Dispatcher struct {
 	spilling        int       // the spills of all lanes
 	erasures        erasures
 	// ended has the deliveries that were skipped or withdrawn since the current round of reads began.
-	ended map[deliveryKey]bool
-	// predecessorRound rises when older partitions may have got deliveries again. Earlier answers then don't count.
-	predecessorRound uint64
-	steps            queue.Fair[uint32, *keyTurn] // that run can take, by webhook
-	past             map[deliveryKey]*pastAttempts
-	queued           int           // deliveries that wait in memory
-	queuedNew        int           // those of them without a row, which hold the window
-	parkedBytes      int64         // of the deliveries in memory that have a row
-	inFlight         int           // deliveries that workers have taken and not returned
-	stopped          bool          // set by Stop; no attempt starts any more
-	empty            chan struct{} // has a value when stopped and nothing is in flight
+	ended       map[deliveryKey]bool
+	steps       queue.Fair[uint32, *keyTurn] // that run can take, by webhook
+	past        map[deliveryKey]*pastAttempts
+	queued      int           // deliveries that wait in memory
+	queuedNew   int           // those of them without a row, which hold the window
+	parkedBytes int64         // of the deliveries in memory that have a row
+	inFlight    int           // deliveries that workers have taken and not returned
+	stopped     bool          // set by Stop; no attempt starts any more
+	empty       chan struct{} // has a value when stopped and nothing is in flight
 
 	// releases has the arguments for partitionstate.Leader.MakeDue. It is nil unless commitReleases runs.
 	releases     map[uint32]int64
@@ -88,19 +86,18 @@ var windowBounds = bounds{
 
 func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 	d := &Dispatcher{
-		engine:           e,
-		partition:        partition,
-		lanes:            map[uint32]*lane{},
-		needMaintenance:  map[*lane]bool{},
-		window:           window{events: map[uint64]*windowEvent{}},
-		catchUp:          catchUp{byBlock: map[uint64]map[*lane]bool{}},
-		erasures:         erasures{recent: map[uint64]bool{}},
-		ended:            map[deliveryKey]bool{},
-		predecessorRound: 1,
-		past:             map[deliveryKey]*pastAttempts{},
-		kick:             make(chan struct{}, 1),
-		empty:            make(chan struct{}, 1),
-		timers:           retryTimers{nextDue: math.MaxInt64},
+		engine:          e,
+		partition:       partition,
+		lanes:           map[uint32]*lane{},
+		needMaintenance: map[*lane]bool{},
+		window:          window{events: map[uint64]*windowEvent{}},
+		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
+		erasures:        erasures{recent: map[uint64]bool{}},
+		ended:           map[deliveryKey]bool{},
+		past:            map[deliveryKey]*pastAttempts{},
+		kick:            make(chan struct{}, 1),
+		empty:           make(chan struct{}, 1),
+		timers:          retryTimers{nextDue: math.MaxInt64},
 	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 

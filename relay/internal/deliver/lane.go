@@ -166,6 +166,9 @@ func (l *lane) obstacle() relay.Wait {
 	case l.d.engine.bursts.holdsBack(l):
 		return relay.WaitTurn
 	case l.deleted: // nothing is sent, so no slot is needed
+	case l.d.partition.Skips(l.webhook): // the lane would keep sending the next ones that the job is about to skip
+		l.endpoint.wakeAt(l.d.engine.opt.Now().Add(jobPoll))
+		return relay.WaitTurn
 	case l.batching.open != nil, l.awaitsWinners():
 		return relay.WaitTurn
 	case l.queue.Len() > 0 && l.requests() == 0:

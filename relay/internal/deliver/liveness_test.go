@@ -58,6 +58,7 @@ type leasedPartition struct{ partitionstate.Leader }
 func (leasedPartition) HasLease() bool { return true }
 
 func (leasedPartition) HeldByJob(_, _ uint32, _, _ uint64) bool { return false }
+func (leasedPartition) Skips(uint32) bool                       { return false }
 
 func (e *Engine) leadPartition() *Dispatcher {
 	return &Dispatcher{

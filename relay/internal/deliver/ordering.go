@@ -27,7 +27,7 @@ type orderQueue struct {
 	wantsRows   bool        // it is in one of the lists of orderQueues that wait for a read
 	source      turn.Source // of its first row, as far as that is known: FromKey or FromResentKey
 	preceded    bool        // an event was resent that belongs before those in memory
-	checkedIn   uint64      // the Dispatcher.predecessorRound in which the predecessors were last asked about it
+	checkedIn   uint64      // the orderQueues.round in which the predecessors were last asked about it
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
 	failed   uint64
 	failedAt time.Time
@@ -56,9 +56,10 @@ type orderQueues struct {
 	// rowsSince is when the first event of the last group from wantRows was accepted, in unix ms.
 	rowsSince int64
 	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
-	// none of a group, the group is in unconfirmed. clearIn is the Dispatcher.predecessorRound in which they had none.
+	// none of a group, the group is in unconfirmed. clearIn is the round in which they had none.
 	unconfirmed []uint64
 	clearIn     uint64
+	resentByID  uint64                 // how many deliveries were
 	behindJobs  map[*orderQueue]uint64 // the queues with headBehindJob, and their first sequences
 
 	rowsUnknown   bool // the groups with rows are not known yet, so no delivery with a key may start

@@ -28,10 +28,20 @@ type predecessorCheck struct {
 	kick chan struct{}
 }
 
+// round returns a number above 0 that rises when older partitions may have got resent events. Their earlier answers
+// then don't count.
+func (o *orderQueues) round() uint64 {
+	return 1 + o.resentByID + o.lane.d.partition.JobChanges(o.lane.endpoint.owner.Tenant)
+}
+
 // mustAskPredecessors reports whether older partitions may have deliveries of a queue's key.
 func (o *orderQueues) mustAskPredecessors(q *orderQueue) bool {
-	d := o.lane.d
-	return d.predecessors != nil && o.clearIn != d.predecessorRound && q.checkedIn != d.predecessorRound
+	if o.lane.d.predecessors == nil {
+		return false
+	}
+
+	round := o.round()
+	return o.clearIn != round && q.checkedIn != round
 }
 
 // awaitsPredecessors holds a queue without an active delivery if mustAskPredecessors, and reports whether it did.
@@ -41,17 +51,10 @@ func (o *orderQueues) awaitsPredecessors(q *orderQueue) bool {
 	}
 
 	q.head = headUnknown
-	q.checkedIn = o.lane.d.predecessorRound
+	q.checkedIn = o.round()
 	o.unconfirmed = append(o.unconfirmed, q.group)
 	o.lane.d.predecessors.wake()
 	return true
-}
-
-// RecheckPredecessors implements partitionstate.Dispatcher.
-func (d *Dispatcher) RecheckPredecessors() {
-	d.engine.mu.Lock()
-	defer d.engine.mu.Unlock()
-	d.predecessorRound++
 }
 
 // wake starts a check at once.
@@ -82,12 +85,18 @@ func (c *predecessorCheck) run() {
 	}
 }
 
+// checkedGroups are the ordering groups of a lane that one check asks about.
+type checkedGroups struct {
+	ids   []uint64
+	round uint64 // see orderQueues.round
+}
+
 // takeUnconfirmed returns the ordering groups for the next check. waiting reports whether any lane had such groups.
-func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane][]uint64, waiting bool) {
+func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane]checkedGroups, waiting bool) {
 	c.d.engine.mu.Lock()
 	defer c.d.engine.mu.Unlock()
 
-	toCheck = map[*lane][]uint64{}
+	toCheck = map[*lane]checkedGroups{}
 	room := groupsPerCheck
 	for _, l := range c.d.lanes {
 		if l.ordering == nil || len(l.ordering.unconfirmed) == 0 {
@@ -96,7 +105,7 @@ func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane][]uint64, waitin
 
 		waiting = true
 		if n := min(room, groupsPerLane, len(l.ordering.unconfirmed)); n > 0 && !l.paused {
-			toCheck[l] = l.ordering.unconfirmed[:n:n]
+			toCheck[l] = checkedGroups{l.ordering.unconfirmed[:n:n], l.ordering.round()}
 			l.ordering.unconfirmed = l.ordering.unconfirmed[n:]
 			room -= n
 		}
@@ -106,15 +115,11 @@ func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane][]uint64, waitin
 
 // confirmGroups starts the ordering groups that have nothing pending in the older partitions, and reports whether
 // there were any.
-func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bool) {
+func (c *predecessorCheck) confirmGroups(toCheck map[*lane]checkedGroups) (started bool) {
 	e := c.d.engine
-	e.mu.Lock()
-	round := c.d.predecessorRound
-	e.mu.Unlock()
-
 	asked := map[uint32][]uint64{}
-	for l, ids := range toCheck {
-		asked[l.webhook] = ids
+	for l, groups := range toCheck {
+		asked[l.webhook] = groups.ids
 	}
 	pending, err := c.d.partition.PendingInPredecessors(asked)
 	if err != nil {
@@ -122,7 +127,8 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bo
 		pending = asked
 	}
 
-	for l, ids := range toCheck {
+	for l, groups := range toCheck {
+		ids := groups.ids
 		found, any := pending[l.webhook]
 		found = slices.Sorted(slices.Values(found))
 		left := slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool {
@@ -134,7 +140,7 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane][]uint64) (started bo
 		e.mu.Lock()
 		if !c.d.stopped && l.ordering != nil { // the webhook is still ordered
 			if !any {
-				l.ordering.clearIn = round
+				l.ordering.clearIn = groups.round
 			}
 			l.ordering.confirm(ids, left)
 		}

@@ -24,11 +24,12 @@ func (d *Dispatcher) addResent(resent partitionstate.Resent) {
 	if !l.isOrdered(resent.OrderingGroup) {
 		return
 	}
-	if resent.Job == 0 { // the same request may have resent earlier events in an older partition
-		d.predecessorRound++
-	}
 
 	o := l.ordering
+	if resent.Job == 0 { // the same request may have resent earlier events in an older partition
+		o.resentByID++
+	}
+
 	q := o.queue(resent.OrderingGroup)
 	if !q.wantsRows {
 		q.source = turn.FromResentKey
@@ -72,7 +73,7 @@ func (l *lane) yieldToEarlier() bool {
 	o := l.ordering
 	dl := l.queue.At(0)
 	q := l.queueHeadedBy(dl)
-	if q == nil || l.isExpired(dl) || !q.preceded && !o.mustAskPredecessors(q) && !o.heldByJob(q, q.head) {
+	if q == nil || l.isExpired(dl) || !q.preceded && !o.heldByJob(q, q.head) && !o.mustAskPredecessors(q) {
 		return false
 	}
 

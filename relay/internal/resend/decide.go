@@ -116,7 +116,6 @@ func (r *Reader) addReplacement(pick *Pick, c *candidate) {
 // noteKey notes what a candidate means for the later events of its key.
 func (r *Reader) noteKey(pick *Pick, key Key, c *candidate, handled bool) {
 	_, isResent := r.Order.Resent[key]
-	mayBeSentEarlier := handled || r.Resumed && r.Done == 0 // under another leader, for example
 
 	switch {
 	case pick.Action == Send || pick.Action == Repeat:
@@ -127,16 +126,28 @@ func (r *Reader) noteKey(pick *Pick, key Key, c *candidate, handled bool) {
 		r.holdUntil(key, c)
 	case handled && r.wasQueued(c) && c.status&Skippable != 0:
 		r.Order.Resent[key] = notArrived
-	case mayBeSentEarlier && c.status == Delivered && r.endedInJob(c):
+	case r.mayHaveSent(c, handled):
 		r.Order.Resent[key] = max(r.Order.Resent[key], c.delivery.LogIndex)
 	case isResent && c.status&Skippable != 0: // it may arrive before the job is here, and must be repeated then
 		r.holdUntil(key, c)
 	}
 }
 
+// mayHaveSent reports whether an event has arrived that the job may have sent: under another leader, or before it was
+// cancelled.
+func (r *Reader) mayHaveSent(c *candidate, handled bool) bool {
+	switch {
+	case c.status != Delivered:
+		return false
+	case r.Job.RestoresSince != 0:
+		return c.delivery.LogIndex >= r.RestoresFrom
+	}
+	return (handled || r.Resumed && r.Done == 0) && r.endedInJob(c)
+}
+
 // wasQueued reports whether the job has queued a delivery that still waits or has failed again.
 func (r *Reader) wasQueued(c *candidate) bool {
-	return r.Resumed && c.delivery != nil && c.delivery.Job == r.Job.Number
+	return r.Resumed && c.delivery != nil && c.delivery.Job != 0 && c.delivery.Job == r.Job.Number
 }
 
 // endedInJob reports whether a delivery has ended since the job began, and no longer holds up its key.

@@ -18,7 +18,9 @@ type Options struct {
 
 	Bound, Last uint64 // see partitionstate.JobProgressRow
 	Done        uint64 // the job has passed the events up to this one; 0 if that is not known
-	Resumed     bool   // it may have sent events already
+	// RestoresFrom is a log index from before the cancelled job: see relay.ReplayJob.RestoresSince.
+	RestoresFrom uint64
+	Resumed      bool // it may have sent events already
 
 	// InOrder lets the job look at the other events of ordering keys.
 	InOrder bool
@@ -46,6 +48,7 @@ type Reader struct {
 // NewReader returns a reader of the events after Options.Done.
 func NewReader(opt Options) *Reader {
 	opt.Order = opt.Order.Clone()
+	opt.Resumed = opt.Resumed || opt.Job.RestoresSince != 0
 	opt.InOrder = opt.InOrder && KeepsOrder(opt.Job)
 	r := &Reader{
 		Options:   opt,
@@ -117,7 +120,7 @@ func (r *Reader) nextEvents(w *window) (events []*relay.Event, through uint64, e
 		}
 		through = min(through, r.failures.through)
 	} else if r.Through == 0 {
-		first, err = partitionstate.FirstEventSince(w.state, r.selection.Since)
+		first, err = r.firstEvent(w.state)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -143,6 +146,17 @@ func (r *Reader) nextEvents(w *window) (events []*relay.Event, through uint64, e
 		through = newest.Sequence
 	}
 	return events, through, err
+}
+
+// firstEvent returns an event before which the selection has none.
+func (r *Reader) firstEvent(s state.Reader) (uint64, error) {
+	first, err := partitionstate.FirstEventSince(s, r.selection.Since)
+	if err != nil || r.selection.Basis != ByDelivery {
+		return first, err
+	}
+
+	unfinished, err := partitionstate.FirstUnfinished(s)
+	return max(first, unfinished), err
 }
 
 // candidates returns the webhooks to which the job may send an event.

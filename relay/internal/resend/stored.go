@@ -77,6 +77,8 @@ func SelectionOf(j *relay.ReplayJob) *Selection {
 
 func statusesOf(j *relay.ReplayJob) Status {
 	switch {
+	case j.RestoresSince != 0:
+		return 0
 	case j.Kind == relay.JobSkip:
 		return Skippable
 	case j.Past:
@@ -113,3 +115,24 @@ func (s *Selection) Name(failureIDs []string) {
 // KeepsOrder reports whether later events of an ordering key wait for a job, and are repeated if they have arrived.
 // Somebody who names failures wants only those.
 func KeepsOrder(j *relay.ReplayJob) bool { return j.Kind != relay.JobSkip && len(j.Failures) == 0 }
+
+// RestoringJob returns the job that lets the keys of a cancelled one end with their newest events, or nil if it needs
+// none. A new webhook has got no newer events, and a user who cancels the restoring job wants no further one.
+func RestoringJob(cancelled *relay.ReplayJob) *relay.ReplayJob {
+	if !KeepsOrder(cancelled) || cancelled.Past || cancelled.Automatic || cancelled.RestoresSince != 0 {
+		return nil
+	}
+
+	return &relay.ReplayJob{
+		Store:         cancelled.Store,
+		Webhook:       cancelled.Webhook,
+		AllWebhooks:   cancelled.AllWebhooks,
+		LeftOut:       cancelled.LeftOut,
+		Customer:      cancelled.Customer,
+		Kind:          cancelled.Kind,
+		Since:         cancelled.Since,
+		Until:         cancelled.Until,
+		PerSecond:     cancelled.PerSecond,
+		RestoresSince: cancelled.CreatedAt,
+	}
+}

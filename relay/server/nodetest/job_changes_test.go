@@ -153,26 +153,58 @@ func TestCustomerCannotResendWhatTheSenderHasSkipped(t *testing.T) {
 	}
 }
 
-func TestCancelSaysHowToRepairAnOldState(t *testing.T) {
+func TestCancelledJobLeavesNoKeyInAnOldState(t *testing.T) {
+	for name, c := range map[string]struct {
+		status         int // of the first round
+		route, request string
+		delay          time.Duration
+	}{
+		"resend":               {200, "/resend", `{"since":1,"per_second":2}`, 0},
+		"replay":               {422, "/replay", `{"all":true,"per_second":2}`, 0},
+		"requests in progress": {200, "/resend", `{"since":1}`, 4 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				const products = 100
+				api := servertest.Start(t).API
+				m := newMarketplace(t, api, `,"max_retries":1`)
+				updates := rounds(3, products)
+				m.respond(c.status)
+				publishUpdates(t, api, updates[:products]...)
+				m.drain(t, api)
+				m.respond(200)
+				publishUpdates(t, api, updates[products:]...)
+				m.drain(t, api)
+
+				m.delay.Store(int64(c.delay))
+				id := startJob(t, api, m.path+c.route, c.request)
+				<-time.After(5 * time.Second)
+				if r := api.Must(t, 200, "DELETE", "/api/jobs/"+id, ""); !strings.Contains(r.Raw, "out_of_order") {
+					t.Errorf("the cancellation has no warning: %s", r.Raw)
+				}
+
+				<-time.After(10 * time.Minute)
+				m.wantNewest(t, 3, products, 6*products-1)
+			})
+		})
+	}
+}
+
+func TestSkippedResendLeavesItsEventDelivered(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		api := servertest.Start(t).API
 		m := newMarketplace(t, api, "")
-		updates := history(refunded, refunded)
-		m.missWhileOff(t, api, append(updates[:1:1], rounds(1, 400)...)...)
-		publishUpdates(t, api, updates[1])
+		publishUpdates(t, api, rounds(1, 300)...)
 		m.drain(t, api)
+		api.Must(t, 200, "PATCH", m.path, `{"paused":true}`)
 
-		id := startJob(t, api, m.path+"/resend", allMissing+`,"per_second":1}`)
-		<-time.After(10 * time.Second)
-		if r := api.Must(t, 200, "DELETE", "/api/jobs/"+id, ""); !strings.Contains(r.Raw, "out_of_order") {
-			t.Errorf("the cancellation has no warning: %s", r.Raw)
+		startJob(t, api, m.path+"/resend", `{"since":1,"per_second":4}`)
+		if r := api.Must(t, 200, "POST", m.path+"/skip", `{"since":1}`); !strings.Contains(r.Raw, "resend_running") {
+			t.Errorf("the skip has no warning: %s", r.Raw)
 		}
-		m.drain(t, api)
-		m.want(t, 2, 1)
-
-		awaitJob(t, api, startJob(t, api, m.path+"/resend", `{"since":1}`))
-		m.drain(t, api)
-		m.want(t, 2, 1, 1, 2)
+		if d := deliveryOfUpdate(t, api, "sku0-1"); d.Status != "succeeded" {
+			t.Errorf("the delivery is %+v", d)
+		}
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -71,7 +72,8 @@ func history(types ...string) (updates []update) {
 
 // marketplace is a receiver of updates, with its webhook.
 type marketplace struct {
-	path string
+	path  string
+	delay atomic.Int64 // of each response
 
 	mu       sync.Mutex
 	status   int
@@ -102,6 +104,7 @@ func (m *marketplace) ServeHTTP(response http.ResponseWriter, r *http.Request) {
 		return
 	}
 
+	<-time.After(time.Duration(m.delay.Load()))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.requests++

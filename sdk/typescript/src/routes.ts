@@ -1078,6 +1078,11 @@ export interface Job {
   status: 'running' | 'finished' | 'cancelled';
   /** The name of the key or user. Absent if it is not known, or hidden from a customer. */
   started_by?: string;
+  /**
+   * True if the job was started by cancelling another one. It only repeats newer events of the ordering keys that would
+   * otherwise end with an old event.
+   */
+  restores_order?: boolean;
   /** The number of deliveries when the job started; null until they are counted. */
   count: number | null;
   /** The number processed so far. */
@@ -3274,12 +3279,12 @@ export interface Waiting {
 export interface Warning {
   /** For programs; never changes. */
   code: 'destination_refused' | 'insecure_url' | 'format_refused' | 'ip_unreachable' | 'number_not_exact' |
-  'retry_exceeds_retention' | 'rate_unreachable' | 'ordering_key_missing' | 'out_of_order' | 'notices_with_events' |
-  'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' | 'schema_refuses_events' |
-  'schema_not_previewed' | 'type_unknown' | 'type_removed' | 'api_closed' | 'webhook_held' | 'delivery_waits' |
-  'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' | 'plugin_unpinned' |
-  'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'plugin_removed' | 'filter_fails' |
-  'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
+  'retry_exceeds_retention' | 'rate_unreachable' | 'ordering_key_missing' | 'out_of_order' | 'resend_running' |
+  'notices_with_events' | 'type_in_use' | 'type_visible' | 'pattern_not_checked' | 'sample_removed' |
+  'schema_refuses_events' | 'schema_not_previewed' | 'type_unknown' | 'type_removed' | 'api_closed' | 'webhook_held' |
+  'delivery_waits' | 'past_retention' | 'before_webhook' | 'webhook_changed' | 'failed_at_sender' | 'large_body' |
+  'plugin_unpinned' | 'plugin_trial_failed' | 'plugin_trial_incomplete' | 'plugin_config_removed' | 'plugin_removed' |
+  'filter_fails' | 'secret_replaced' | 'secret_kept' | 'refresh_token_kept' | 'refresh_token_in_use' | 'tls_unused' |
   'certificate_expires' | 'partition_unavailable' | 'channels_hidden' | 'rules_not_previewed' | 'batch_not_previewed' |
   'nested_array' | 'same_for_all_items' | 'latest_only_with_plugins' | 'latest_only_not_subscribed' |
   'latest_only_not_previewed' | 'not_pruned' | 'url_in_use' | 'references_missing' | 'reference_not_in_sample' |
@@ -4325,8 +4330,8 @@ export class Routes extends Caller {
    *
    * Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before, and
    * count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none of its
-   * deliveries wait. A delivery that awaited an automatic resend keeps waiting. In an ordered webhook, a key may end
-   * with an old event, so the response can have the warning `out_of_order`.
+   * deliveries wait. A delivery that awaited an automatic resend keeps waiting. If a key of an ordered webhook may end
+   * with an old event, a job with `restores_order` starts, and the warning `out_of_order` names it.
    */
   cancelJob(id: string, options?: CallOptions): Promise<Job> {
     return this.one('DELETE', path`/api/jobs/${id}`, {}, options);

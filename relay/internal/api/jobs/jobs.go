@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -118,6 +119,11 @@ func (h Handler) Cancel() error {
 		return &relay.Error{Code: relay.CodeForbidden, Message: "the sender skips these events; ask the sender to stop"}
 	}
 
+	restoring := resend.RestoringJob(j) // it must be derived first, because a cancelled job forgets ids
+	if j.CancelledAt != 0 {
+		restoring = nil
+	}
+
 	j, err = h.Jobs.CancelJob(h.Audited(h.PathID, h.cancelDetails(j)...), j, h.userName())
 	if err != nil {
 		return err
@@ -127,5 +133,32 @@ func (h Handler) Cancel() error {
 	if err != nil {
 		return err
 	}
-	return h.Succeed(200, s, h.warnStoppedHalfway(j, s)...)
+	if restoring == nil || s.Replayed == 0 {
+		return h.Succeed(200, s)
+	}
+	return h.Succeed(200, s, h.restoreOrder(restoring, s)...)
+}
+
+// restoreOrder starts a result of resend.RestoringJob if a key may need it, and returns the warning that says so.
+func (h Handler) restoreOrder(j *relay.ReplayJob, cancelled *jobJSON) []relay.Warning {
+	if !h.Jobs.HasOrderedWebhooks(j) {
+		return nil
+	}
+
+	// A delivery that was taken back may be in a request that is still in progress.
+	w := h.Node.Registry.Webhook(j.Webhook)
+	mayBeSending := cancelled.Results != nil && cancelled.Results.Dropped > 0 && (w == nil || !w.DeliveriesPaused())
+	if n, err := h.countFor(warnWithin, j); err == nil && n.Count == 0 && !n.TimedOut && !mayBeSending {
+		return nil
+	}
+
+	j.ID = h.newID()
+	j.StartedBy = h.userName()
+	message := "the job " + j.ID + " now repeats newer events where an ordering key would end with an old one; " +
+		"cancel it too if the receiver doesn't need that"
+	if _, err := h.Jobs.StartJob(context.Background(), j); err != nil {
+		message = "an ordering key may have ended with an old event; " +
+			"if the receiver keeps the last write, resend the time range, including delivered events"
+	}
+	return []relay.Warning{{Code: "out_of_order", Message: message}}
 }

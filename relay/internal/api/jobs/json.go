@@ -35,28 +35,29 @@ func (h Handler) leftOut(j *relay.ReplayJob) (all []leftOutJSON) {
 }
 
 type jobJSON struct {
-	ID         string  `json:"id"`
-	Webhook    *string `json:"webhook_id"` // nil: all webhooks
-	Kind       string  `json:"kind"`
-	Status     string  `json:"status"`
-	Count      *int    `json:"count"`
-	Done       int     `json:"done"`
-	Replayed   int     `json:"replayed"`
-	Skipped    *int    `json:"skipped,omitempty"`
-	StartedBy  string  `json:"started_by,omitempty"`
-	Since      any     `json:"since"`
-	Until      any     `json:"until"`
-	Event      string  `json:"event,omitempty"`
-	Code       int     `json:"response_code,omitempty"`
-	Error      string  `json:"error,omitempty"`
-	AsAccepted bool    `json:"as_accepted"`
-	Automatic  bool    `json:"automatic"`
-	Delivered  bool    `json:"delivered,omitempty"`
-	Dismissed  bool    `json:"dismissed,omitempty"`
-	Waiting    bool    `json:"waiting,omitempty"`
-	PerSecond  *int    `json:"per_second"`
-	CreatedAt  any     `json:"created_at"`
-	EndedAt    any     `json:"ended_at"`
+	ID            string  `json:"id"`
+	Webhook       *string `json:"webhook_id"` // nil: all webhooks
+	Kind          string  `json:"kind"`
+	Status        string  `json:"status"`
+	Count         *int    `json:"count"`
+	Done          int     `json:"done"`
+	Replayed      int     `json:"replayed"`
+	Skipped       *int    `json:"skipped,omitempty"`
+	RestoresOrder bool    `json:"restores_order,omitempty"`
+	StartedBy     string  `json:"started_by,omitempty"`
+	Since         any     `json:"since"`
+	Until         any     `json:"until"`
+	Event         string  `json:"event,omitempty"`
+	Code          int     `json:"response_code,omitempty"`
+	Error         string  `json:"error,omitempty"`
+	AsAccepted    bool    `json:"as_accepted"`
+	Automatic     bool    `json:"automatic"`
+	Delivered     bool    `json:"delivered,omitempty"`
+	Dismissed     bool    `json:"dismissed,omitempty"`
+	Waiting       bool    `json:"waiting,omitempty"`
+	PerSecond     *int    `json:"per_second"`
+	CreatedAt     any     `json:"created_at"`
+	EndedAt       any     `json:"ended_at"`
 
 	Results *relay.JobResults `json:"results"` // nil: not known
 	LeftOut []leftOutJSON     `json:"left_out,omitempty"`
@@ -86,6 +87,7 @@ func (h Handler) newJSON(j *relay.ReplayJob, status partitionstate.JobStatus) *j
 		EndedAt:   web.TimeOfMS(max(j.CancelledAt, j.EndedAt)),
 		LeftOut:   h.leftOut(j),
 	}
+	s.RestoresOrder = j.RestoresSince != 0
 	if j.Kind == relay.JobSkip {
 		s.Replayed = 0
 		s.Skipped = &p.Replayed

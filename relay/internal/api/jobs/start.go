@@ -170,7 +170,7 @@ func (h Handler) StartOrCount(
 	} else {
 		s, warnings, err = h.confirmAndStart(f, w, j)
 	}
-	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), warnings), err
+	return s, slices.Concat(h.warnPastRetention(j), h.warnPluginRemoval(j), h.warnOfResend(j), warnings), err
 }
 
 func (h Handler) countFor(limit time.Duration, j *relay.ReplayJob) (relay.JobCount, error) {

@@ -63,15 +63,21 @@ func outOfOrder(names []string, repeated int) []relay.Warning {
 	return []relay.Warning{{Code: "out_of_order", Message: message}}
 }
 
-// warnStoppedHalfway warns if a cancelled job may have sent old events of a key without the newer ones.
-func (h Handler) warnStoppedHalfway(j *relay.ReplayJob, s *jobJSON) []relay.Warning {
-	if j.Past || s.Results == nil || s.Results.Succeeded == 0 || !h.Jobs.HasOrderedWebhooks(j) {
+// warnOfResend warns if a job skips deliveries of a webhook while another one keeps queuing them.
+func (h Handler) warnOfResend(skip *relay.ReplayJob) (warnings []relay.Warning) {
+	if skip.Kind != relay.JobSkip || skip.EventID != "" {
 		return nil
 	}
 
-	const message = "the job has stopped halfway, so an ordering key may have ended with an old event; " +
-		"if the receiver keeps the last write, resend the time range, including delivered events"
-	return []relay.Warning{{Code: "out_of_order", Message: message}}
+	_ = h.Jobs.Jobs(skip.Webhook, 0, func(j *relay.ReplayJob) bool { // the skip itself reports a read error
+		if j.Kind != relay.JobSkip && !j.Finished() {
+			message := "the resend " + j.ID + " is running, and keeps sending the events that it has not queued yet; " +
+				"to stop those too, cancel it first"
+			warnings = append(warnings, relay.Warning{Code: "resend_running", Message: message})
+		}
+		return true
+	})
+	return warnings
 }
 
 // warnPastRetention warns if a resend of all events begins before those that are still kept.

@@ -347,8 +347,8 @@ paths:
       description: >-
         Stops the job, and takes back its deliveries that still wait. They are failed, skipped or delivered as before,
         and count in `results.dropped`. This also works on a finished job. Returns 409 if the job has finished and none
-        of its deliveries wait. A delivery that awaited an automatic resend keeps waiting. In an ordered webhook, a key
-        may end with an old event, so the response can have the warning `out_of_order`.
+        of its deliveries wait. A delivery that awaited an automatic resend keeps waiting. If a key of an ordered webhook
+        may end with an old event, a job with `restores_order` starts, and the warning `out_of_order` names it.
       responses:
         "200":
           description: The job.

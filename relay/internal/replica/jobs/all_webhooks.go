@@ -39,7 +39,7 @@ func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
 
 // unavailable returns the webhooks of a tenant that a job for all webhooks must leave out, ascending, by reason.
 func (j *Jobs) unavailable(tenant uint32) map[string][]uint32 {
-	running := j.meta.RunningJobs()
+	running := j.meta.Jobs().Running
 	byReason := map[string][]uint32{}
 	for _, ordinal := range j.registry.OfTenant(tenant).Ordinals {
 		var reason string

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -75,6 +76,18 @@ func optionsIn(
 		Job:      job,
 		Webhooks: webhooksOf(webhooks, job),
 		Set:      p.Set,
+	}
+
+	if job.RestoresSince != 0 {
+		_, logIndex, ok, err := partitionstate.SeekTime(r, job.RestoresSince)
+		if err != nil {
+			return opt, err
+		}
+
+		opt.RestoresFrom = math.MaxUint64
+		if ok {
+			opt.RestoresFrom = logIndex
+		}
 	}
 
 	row, err := partitionstate.LoadJobProgress(r, job.Number)

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/resend"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
@@ -21,6 +23,8 @@ const (
 	stepsPerSecond = 4
 	// jobRetryEvery is how soon a failed step is repeated.
 	jobRetryEvery = time.Second
+	// attemptPoll is how often a job asks whether the attempts have ended that it waits for.
+	attemptPoll = 20 * time.Millisecond
 )
 
 // worker processes the jobs of a partition while this node leads it. All progress is in the state, so the
@@ -56,16 +60,14 @@ func (w *worker) runOnce(ctx context.Context) (time.Duration, error) {
 	if w.jobs.meta.CheckLease() != nil {
 		return jobRetryEvery, nil // the local metadata may be older than the progress in the partition
 	}
-	open, last, err := metastate.UnfinishedJobs(w.jobs.meta.View())
+	jobs := w.jobs.meta.Jobs()
+	err := w.forgetClosed(ctx, jobs)
 	if err != nil {
-		return 0, err
-	}
-	if err := w.forgetClosed(ctx, open, last); err != nil {
 		return 0, err
 	}
 
 	wait := recoveryPoll
-	for _, j := range open {
+	for _, j := range jobs.Open {
 		again, jobErr := w.advance(ctx, j)
 		if errors.Is(jobErr, errNotBegun) { // jobs must begin in the order of their numbers
 			return 0, jobErr
@@ -83,14 +85,15 @@ var errNotBegun = errors.New("a job could not begin")
 
 // forgetClosed deletes the holds and the progress of jobs that all partitions have finished, and of deleted jobs. It
 // keeps the rows of jobs that this node does not know yet.
-func (w *worker) forgetClosed(ctx context.Context, open []*relay.ReplayJob, last uint64) error {
+func (w *worker) forgetClosed(ctx context.Context, jobs *metadata.Jobs) error {
 	isClosed := func(number uint64) bool {
-		return number <= last && !slices.ContainsFunc(open, func(j *relay.ReplayJob) bool { return j.Number == number })
+		isOpen := slices.ContainsFunc(jobs.Open, func(j *relay.ReplayJob) bool { return j.Number == number })
+		return number <= jobs.Last && !isOpen
 	}
 
 	for number := range w.p.Holds() {
 		if isClosed(number) {
-			w.release(number, nil)
+			w.p.SetHold(number, nil)
 		}
 	}
 
@@ -102,14 +105,6 @@ func (w *worker) forgetClosed(ctx context.Context, open []*relay.ReplayJob, last
 		}
 	}
 	return err
-}
-
-// release replaces the hold of a job. Keys that it frees may still have resent events in older partitions.
-func (w *worker) release(job uint64, hold *resend.Hold) {
-	if d := w.p.Dispatcher(); d != nil {
-		d.RecheckPredecessors()
-	}
-	w.p.SetHold(job, hold)
 }
 
 // advance takes the next step of a job and returns how long to wait after it.
@@ -137,7 +132,7 @@ func (w *worker) advance(ctx context.Context, j *relay.ReplayJob) (time.Duration
 		return 0, nil
 	case row.Ended || j.CancelledAt != 0:
 		delete(w.parts, j.Number)
-		w.release(j.Number, &resend.Hold{})
+		w.p.SetHold(j.Number, &resend.Hold{})
 		return 0, w.completePart(ctx, j, row.JobProgress)
 	}
 
@@ -184,6 +179,10 @@ func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
 		}
 	}
 
+	if j.RestoresSince != 0 {
+		w.awaitAttempts(ctx, j)
+	}
+
 	begin := &partitionstate.AdvanceJob{Job: j.Number, Webhook: j.Webhook, Begin: true, Automatic: j.Automatic}
 	if err := w.propose(ctx, begin); err != nil {
 		return err
@@ -192,6 +191,17 @@ func (w *worker) startPart(ctx context.Context, j *relay.ReplayJob) error {
 		return err
 	}
 	return w.completePart(ctx, j, relay.JobProgress{})
+}
+
+// awaitAttempts waits for the outcomes of the requests that a cancelled job has left in progress, or until ctx ends.
+func (w *worker) awaitAttempts(ctx context.Context, j *relay.ReplayJob) {
+	const commitTime = 250 * time.Millisecond // a withdrawn delivery is forgotten before its outcome is committed
+
+	d := w.p.Dispatcher()
+	webhooks := webhooksOf(w.jobs.registry, j)
+	for d != nil && d.Overtaking(webhooks) && sleep.For(ctx, attemptPoll) {
+	}
+	sleep.For(ctx, commitTime)
 }
 
 // completePart reports a part to the metadata group and waits until this node knows of the report. The next round
@@ -241,7 +251,6 @@ func (w *worker) step(ctx context.Context, pt *part, row *partitionstate.JobProg
 
 	if pt.reader == nil {
 		pt.reader = resend.NewReader(pt.survey.Options)
-		w.release(j.Number, w.p.Holds()[j.Number])
 	}
 
 	most, _ := batchAndPause(j.PerSecond, current, maxPerStep)
@@ -293,8 +302,6 @@ func (w *worker) untilDue(j *relay.ReplayJob, row *partitionstate.JobProgressRow
 
 // untilDispatcherIsReady returns when to ask again if a step must wait for attempts, or 0.
 func (w *worker) untilDispatcherIsReady(pt *part, row *partitionstate.JobProgressRow) time.Duration {
-	const attemptPoll = 20 * time.Millisecond
-
 	j := pt.job
 	d := w.p.Dispatcher()
 	// An automatic job must end, so that users can start theirs.

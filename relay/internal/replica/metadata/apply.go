@@ -44,10 +44,8 @@ func (m *machine) OnApplied(entries []cluster.Entry, results []any) {
 func (m *machine) updateCaches(r *metastate.Result) {
 	m.updatePlugins(r)
 	if r.Job != nil || r.Deleted && r.Webhook != nil {
-		if err := (*Group)(m).loadRunningJobs(); err != nil {
-			m.opt.Logger.Error("failed to follow a change of jobs", "error", err)
-		}
-		defer m.jobsChanged.notify()
+		m.updateJobs(r)
+		defer m.jobsChanged.notify() // after the registry has the job's webhook
 	}
 	switch w := r.Webhook; {
 	case w == nil:
@@ -103,6 +101,19 @@ func (m *machine) updateCaches(r *metastate.Result) {
 		} else {
 			m.opt.KeyStore.PutKey(k)
 		}
+	}
+}
+
+func (m *machine) updateJobs(r *metastate.Result) {
+	var tenant uint32
+	if r.Job != nil {
+		tenant = r.Job.Store
+	} else {
+		tenant = r.Webhook.Store
+	}
+
+	if err := (*Group)(m).loadJobs(tenant); err != nil {
+		m.opt.Logger.Error("failed to follow a change of jobs", "error", err)
 	}
 }
 

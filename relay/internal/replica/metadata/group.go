@@ -30,7 +30,7 @@ type Group struct {
 	// backupBarrier is the last entry that makes running backups inconsistent; see noteBackupBarrier.
 	backupBarrier atomic.Uint64
 	jobsChanged   broadcast
-	runningJobs   atomic.Pointer[map[uint32][]*relay.ReplayJob]
+	jobs          atomic.Pointer[Jobs]
 	pauses        pauses
 	plainText     plainText
 	usedFormat    atomic.Int64 // the newest command format in use: no node that lacks it can join
@@ -146,7 +146,7 @@ func (g *Group) ForgetLeader() {}
 
 // loadState fills the in-memory copies.
 func (g *Group) loadState() error {
-	if err := g.loadRunningJobs(); err != nil {
+	if err := g.loadJobs(allTenants); err != nil {
 		return err
 	}
 

@@ -142,9 +142,6 @@ func (d *Dispatcher) Stalled(uint32, uint64) bool { return false }
 // Overtaking implements partitionstate.Dispatcher.
 func (d *Dispatcher) Overtaking([]uint32) bool { return false }
 
-// RecheckPredecessors implements partitionstate.Dispatcher.
-func (d *Dispatcher) RecheckPredecessors() {}
-
 // StopForTransfer implements partitionstate.Dispatcher.
 func (d *Dispatcher) StopForTransfer() { d.Stop() }
 

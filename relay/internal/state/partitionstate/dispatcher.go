@@ -20,6 +20,11 @@ type Leader interface {
 	// HeldByJob reports whether a delivery of an ordering group must wait, because a job may still queue an earlier one.
 	// It does not block.
 	HeldByJob(tenant, webhook uint32, group, sequence uint64) bool
+	// JobChanges returns a number that rises before HeldByJob frees keys of a tenant that a job has resent in older
+	// partitions. It does not block.
+	JobChanges(tenant uint32) uint64
+	// Skips reports whether a job is skipping deliveries of a webhook. It does not block.
+	Skips(webhook uint32) bool
 	// NewerSent returns the id of an event of a subject that a webhook has got, and whose relay.Event.StateTime is after
 	// stateTime. It returns "" if there is none. The call may take long.
 	NewerSent(webhook uint32, of Subject, stateTime int64) (id string, err error)
@@ -59,6 +64,4 @@ type Dispatcher interface {
 	// Overtaking reports whether a delivery of some webhooks has begun before Leader.HeldByJob applied to it, and has no
 	// committed outcome yet.
 	Overtaking(webhooks []uint32) bool
-	// RecheckPredecessors makes ordering keys ask Leader.PendingInPredecessors again, because events were resent there.
-	RecheckPredecessors()
 }

@@ -67,3 +67,17 @@ func EachFailure(r state.Reader, webhooks []uint32, through uint64, fn func(*rel
 		return true
 	})
 }
+
+// FirstUnfinished returns an event before which no delivery waits.
+func FirstUnfinished(r state.Reader) (uint64, error) {
+	status, err := LoadStatus(r) // first, because a delivery gets its row before the cursor passes it
+	if err != nil {
+		return 0, err
+	}
+
+	k, _, err := state.FirstRow(r, []byte{tableDelivery}, keyDelivery(status.Cursor+1, 0), false)
+	if k == nil {
+		return status.Cursor + 1, err
+	}
+	return be64(k[1:]), err
+}

@@ -67,9 +67,17 @@ func (a *applier) endDeliveries(c *JobStep) (skipped int) {
 	}
 
 	for _, sequence := range c.Skips {
-		if w, ok := a.waitingDelivery(DeliveryKey{sequence, c.Webhook}); ok {
+		key := DeliveryKey{sequence, c.Webhook}
+		w, ok := a.waitingDelivery(key)
+		if !ok {
+			continue
+		}
+
+		skipped++
+		if w.row.State != relay.Pending && a.lastEnd(key) == relay.Succeeded {
+			a.restore(w, relay.Succeeded) // only its resend is skipped
+		} else {
 			a.skip(w, c.By, &ends)
-			skipped++
 		}
 	}
 

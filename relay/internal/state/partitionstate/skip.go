@@ -107,7 +107,7 @@ func (a *applier) stillWaits(stamp int64, o *relay.Outcome) bool {
 	switch e := a.header(o.Sequence); {
 	case e == nil:
 		return false
-	case o.State == relay.Succeeded && end.Undelivered():
+	case o.State == relay.Succeeded:
 		a.sendAgain(stamp, &Resend{Webhook: o.Webhook, AsAccepted: true}, e)
 		o.HadRow = true
 		return true
