@@ -178,7 +178,7 @@ func TestCancelledJobLeavesNoKeyInAnOldState(t *testing.T) {
 
 				m.delay.Store(int64(c.delay))
 				id := startJob(t, api, m.path+c.route, c.request)
-				<-time.After(5 * time.Second)
+				<-time.After(3 * time.Second)
 				if r := api.Must(t, 200, "DELETE", "/api/jobs/"+id, ""); !strings.Contains(r.Raw, "out_of_order") {
 					t.Errorf("the cancellation has no warning: %s", r.Raw)
 				}
