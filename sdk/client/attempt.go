@@ -58,11 +58,13 @@ type Phases struct {
 
 // Exchange is a request or a response. Secrets in it are masked.
 type Exchange struct {
-	// Method and URL belong to a request. They are empty if plugins may have changed them and could not run again.
+	// Method and URL belong to a request. Method is empty if plugins may have changed it and could not run again.
 	Method  string            `json:"method"`
 	URL     string            `json:"url"`
 	Headers map[string]string `json:"headers"`
 	Body    string            `json:"body"`
+	// URLIncomplete is set if URL is only the webhook's. Plugins may have added a path or a query, which are not known.
+	URLIncomplete bool `json:"url_incomplete"`
 	// URLMissing says why the settings with which a request was made are not known. URL is then empty.
 	URLMissing string `json:"url_missing"`
 	// HeadersMissing says why some headers of a request are left out.

@@ -79,9 +79,11 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 
 	revision, chained := ChainOf(b.Node.Registry, a, v, e)
 	if b.webhook.Deleted && v == nil && s.Request != nil && e != nil && e.Data != nil {
-		// The chains are gone with the webhook, so only the hash can tell that no plugin has changed the request.
+		// The chains are gone with the webhook, so only the proof can tell that no plugin has changed the request.
+		// An empty proof tells nothing, because it may have been deleted or never recorded.
+		sentUnchanged := a.Proof.Response != nil && a.Proof.RequestHash == 0
 		plain := render.NewRequest(s.Request.webhook, e.AppendBody(nil), nil, b.Node.PublicURL)
-		chained = s.Request.mismatch(&plain) != ""
+		chained = !sentUnchanged && s.Request.mismatch(&plain) != ""
 	}
 
 	// A replay may have run plugins that the webhook got after the event and no longer has.

@@ -21,6 +21,7 @@ type Exchange struct {
 	URLMissing   string            `json:"url_missing,omitempty"`  // the reason, if the past settings are unknown
 	BodyMissing  string            `json:"body_missing,omitempty"` // the reason, if a request has no body
 
+	URLIncomplete  bool   `json:"url_incomplete,omitempty"`  // URL lacks any path and query that plugins added
 	HeadersMissing string `json:"headers_missing,omitempty"` // the reason, if some of a request's are left out
 
 	webhook   *relay.Webhook // with the settings of the request: see relay.Webhook.AtAttempt

@@ -214,14 +214,14 @@ func (e *Exchange) mismatch(rebuilt *render.Request) string {
 const noHash = "the request cannot be verified: an older release sent it, or the details of the attempt were deleted"
 
 // OmitPluginParts removes the parts of a request that plugins may have changed, unless the attempt's details have them.
-// They are known only after the chain has run again. e and v may be nil.
+// They are known only after the chain has run again. The URL remains that of the webhook. e and v may be nil.
 func (e *Exchange) OmitPluginParts(v *relay.AttemptDetails, chain []relay.ResolvedPlugin) {
 	mayChange := func(p relay.ResolvedPlugin) bool { return p.Plugin == nil || p.Plugin.LaterImports }
 	if e == nil || len(chain) > 0 && !slices.ContainsFunc(chain, mayChange) {
 		return
 	}
 
-	e.URL = ""
+	e.URLIncomplete = e.URL != ""
 	if v == nil {
 		e.Method = ""
 		delete(e.Headers, "Content-Type")
@@ -233,6 +233,7 @@ func (e *Exchange) OmitPluginParts(v *relay.AttemptDetails, chain []relay.Resolv
 // The values of the headers are masked, because plugins can read the webhook's own headers and may copy them. Customers
 // don't see the names, which tell what the plugins do. The path is masked for keys that can't read plugin configs.
 func showPluginParts(r *web.Request, x *Exchange, w *relay.Webhook, revision uint32, path string, headers [][2]string) {
+	x.URLIncomplete = false
 	x.SetURL(relay.JoinPath(destination.EncodeURL(r.ShownURL(x.webhook)), path))
 	if path != "" && (!r.SeesSecrets() || r.Principal.Customer != "") {
 		masker := secrets.NewMasker(r.Node.Keyring, w)

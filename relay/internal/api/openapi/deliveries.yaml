@@ -724,6 +724,7 @@ components:
       properties:
         method: {enum: [POST, PUT, PATCH, DELETE], description: "Of a request. A mail has none."}
         url: {type: string, description: "Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, in the event stream, and once the webhook has another URL."}
+        url_incomplete: {const: true, description: "Present if `url` is only the webhook's URL of that time. Plugins may have added a path or a query, which are not known."}
         url_missing: {type: string, description: "Why the settings with which a request was made are not known. It then has no `url`."}
         body_missing: {type: string, description: "Why a request has no `body`, for example because its event was erased, or because its plugins now make another one."}
         headers_missing: {type: string, description: "Why some `headers` of a request are left out."}

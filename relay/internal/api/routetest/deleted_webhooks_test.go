@@ -108,3 +108,31 @@ func TestDeletedWebhooksAreListedInPages(t *testing.T) {
 		}
 	})
 }
+
+func TestDeletedWebhookShowsWhatItsPluginsDidNotMake(t *testing.T) {
+	for name, flags := range map[string][]string{"with details": nil, "without details": {"--evidence-bytes", "1"}} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t, flags...)
+				pushScript(t, n, "path", "export default (e, ctx) => { ctx.setPath('/7'); return e }")
+				url := servertest.Respond(t, 200, "ok")
+				path := "/api/webhooks/" + n.Subscribe(t, url, "").ID
+
+				changes := []string{`{}`, `{"plugins":[{"name":"path"}]}`, `{"format":"slack"}`, `{"plugins":[]}`}
+				for i, change := range changes {
+					n.Must(t, 200, "PATCH", path, change, servertest.Confirmed)
+					n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{},"ordering_key":"one"}`)
+					pastRequests(t, n, path, i+1)
+				}
+				n.Must(t, 200, "DELETE", path, "")
+
+				for i, r := range pastRequests(t, n, path, len(changes)) {
+					hadPlugin := i == 1 || i == 2
+					if r.URL != url || r.URLIncomplete != hadPlugin || (r.Body == "") != hadPlugin {
+						t.Errorf("after %s: %+v", changes[i], r)
+					}
+				}
+			})
+		})
+	}
+}

@@ -185,7 +185,8 @@ func TestStreamLeavesOutThePathOfAPlugin(t *testing.T) {
 		s.publish(t)
 		request := stream.Expect("event e", "attempt e")[1].Data["request"].(map[string]any)
 		contentType := request["headers"].(map[string]any)["Content-Type"]
-		if request["url"] != nil || request["method"] != "PUT" || contentType != "application/xml" {
+		hasWebhookURL := request["url"] == s.url+"/erp?***" && request["url_incomplete"] == true
+		if !hasWebhookURL || request["method"] != "PUT" || contentType != "application/xml" {
 			t.Errorf("the stream has %v", request)
 		}
 	})

@@ -1518,6 +1518,10 @@ class Message(TypedDict):
     """Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for
     keys that can't read them, in the event stream, and once the webhook has another URL.
     """
+    url_incomplete: NotRequired[Literal[True]]
+    """Present if `url` is only the webhook's URL of that time. Plugins may have added a path or a query, which are not
+    known.
+    """
     url_missing: NotRequired[str]
     """Why the settings with which a request was made are not known. It then has no `url`."""
     body_missing: NotRequired[str]
@@ -3154,10 +3158,10 @@ class Waiting(TypedDict):
     reason: Literal["queued", "retry", "in_order", "on_hold", "retry_after", "paused", "inactive", "plugin_stopped",
     "all_paused"]
     """`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
-    an earlier event with the same ordering key comes first. `on_hold`: the receiver fails constantly and is only tried
-    from time to time, or the webhook needs a new login. `retry_after`: the receiver has asked to wait. `paused`,
-    `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an
-    administrator has paused all deliveries.
+    an earlier event with the same ordering key, or a running resend, comes first. `on_hold`: the receiver fails
+    constantly and is only tried from time to time, or the webhook needs a new login. `retry_after`: the receiver has
+    asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing.
+    `all_paused`: an administrator has paused all deliveries.
     """
     message: str
     """The reason in words."""
