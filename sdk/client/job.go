@@ -24,6 +24,10 @@ type Job struct {
 	Skipped   int    `json:"skipped"`    // how many of them it has skipped
 	StartedBy string `json:"started_by"` // the name of a key or user, if it is known
 
+	// RestoresOrder is set if the job was started by cancelling another one. It only repeats newer events, so that no
+	// ordering key ends with an old event.
+	RestoresOrder bool `json:"restores_order"`
+
 	Results *JobResults `json:"results"` // nil if they are not known
 	LeftOut []LeftOut   `json:"left_out"`
 

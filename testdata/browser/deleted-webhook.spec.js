@@ -18,6 +18,7 @@ test('a deleted webhook keeps its name and its attempts', async ({page, node, re
 
   await page.getByRole('button', {name: 'order.created'}).click();
   await expect(page.getByRole('dialog')).toContainText('POST ' + url);
+  await expect(page.getByRole('dialog').getByRole('button', {name: 'Resend'})).toHaveCount(0);
   await page.getByRole('link', {name: 'View event'}).click();
   await expect(page.locator('.delivery')).toContainText(/Former partner\s*Webhook deleted.*\/former/s);
 

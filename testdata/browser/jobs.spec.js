@@ -72,6 +72,6 @@ test('a job can be stopped while its deliveries wait', async ({page, node, recei
   await look(page, 'job-waits');
 
   await job.getByRole('button', {name: 'Stop'}).click();
-  await expect(job).toContainText('1 skipped or taken back, 0 waiting');
+  await expect(job).toContainText('1 taken back or skipped, 0 waiting');
   await expect(job.getByRole('button', {name: 'Stop'})).toBeHidden();
 });

@@ -85,11 +85,12 @@ func ClusterFormat(nodes []*relay.Node, members []string) int {
 type Needs struct {
 	Format int
 	Field  string // the field that requires Format, if a user set it; for error messages
+	Value  string // set if it is this value of the field that requires Format
 }
 
 // Add raises Format to at least format.
 func (n *Needs) Add(format int, field string) {
 	if format > n.Format {
-		n.Format, n.Field = format, field
+		*n = Needs{Format: format, Field: field}
 	}
 }

@@ -213,6 +213,8 @@ func (f *fieldRule) check(v reflect.Value, needs *Needs) error {
 	if !ok {
 		return fmt.Errorf("%s has the value %q, which this program does not know", f.name, v.String())
 	}
-	needs.Add(since, f.name)
+	if since > needs.Format {
+		*needs = Needs{Format: since, Field: f.name, Value: v.String()}
+	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 	s := &Session{Client: api, JSON: f.Output == "json", Terminal: t}
 	s.ShowsValues = f.ShowValues || t.Answers != nil || attended(t.Out, t.Err)
 	api.OnEmptyPageWarning(func(w client.Warning) { s.Warn(s.WarningTexts(w)...) })
-	api.OnEmptyList(func(since time.Time) { s.emptyListNote = nothingFound(since) })
+	api.OnEmptyList(func(since time.Time) { s.emptyListNote = s.describeEmptyList(since) })
 	k.Bind(s)
 	return nil
 }
@@ -118,6 +118,9 @@ type Session struct {
 
 	// ShowsValues is false if the output may end up in a log. See Hide.
 	ShowsValues bool
+
+	// IfListIsEmpty replaces the general note below a list of events, attempts or failures that has no rows.
+	IfListIsEmpty string
 
 	warned      []string // by Warn
 	agreed      []string // the risks that the user has accepted at the terminal

@@ -14,17 +14,20 @@ import (
 // WebhookOrDeletedID is like OptionalWebhookID, for commands that read the past. If no existing webhook has the name or
 // id, it looks among the deleted ones, and says so.
 func (s *Session) WebhookOrDeletedID(ctx context.Context, given string) (string, error) {
-	id, notFound := s.OptionalWebhookID(ctx, given)
+	if given == "" {
+		return "", nil
+	}
+
+	id, notFound := s.existingWebhookID(ctx, given)
 	mayBeDeleted := errors.Is(notFound, errNoWebhook) || webhookID.MatchString(given)
 	if !mayBeDeleted {
 		return id, notFound
 	}
 
-	deleted, err := Collect(s.ListDeletedWebhooks(ctx, given))
-	if e, ok := errors.AsType[*client.Error](err); err != nil && (!ok || ReasonOf(e) != relay.ReasonNoRoute) {
+	deleted, err := s.findDeleted(ctx, given)
+	if err != nil {
 		return "", err
 	}
-	deleted = slices.DeleteFunc(deleted, func(d *client.DeletedWebhook) bool { return d.ID != given && d.Name != given })
 
 	switch len(deleted) {
 	case 0:
@@ -40,6 +43,17 @@ func (s *Session) WebhookOrDeletedID(ctx context.Context, given string) (string,
 	}
 	return "", fmt.Errorf("%d deleted webhooks have the name %q, so give an id: %s",
 		len(deleted), given, strings.Join(all, ", "))
+}
+
+// findDeleted returns the deleted webhooks that have a name or id.
+func (s *Session) findDeleted(ctx context.Context, given string) ([]*client.DeletedWebhook, error) {
+	deleted, err := Collect(s.ListDeletedWebhooks(ctx, given))
+	if e, ok := errors.AsType[*client.Error](err); err != nil && (!ok || ReasonOf(e) != relay.ReasonNoRoute) {
+		return nil, err
+	}
+
+	isOther := func(d *client.DeletedWebhook) bool { return d.ID != given && d.Name != given }
+	return slices.DeleteFunc(deleted, isOther), nil
 }
 
 // DescribeDeleted returns the name of a deleted webhook with its address and the time of the deletion.

@@ -96,8 +96,11 @@ func PrintList[T any](s *Session, rows iter.Seq2[*T, error], limit int, answer f
 	return err
 }
 
-// nothingFound describes a list without rows by the time since which events are stored.
-func nothingFound(storedSince time.Time) string {
+// describeEmptyList returns the note for a list without rows. By default, it says since when events are stored.
+func (s *Session) describeEmptyList(storedSince time.Time) string {
+	if s.IfListIsEmpty != "" {
+		return s.IfListIsEmpty
+	}
 	if storedSince.IsZero() {
 		return "nothing found; there are no recent events, and older ones are no longer stored"
 	}

@@ -21,6 +21,19 @@ var errNoWebhook = errors.New("not_found: no webhook has the name or id")
 // WebhookID returns the id of the webhook that has the given id or name. If several webhooks have the name, it returns
 // an error that lists them.
 func (s *Session) WebhookID(ctx context.Context, given string) (string, error) {
+	id, err := s.existingWebhookID(ctx, given)
+	if !errors.Is(err, errNoWebhook) {
+		return id, err
+	}
+
+	if deleted, _ := s.findDeleted(ctx, given); len(deleted) > 0 { // otherwise the first error says enough
+		return "", fmt.Errorf("not_found: the webhook %q was deleted: `edgerelay webhooks list --deleted` shows it, "+
+			"and `edgerelay %s` its attempts", given, ShellJoin("webhooks", "logs", given))
+	}
+	return "", err
+}
+
+func (s *Session) existingWebhookID(ctx context.Context, given string) (string, error) {
 	if webhookID.MatchString(given) {
 		return given, nil
 	}

@@ -27,6 +27,9 @@ func TestDeletedWebhookCanBeLookedUp(t *testing.T) {
 		run("events list --webhook Partner").Want(t, 0, "order-1", "deleted")
 		run("webhooks logs Partner --requests").Want(t, 0, "order-1", "POST "+rc.URL, "deleted")
 		run("webhooks logs Nobody").Want(t, 1, "no webhook has the name")
+		for _, line := range []string{"webhooks get", "webhooks stats", "events get order-1 --webhook"} {
+			run(line+" Partner").Want(t, 1, `"Partner" was deleted`, "--deleted", "edgerelay webhooks logs")
+		}
 
 		run(create).Want(t, 0)
 		run("webhooks logs Partner").Want(t, 0, "nothing found; events are stored back to ")

@@ -29,7 +29,7 @@ func TestDoctorNamesRefusedFailedAndLateEvents(t *testing.T) {
 		clitest.Run(t, n.URL, "webhooks", "failures", id).Want(t, 0, "filter: the event has no data.sum")
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"filter":"data.total > 1"}`)
-		clitest.Run(t, n.URL, "webhooks", "resend", id, "--failed").Want(t, 0, "resent 1")
+		clitest.Run(t, n.URL, "webhooks", "resend", id, "--failed").Want(t, 0, "queued 1")
 	})
 }
 

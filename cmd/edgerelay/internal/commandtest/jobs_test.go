@@ -25,8 +25,17 @@ func TestSkipCountsFirstAndCanBeUndone(t *testing.T) {
 		run("events get first").Want(t, 0, "waiting")
 
 		run("webhooks skip test first --wait").Want(t, 0, "1 skipped")
+		run("webhooks skip test first").Want(t, 0, "the delivery is not waiting")
+		run("webhooks logs test --event-id first").Want(t, 0, "no attempt was made", "edgerelay events get first")
+		run("webhooks failures test").Want(t, 0, "no failed deliveries")
+		run("webhooks resend test first --dry-run").Want(t, 2, "--dry-run and --per-second need")
+		run("webhooks resend test --since 1h --as-accepted").Want(t, 2, "--as-accepted needs")
+		run("webhooks resend test --since 1h --per-second 0").Want(t, 2, "--per-second: must be")
+
+		run("publish order.created --sample").Want(t, 0)
+		run("webhooks skip test --since 1h").Want(t, 0, "1 delivery of all event types")
 		run("webhooks update test --no-paused").Want(t, 0)
-		run("webhooks resend test --missing --since 10m --wait").Want(t, 0, "(2 skipped)", "2 delivered")
+		run("webhooks resend test --missing --since 10m --wait").Want(t, 0, "(3 skipped before)", "3 delivered")
 	})
 }
 
@@ -51,7 +60,7 @@ func TestJobCanBeCancelledWhileItsDeliveriesWait(t *testing.T) {
 		job := jobID.FindString(run("webhooks resend test --missing --since 1h").Want(t, 0, "jobs cancel").Out)
 		run("jobs list test").Want(t, 0, "sending")
 		run("jobs cancel "+job).Want(t, 0, "cancelled")
-		run("jobs get "+job).Want(t, 0, "0 waiting, 1 skipped or taken back")
+		run("jobs get "+job).Want(t, 0, "0 of 1", "0 waiting, 1 taken back or skipped")
 		run("events get "+event).Want(t, 0, "skipped")
 	})
 }
@@ -66,9 +75,24 @@ func TestResendSaysWhatItRepeatsToKeepTheOrder(t *testing.T) {
 		run("publish order.updated --sample --ordering-key 7").Want(t, 0)
 
 		r := run("webhooks resend test --missing --since 1h --wait").
-			Want(t, 0, "to resend: 2 deliveries (1 skipped, 1 repeated to keep the order)", "2 delivered")
+			Want(t, 0, "to resend: 2 deliveries (1 skipped before, 1 repeated to keep the order)", "2 delivered")
 		if strings.Contains(r.Err, "add --missing") {
 			t.Errorf("the command advises a flag that it has: %s", r.Err)
 		}
+	})
+}
+
+func TestEventSaysThatItWaitsForAResend(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		run := commandRunner(t, n)
+		for range 20 {
+			run("publish order.created --sample --ordering-key k").Want(t, 0)
+		}
+		n.Subscribe(t, servertest.Respond(t, 200, ""), `,"ordered":true`)
+
+		job := jobID.FindString(run("webhooks resend test --missing --since 1h --per-second 1").Want(t, 0).Out)
+		run("publish order.created --sample --ordering-key k --id live").Want(t, 0)
+		run("events get live").Want(t, 0, "waits until the resend "+job+" has passed the ordering key k")
 	})
 }

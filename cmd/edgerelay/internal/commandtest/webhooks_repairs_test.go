@@ -29,9 +29,9 @@ func TestDismissResendAndTryNow(t *testing.T) {
 		run("events get "+event, "failed, dismissed")
 
 		rc.Repaired.Store(true)
-		run("webhooks resend test --failed --dismissed", "resent 1")
+		run("webhooks resend test --failed --dismissed", "queued 1")
 		run("webhooks resend test --since 30d --dry-run", "past their retention")
-		run("webhooks resend test --since 1h", "resent 1")
+		run("webhooks resend test --since 1h", "queued 1")
 		run("webhooks resend test --waiting", "no deliveries are waiting")
 	})
 }
@@ -49,7 +49,7 @@ func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 		for _, c := range [][2]string{
 			{"publish order.created --sample --tenant shop", "skipped"},
 			{"webhooks get other --tenant=shop", "erp"},
-			{"webhooks update erp --active --store shop", "resent 1"},
+			{"webhooks update erp --active --store shop", "queued 1"},
 			{"webhooks resend erp --waiting --tenant shop", "503"},
 			{"cluster pause", "resumed"},
 		} {

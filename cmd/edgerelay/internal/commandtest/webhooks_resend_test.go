@@ -57,7 +57,7 @@ func TestCorrectingAFilterOffersAResend(t *testing.T) {
 				t.Errorf("nothing would be sent: %s", stillWrong.Err)
 			}
 
-			runOffered(t, n.URL, setFilter("1 < 2")).Want(t, 0, "to resend: 1 delivery (1 skipped)", "1 delivered")
+			runOffered(t, n.URL, setFilter("1 < 2")).Want(t, 0, "to resend: 1 delivery (1 skipped before)", "1 delivered")
 		}
 	})
 }

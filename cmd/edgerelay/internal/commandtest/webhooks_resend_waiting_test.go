@@ -29,7 +29,7 @@ func TestResendAttemptsTheWaitingEventsThatItSelects(t *testing.T) {
 
 		status.Store(200)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--event", "order.created").
-			Want(t, 0, "resent 2\n2 waiting events were brought forward", "to resend: 2 deliveries (2 waiting)")
+			Want(t, 0, "queued 2\n2 waiting events were brought forward", "to resend: 2 deliveries (2 waiting)")
 
 		<-time.After(time.Second)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--since", "1h", "--dry-run").

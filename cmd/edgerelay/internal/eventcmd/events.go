@@ -162,7 +162,7 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 		}
 		switch {
 		case len(e.Deliveries) > 0:
-			printDeliveries(w, e.Deliveries, webhookNames(ctx, s, e.Deliveries))
+			printDeliveries(w, e, webhookNames(ctx, s, e.Deliveries))
 		case e.NotSent != nil && len(e.NotSent)+len(e.NotSentMore) == 0:
 			fmt.Fprintln(w, "no webhook was subscribed to this event, unless it has been deleted since")
 		default:
@@ -172,11 +172,11 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 	})
 }
 
-func printDeliveries(w io.Writer, deliveries []client.Delivery, names map[string]string) {
+func printDeliveries(w io.Writer, e *client.Event, names map[string]string) {
 	t := cli.NewTable(w, "DELIVERY", "WEBHOOK", "STATUS", "ATTEMPTS", "NEXT", "PLUGINS", "WEBHOOK NAME", "REASON")
-	for _, d := range deliveries {
+	for _, d := range e.Deliveries {
 		status := statusOf(&d) + cli.Unless(!d.Dismissed, ", dismissed") + cli.WillResend(d.WillResend)
-		t.Row(d.ID, d.WebhookID, status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d)))
+		t.Row(d.ID, d.WebhookID, status, strconv.Itoa(d.Attempts), cli.LocalTime(d.NextAttemptAt), cli.OrDash(cli.ChainDecisions(d.Plugins)), cli.OrDash(names[d.WebhookID]), cli.OrDash(reasonOf(&d, e.DataDeleted == "erased")))
 	}
 	_ = t.Flush() // w is a buffer
 }
@@ -213,7 +213,7 @@ func statusWithoutDelivery(reason string) string {
 }
 
 // reasonOf returns why a delivery has not arrived.
-func reasonOf(d *client.Delivery) string {
+func reasonOf(d *client.Delivery, isErased bool) string {
 	switch {
 	case d.Waiting != nil:
 		return cli.StripControl(cli.WithLocalTimes(d.Waiting.Message))
@@ -221,6 +221,8 @@ func reasonOf(d *client.Delivery) string {
 		return "replaced by " + cli.StripControl(d.SupersededBy)
 	case d.SkippedBy != "":
 		return "skipped by " + cli.StripControl(d.SkippedBy)
+	case d.Status == "cancelled" && d.DeletedWebhook != nil && !isErased:
+		return "the webhook was deleted while the event was waiting"
 	case d.Status == "cancelled":
 		return "the sender skipped it, the webhook was deleted, or the event was erased"
 	case d.Status == "filtered" && len(d.Plugins) > 0:

@@ -50,7 +50,7 @@ type commands struct {
 	Webhooks   webhookcmd.Webhooks `cmd:"" group:"manage" help:"Manage webhooks, read their logs and resend events."`
 	EventTypes eventcmd.Types      `cmd:"" group:"manage" help:"Manage event types."`
 	Plugins    plugincmd.Plugins   `cmd:"" group:"manage" help:"Manage plugins that transform deliveries."`
-	Jobs       webhookcmd.Jobs     `cmd:"" group:"manage" help:"Watch and cancel resends that run in the background."`
+	Jobs       webhookcmd.Jobs     `cmd:"" group:"manage" help:"Watch and cancel resends and skips that run in the background."`
 	Keys       tenantcmd.Keys      `cmd:"" group:"manage" help:"Create, list and revoke API keys."`
 	Customers  tenantcmd.Customers `cmd:"" group:"manage" help:"List your customers."`
 	Portal     tenantcmd.Portal    `cmd:"" group:"manage" help:"Let customers manage their own webhooks."`

@@ -78,6 +78,13 @@ func (c *webhookLogsCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+
+	onlyByEvent := client.AttemptFilter{EventID: c.EventID, Limit: c.Limit, PluginBodies: c.PluginBodies}
+	if c.EventID != "" && f == onlyByEvent {
+		s.IfListIsEmpty = "no attempt was made for this event, or the event is not stored; to see why, run " +
+			s.Command("events", "get", c.EventID)
+	}
+
 	columns := []string{
 		"TIME", "STATUS", "CODE", "ATTEMPT", "MS", "NODE", "EVENT", "EVENT ID", "REFERENCES", "PLUGINS",
 		"REASON AND LOG",
@@ -105,6 +112,9 @@ func requestLines(r *client.Exchange) []string {
 		body = "Base64: " + r.BodyBase64
 	}
 	lines := []string{cli.StripControl(strings.TrimSpace(r.Method + " " + r.URL + "  " + r.Headers["Content-Type"]))}
+	if r.URLIncomplete {
+		lines = append(lines, "Plugins may have added a path or a query to this URL")
+	}
 	if r.URLMissing != "" {
 		lines = append(lines, "URL not available: "+cli.StripControl(r.URLMissing))
 	}

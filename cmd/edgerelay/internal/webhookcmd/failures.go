@@ -41,6 +41,10 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.Causes {
 		return showCauses(ctx, s, id, f)
 	}
+
+	isFiltered := f != client.FailureFilter{Limit: c.Limit}
+	s.IfListIsEmpty = "no failed deliveries" + cli.Unless(!isFiltered, " match")
+
 	failures := s.FindFailures(ctx, id, f)
 	columns := []string{"ID", "STATUS", "FAILED", "ATTEMPTS", "CODE", "EVENT", "EVENT ID", "ERROR", "DATA"}
 	if id == "" {

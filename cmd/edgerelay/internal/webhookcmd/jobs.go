@@ -62,7 +62,7 @@ func resultsLine(j *client.Job) string {
 	}
 	line := fmt.Sprintf("%d delivered, %d failed, %d waiting", r.Succeeded, r.Failed, r.Waiting)
 	if r.Dropped > 0 {
-		line += fmt.Sprintf(", %d skipped%s", r.Dropped, cli.Unless(j.Status != "cancelled", " or taken back"))
+		line += fmt.Sprintf(", %d %sskipped", r.Dropped, cli.Unless(j.Status != "cancelled", "taken back or "))
 	}
 
 	if n := madeDue(j); n > 0 {
@@ -70,6 +70,14 @@ func resultsLine(j *client.Job) string {
 		return cli.Unless(j.Replayed == 0, line+"; besides, ") + due
 	}
 	return line
+}
+
+// resent returns how many deliveries a job has queued, without those that its cancellation took back.
+func resent(j *client.Job) int {
+	if j.Status == "cancelled" && j.Results != nil {
+		return j.Replayed - j.Results.Dropped
+	}
+	return j.Replayed
 }
 
 // madeDue returns how many waiting deliveries a job has brought forward. They are not among its results.
@@ -176,6 +184,8 @@ func counted(j *client.Job) string {
 	return strconv.Itoa(*j.Count)
 }
 
+const restoresOrder = "repeats newer events after a cancelled resend, so that no ordering key ends in an old state"
+
 // showJob prints a job. If the request for it failed, it returns the error.
 func showJob(s *cli.Session, j *client.Job, err error) error {
 	if err != nil {
@@ -184,8 +194,9 @@ func showJob(s *cli.Session, j *client.Job, err error) error {
 	return s.Print(j.Answer, func(w io.Writer) {
 		cli.PrintPairs(w,
 			"id", j.ID, "webhook", cmp.Or(j.WebhookID, "all webhooks"), "kind", kindOf(j), "status", jobStatus(j),
+			"purpose", cli.Unless(!j.RestoresOrder, restoresOrder),
 			"started by", cli.StripControl(j.StartedBy),
-			"resent", cli.Unless(j.Kind == "skip", fmt.Sprintf("%d of %s", j.Replayed+madeDue(j), counted(j))),
+			"resent", cli.Unless(j.Kind == "skip", fmt.Sprintf("%d of %s", resent(j)+madeDue(j), counted(j))),
 			"results", resultsLine(j), "processed", strconv.Itoa(j.Done),
 			"since", cli.LocalTime(j.Since), "until", cli.LocalTime(j.Until), "event", cli.OrDash(j.Event),
 			"response code", cli.OrDash(j.ResponseCode), "error", cli.OrDash(j.Error),
@@ -197,7 +208,10 @@ func showJob(s *cli.Session, j *client.Job, err error) error {
 }
 
 func kindOf(j *client.Job) string {
-	if j.Automatic {
+	switch {
+	case j.RestoresOrder:
+		return "restore order"
+	case j.Automatic:
 		return "automatic " + j.Kind
 	}
 	return j.Kind
@@ -230,7 +244,7 @@ func (c *jobListCmd) Run(ctx context.Context, s *cli.Session) error {
 	return cli.PrintList(s, jobs, c.Limit, func(j *client.Job) client.Answer { return j.Answer },
 		[]string{"ID", "KIND", "STATUS", "COUNT", "DONE", "RESENT", "CREATED", "ENDED", "RESULTS"}, func(j *client.Job) []string {
 			return []string{
-				j.ID, kindOf(j), jobStatus(j), counted(j), strconv.Itoa(j.Done), strconv.Itoa(j.Replayed),
+				j.ID, kindOf(j), jobStatus(j), counted(j), strconv.Itoa(j.Done), strconv.Itoa(resent(j)),
 				cli.LocalTime(j.CreatedAt), cli.LocalTime(j.EndedAt), cli.OrDash(resultsLine(j)),
 			}
 		})

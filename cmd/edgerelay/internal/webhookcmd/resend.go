@@ -100,6 +100,12 @@ func (c *webhookResendCmd) check() error {
 	case count(hasID, hasRange, c.Waiting) != 1:
 		return userinput.Mistake("choose what to resend: the id of an event, --failed, " +
 			"or a time range such as --missing --since 1h")
+	case hasID && (c.DryRun || c.PerSecond != 0):
+		return userinput.Mistake("--dry-run and --per-second need a time range or --failed, not the id of an event")
+	case hasID && c.Event != "":
+		return userinput.Mistake("--event needs a time range or --failed, not the id of an event")
+	case hasRange && c.AsAccepted:
+		return userinput.Mistake("--as-accepted needs --failed or the id of an event")
 	case hasRange && c.Since.IsZero() && !c.WhileSwitchedOff:
 		return userinput.Mistake("the time range needs --since, such as --since 7d")
 	}
@@ -109,7 +115,7 @@ func (c *webhookResendCmd) check() error {
 func (c *webhookResendCmd) eventSender(ctx context.Context, s *cli.Session) (sender, error) {
 	r := client.ResendRequest{
 		OrderingKey: c.Key, Missing: c.Missing || c.WhileSwitchedOff, WhileSwitchedOff: c.WhileSwitchedOff,
-		Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: c.PerSecond,
+		Since: c.Since.Time, Until: c.Until.Time, Event: c.Event, AsAccepted: c.AsAccepted, PerSecond: int(c.PerSecond),
 	}
 	if len(c.IDs) > 0 {
 		r.EventID = c.IDs[0]
@@ -132,7 +138,7 @@ func (c *webhookResendCmd) failureSender(ctx context.Context, s *cli.Session) (s
 	id, r, err := c.selectFailures(ctx, s, c.ID, c.IDs, &c.rangeFlags)
 	r.Dismissed = c.Dismissed
 	r.AsAccepted = c.AsAccepted
-	r.PerSecond = c.PerSecond
+	r.PerSecond = int(c.PerSecond)
 
 	return func(ctx context.Context, dryRun bool) (*client.Replayed, error) {
 		r.DryRun = dryRun
@@ -189,7 +195,7 @@ func (c *webhookResendCmd) printResult(ctx context.Context, s *cli.Session, r *c
 		if c.DryRun {
 			fmt.Fprintf(w, "%s would be resent%s\n", deliveries(r.Count, r.AtLeast), describeParts(r))
 		} else {
-			fmt.Fprintln(w, "resent", r.Replayed+madeDue(r.Job))
+			fmt.Fprintln(w, "queued", r.Replayed+madeDue(r.Job))
 			printRest(w, s, r.Job)
 		}
 		printLeftOut(w, r.LeftOut)
@@ -208,7 +214,7 @@ func describeParts(r *client.Replayed) string {
 	if n := r.ByStatus; n != nil {
 		add(n.Failed, "failed")
 		add(n.Waiting, "waiting")
-		add(n.Skipped, "skipped")
+		add(n.Skipped, "skipped before")
 		add(n.Delivered-r.Repeated, "delivered")
 	}
 	add(r.Repeated, "repeated to keep the order")

@@ -25,8 +25,8 @@ func (f *rangeFlags) hasTime() bool { return !f.Since.IsZero() || !f.Until.IsZer
 // jobFlags are the flags that resend and skip share.
 type jobFlags struct {
 	rangeFlags
-	Key       string `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
-	PerSecond int    `placeholder:"N" help:"Maximum deliveries per second."`
+	Key       string       `name:"ordering-key" placeholder:"KEY" help:"Ordering key of the event, if several events have this id."`
+	PerSecond cli.Positive `placeholder:"N" help:"Maximum deliveries per second. Default: no limit."`
 	followFlags
 	cli.Consent
 }

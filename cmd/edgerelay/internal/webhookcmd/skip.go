@@ -39,7 +39,7 @@ func (c *webhookSkipCmd) Run(ctx context.Context, s *cli.Session) error {
 
 	request := client.SkipRequest{
 		EventID: c.EventID, OrderingKey: c.Key, Since: c.Since.Time, Until: c.Until.Time, Event: c.Event,
-		PerSecond: c.PerSecond, DryRun: c.DryRun,
+		PerSecond: int(c.PerSecond), DryRun: c.DryRun,
 	}
 	if c.EventID == "" && !c.DryRun {
 		if now := time.Now(); c.Until.IsZero() && c.Since.Before(now) && !c.Yes {
@@ -64,6 +64,12 @@ func (c *webhookSkipCmd) Run(ctx context.Context, s *cli.Session) error {
 			fmt.Fprintln(w, deliveries(r.Count, r.AtLeast), "would be skipped")
 			return
 		}
+		if c.EventID != "" && r.Skipped == 0 && (r.Job == nil || !r.Job.Running()) {
+			fmt.Fprintln(w, "skipped 0: the delivery is not waiting. To see its status, run",
+				s.Command("events", "get", c.EventID))
+			return
+		}
+
 		fmt.Fprintln(w, "skipped", r.Skipped)
 		printRest(w, s, r.Job)
 	})
@@ -77,6 +83,7 @@ func (c *webhookSkipCmd) confirm(ctx context.Context, s *cli.Session, id string,
 		return err
 	}
 
-	loss := "this skips " + deliveries(selected.Count, selected.AtLeast) + ", which the receiver will not get"
+	loss := "this skips " + deliveries(selected.Count, selected.AtLeast) +
+		cli.Unless(c.Event != "", " of all event types") + ", which the receiver will not get"
 	return c.ConfirmLosses(ctx, s, []string{loss})
 }

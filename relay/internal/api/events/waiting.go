@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -22,13 +23,14 @@ type waitingJSON struct {
 // waitingReasons finds out why deliveries of an event wait.
 type waitingReasons struct {
 	*web.Request
+	jobs          *jobs.Service
 	event         *relay.Event
 	behindEarlier map[uint32]bool
 	facts         *attention.Facts // of the webhooks of unfinished deliveries
 }
 
 func (h Handler) newWaitingReasons(f Found, deliveries ...partitionstate.Delivery) *waitingReasons {
-	w := &waitingReasons{Request: h.Request, event: f.Event, behindEarlier: f.BehindEarlier}
+	w := &waitingReasons{Request: h.Request, jobs: h.Jobs, event: f.Event, behindEarlier: f.BehindEarlier}
 	var webhooks []uint32
 	for _, d := range deliveries {
 		if !d.State.Terminal() {
@@ -72,6 +74,16 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		message += " Next attempt at " + attention.TimeInText(d.NextAt) + "."
 		return &waitingJSON{attention.WaitsRetry, message, s.LastAttemptAt}
 	}
+	if job := w.resendAhead(webhook, d); job != nil {
+		resend := "the resend " + job.ID
+		if job.AllWebhooks && w.Principal.Customer != "" { // a customer can't look up such a job
+			resend = "a resend"
+		}
+		message := fmt.Sprintf("The delivery waits until %s has passed the ordering key %s, or is being sent right now.",
+			resend, w.event.OrderingKey)
+		return &waitingJSON{attention.WaitsOrder, message, nil}
+	}
+
 	since := w.event.AcceptedAt
 	if d.State == relay.Retrying || d.State == relay.Replaying {
 		since = d.NextAt // when it was due
@@ -89,6 +101,26 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		message += " or for its batch to fill"
 	}
 	return &waitingJSON{attention.WaitsQueued, message + ", or is being sent right now.", web.TimeOfMS(since)}
+}
+
+// resendAhead returns a running resend that may hold the ordering key of a delivery, or nil.
+func (w *waitingReasons) resendAhead(webhook *relay.Webhook, d partitionstate.Delivery) (found *relay.ReplayJob) {
+	queuedByJob := d.State == relay.Replaying
+	if !webhook.Ordered || w.event.OrderingKey == "" || queuedByJob {
+		return nil
+	}
+
+	leavesOut := func(out relay.LeftOut) bool { return slices.Contains(out.Webhooks, webhook.Ordinal) }
+	for _, scope := range []uint32{relay.TenantScope(webhook.Store), webhook.Ordinal} {
+		// If the jobs can't be read, the delivery gets a more general reason.
+		_ = w.jobs.Jobs.Jobs(scope, 0, func(j *relay.ReplayJob) bool {
+			if !j.Finished() && j.Kind != relay.JobSkip && !slices.ContainsFunc(j.LeftOut, leavesOut) {
+				found = j
+			}
+			return true
+		})
+	}
+	return found
 }
 
 // gathersUntil returns the unix ms until which latest_only may hold a delivery back, or 0. The wait ends sooner if an

@@ -1,7 +1,9 @@
 package metadata
 
 import (
+	"cmp"
 	"context"
+	"strconv"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -31,9 +33,9 @@ func (g *Group) RequireFormat(ctx context.Context, needs state.Needs) error {
 		return nil
 	}
 
-	what := "this feature"
-	if needs.Field != "" {
-		what = needs.Field
+	what := cmp.Or(needs.Field, "this feature")
+	if needs.Value != "" {
+		what = strconv.Quote(needs.Value)
 	}
 	return &relay.Error{
 		Code:  relay.CodeUnavailable,

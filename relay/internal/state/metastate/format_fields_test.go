@@ -44,8 +44,8 @@ func TestNewFieldsWaitForAllNodes(t *testing.T) {
 	}{
 		"nothing new":                       {guarded{Name: "a", Mode: "fast"}, 1, state.Needs{Format: 1}, `{"name":"a","mode":"fast"}`},
 		"a new field":                       {guarded{Region: "eu"}, 5, state.Needs{Format: 6, Field: "region"}, `{"name":"","region":"eu"}`},
-		"a new value":                       {guarded{Mode: "lazy"}, 5, state.Needs{Format: 6, Field: "mode"}, `{"name":"","mode":"lazy"}`},
-		"a new value in a list":             {guarded{Modes: []string{"fast", "lazy"}}, 5, state.Needs{Format: 6, Field: "modes"}, `{"name":"","modes":["fast","lazy"]}`},
+		"a new value":                       {guarded{Mode: "lazy"}, 5, state.Needs{Format: 6, Field: "mode", Value: "lazy"}, `{"name":"","mode":"lazy"}`},
+		"a new value in a list":             {guarded{Modes: []string{"fast", "lazy"}}, 5, state.Needs{Format: 6, Field: "modes", Value: "lazy"}, `{"name":"","modes":["fast","lazy"]}`},
 		"a new field inside":                {guarded{Inner: &guarded2{Size: 3}}, 5, state.Needs{Format: 6, Field: "size"}, `{"name":"","inner":{"size":3}}`},
 		"the gateway's field":               {guarded{Agent: "cli"}, 6, state.Needs{Format: 1}, `{"name":""}`},
 		"the gateway's field, known to all": {guarded{Agent: "cli"}, 7, state.Needs{Format: 1}, `{"name":"","agent":"cli"}`},

@@ -30,6 +30,7 @@ const phases = [
 export const notSent = 'Nothing was sent to the receiver, because the event could not be prepared.';
 
 const rebuilt = 'Rebuilt from the event and the settings at that time.';
+const onlyWebhookUrl = 'This is the webhook’s URL. A path or query added for this event isn’t known.';
 
 function Timing({a}) {
   if (a.batch?.size > 1)
@@ -61,6 +62,7 @@ function Message({title, message: m, missing, isLoading = false}) {
   const body = isRaw ? html`<${Code}>${m.body}</>` : html`<${Json} value=${m.body}/>`;
   return html`<div><h3>${title}</h3><div class="stack tight">
     ${m.url && html`<${Code}>${[m.method, m.url].join(' ').trim()}</>`}
+    ${m.url_incomplete && html`<p class="soft small">${onlyWebhookUrl}</p>`}
     ${m.url_missing && html`<p class="soft small">URL not available: ${m.url_missing}.</p>`}
     <dl class="small">${Object.entries(m.headers).map(header)}</dl>
     ${m.headers_missing && html`<p class="soft small">Headers left out: ${m.headers_missing}.</p>`}
@@ -114,7 +116,7 @@ function PluginRuns({a, hasPlugins}) {
 export const resendResult = ({data, warnings}) =>
   warnings?.[0]?.message || (data.replayed ? 'Resending' : 'Already waiting to be sent');
 
-function Actions({a, onEventPage}) {
+function Actions({a, onEventPage, isWebhookDeleted}) {
   const [command, setCommand] = useState();
   const {event_id, ordering_key} = a;
   const resend = () =>
@@ -125,6 +127,7 @@ function Actions({a, onEventPage}) {
       ${
         !a.test &&
         !onEventPage &&
+        !isWebhookDeleted &&
         (hasRole('resend') || (hasRole('replay') && a.status !== 'filtered')) &&
         html`
         <${ActionButton} class=${a.status === 'failed' ? 'main' : ''} action=${resend} success=${resendResult}>
@@ -158,7 +161,8 @@ const Summary = ({a}) => html`
 /**
  * Attempt shows an attempt. After Send Test, the panel around it has the summary already. isLoading means that the body
  * of the request is on its way.
- * @param {{a: any, test?: boolean, onEventPage?: boolean, hasPlugins?: boolean, isLoading?: boolean}} props
+ * @param {{a: any, test?: boolean, onEventPage?: boolean, hasPlugins?: boolean, isLoading?: boolean,
+ *   isWebhookDeleted?: boolean}} props
  */
 export const Attempt = ({
   a,
@@ -166,12 +170,13 @@ export const Attempt = ({
   onEventPage,
   hasPlugins,
   isLoading,
+  isWebhookDeleted,
 }) => html`<div class="stack" data-attempt=${a.id}>
   ${!test && html`<${Summary} a=${a}/>`}
   ${a.next_attempt_at && html`<div class="note warn">Next attempt <${TimeUntil} at=${a.next_attempt_at}/></div>`}
   ${a.will_resend && html`<div class="note warn">An automatic resend was scheduled after this attempt.</div>`}
   <${Timing} a=${a}/>
-  <${Actions} a=${a} onEventPage=${onEventPage}/>
+  <${Actions} a=${a} onEventPage=${onEventPage} isWebhookDeleted=${isWebhookDeleted}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>
   <${Message} title="Request" message=${a.request} isLoading=${isLoading}
     missing=${a.status === 'filtered' ? 'Skipped by a plugin.' : notSent}/>

@@ -131,7 +131,8 @@ function AttemptDrawer({w, id, eventId, rows, onStep, onClose}) {
   };
   const content = () =>
     a
-      ? html`<${Attempt} key=${id} a=${a} hasPlugins=${w.plugins?.length > 0} isLoading=${isLoading}/>`
+      ? html`<${Attempt} key=${id} a=${a} hasPlugins=${w.plugins?.length > 0} isLoading=${isLoading}
+          isWebhookDeleted=${Boolean(w.deleted_at)}/>`
       : isLoading
         ? html`<p class="boot" role="status">Loading …</p>`
         : html`<p>This attempt is no longer stored.${hasRole('read') && ' Open the event to see the result.'}</p>`;

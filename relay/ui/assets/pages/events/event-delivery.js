@@ -32,6 +32,13 @@ export function resultText({error, response_code: code, response_excerpt: excerp
   return [title, excerpt?.trim().slice(0, shownExcerpt)].filter(Boolean).join(' – ');
 }
 
+function outcomeText(d, e) {
+  if (d.skipped_by) return `Skipped by ${d.skipped_by}.`;
+  if (d.status === 'cancelled' && d.deleted_webhook && !e.erased_at)
+    return 'The webhook was deleted while the event was waiting.';
+  return skipReasons[d.status] || resultText(d);
+}
+
 /**
  * Delivery shows one delivery. The webhook is undefined until it is loaded, and null if it was deleted. uploaded has
  * the tenant's plugins, if a webhook needs them.
@@ -41,7 +48,7 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
   const isOpen = params.webhook === d.webhook_id;
   const deleted = d.deleted_webhook;
   const name = (deleted ?? webhook)?.name ?? (webhook === null ? 'Deleted webhook' : d.webhook_id);
-  const result = d.skipped_by ? `Skipped by ${d.skipped_by}.` : skipReasons[d.status] || resultText(d);
+  const result = outcomeText(d, e);
   const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
     <button type="button" class="summary" aria-expanded=${isOpen}

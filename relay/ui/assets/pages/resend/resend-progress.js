@@ -12,8 +12,10 @@ import {
   count,
   plural,
   hasRole,
+  errorText,
 } from '../../kit.js';
 import {Badge, ActionButton, Panel} from '../../components/parts.js';
+import {toast} from '../../components/toasts.js';
 import {errorTitle} from '../../text/delivery-error.js';
 import {failurePaths} from '../failures/failure-text.js';
 
@@ -78,7 +80,7 @@ export const LeftOut = ({of = []}) =>
 
 // Results says what became of the deliveries that a job has queued.
 function Results({job: {results, status}}) {
-  const droppedAs = status === 'cancelled' ? 'skipped or taken back' : 'skipped';
+  const droppedAs = status === 'cancelled' ? 'taken back or skipped' : 'skipped';
   const {succeeded, failed, dropped, waiting} = results;
   return html`<p data-results><b>${count(succeeded)} delivered</b>,${' '}
     <span class=${failed > 0 ? 'fault' : ''}>${count(failed)} failed</span>,${' '}
@@ -87,6 +89,7 @@ function Results({job: {results, status}}) {
 
 function subjectOf(job) {
   if (job.kind === 'skip') return 'Skip waiting events';
+  if (job.restores_order) return 'Newer events, repeated to restore the order after a stopped resend';
   if (job.kind === 'resend') return job.delivered ? 'All events' : 'Events that hadn’t arrived';
   return job.dismissed ? 'Dismissed deliveries' : 'Failed deliveries';
 }
@@ -94,8 +97,10 @@ function subjectOf(job) {
 export function Job({job, onStop}) {
   const isSkip = job.kind === 'skip';
   const stop = async () => {
-    await apiRequest('DELETE', '/api/jobs/' + job.id);
+    const {warnings = []} = await apiRequest('DELETE', '/api/jobs/' + job.id);
+    warnings.forEach(warning => toast(errorText(warning))); // the job may leave the page
     onStop();
+    announceResend(); // stopping may have started a job that restores the order
   };
   const step = isSkip ? 'processed' : 'started';
   const progress = job.count == null ? 'counting …' : `${count(job.done)} of ${count(job.count)} ${step}`;
