@@ -151,7 +151,8 @@ func TestErasureRemovesThePathOfAPlugin(t *testing.T) {
 		s.attempts(t, 2)
 		s.Must(t, 200, "DELETE", "/api/events/e/data", "")
 		for _, a := range s.attempts(t, 2) {
-			if r := a.Request; r.URL != "" || r.Headers["Content-Type"] != "" || a.Response != nil {
+			r := a.Request
+			if r.URL != s.url+"/erp?k=1" || !r.URLIncomplete || r.Headers["Content-Type"] != "" || a.Response != nil {
 				t.Errorf("the log has %+v and %+v", r, a.Response)
 			}
 		}
