@@ -101,10 +101,10 @@ func (c *candidate) key() Key {
 	return keyOf(c.webhook.Ordinal, relay.OrderingGroup(c.event.OrderingKey))
 }
 
-// willArrive reports whether the webhook has got the event, or will get it without the job.
+// willArrive reports whether the webhook has got the event or a newer state, or will get it without the job.
 func (c *candidate) willArrive() bool {
 	mayBeSent := c.event.ErasedAt == 0 && !c.event.FilterFailed(c.webhook.Ordinal)
-	return c.status == Delivered || c.status&Skippable != 0 && mayBeSent
+	return c.status&(Delivered|Replaced) != 0 || c.status&Skippable != 0 && mayBeSent
 }
 
 // isState reports whether a newer event can replace the candidate.

@@ -11,7 +11,7 @@ import (
 
 type jobCount struct {
 	Count, Repeated, Replaced int
-	ByStatus                  struct{ Waiting, Delivered int } `json:"by_status"`
+	ByStatus                  struct{ Waiting int } `json:"by_status"`
 }
 
 type jobReport struct {

@@ -93,19 +93,13 @@ func (s *updateStream) checkJob(j *jobTrial) {
 	j.drain(s.t, s.node())
 
 	// A waiting delivery is not queued again, and may arrive by itself before the job has come to it.
-	least := j.count.Count - j.count.ByStatus.Waiting
-	most := least
-
-	latestOnly := strings.Contains(s.markets[j.marketplace], "latest_only")
-	if latestOnly && !j.skips() { // a state that is published during the job makes a repeat unnecessary
-		least -= max(j.count.ByStatus.Delivered, j.count.Repeated)
-	}
-
-	acted := job.Replayed + job.Skipped
-	if *job.Count != j.count.Count || job.Done < least || job.Done > j.count.Count || acted < least || acted > most {
+	queued := j.count.Count - j.count.ByStatus.Waiting
+	isDone := queued <= job.Done && job.Done <= j.count.Count
+	if *job.Count != j.count.Count || !isDone || job.Replayed+job.Skipped != queued {
 		s.t.Errorf("%s: the dry run has counted %+v, and the job %d; it is %+v", name, j.count, *job.Count, job)
 	}
 
+	latestOnly := strings.Contains(s.markets[j.marketplace], "latest_only")
 	_, byKey := j.received()
 	for key, all := range byKey {
 		if problem := checkOrder(all, len(j.before[key]), latestOnly); problem != "" {

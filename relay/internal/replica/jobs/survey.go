@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
@@ -118,6 +119,12 @@ func (j *Jobs) readOrders(ctx context.Context, job *relay.ReplayJob, lastSet uin
 		return nil, nil
 	}
 
+	// All partitions must agree on what is replaced, or one would send an event whose key another doesn't hold. So only
+	// the events that the job covers count, and not those of partitions that are newer than it.
+	if job.Number != 0 {
+		all = slices.DeleteFunc(slices.Clone(all), func(p *partition.Partition) bool { return !j.hasPart(p, job) })
+	}
+
 	// The first round finds the subjects that the job selects, and the second their newest events in all sets.
 	known := resend.Order{}.Clone()
 	for round := 0; round < 2 && rules.LatestOnly; round++ {
@@ -187,6 +194,10 @@ type orderRead struct {
 }
 
 var orderQuery = query.Define("jobs.order", func(s query.Source, read orderRead) (orderRead, error) {
+	if read.Job.Number != 0 {
+		awaitBegin(s, read.Job)
+	}
+
 	opt, err := optionsIn(partition.Of(s), s, s.Registry(), read.Job)
 	opt.InOrder = true
 	opt.Order = read.Order
@@ -201,6 +212,19 @@ var orderQuery = query.Define("jobs.order", func(s query.Source, read orderRead)
 	}
 	return orderRead{read.Job, r.Order, r.Through, r.Complete}, err
 })
+
+// awaitBegin waits a while for a job to begin in a partition, because that decides which events it covers.
+func awaitBegin(s query.Source, job *relay.ReplayJob) {
+	ctx, cancel := context.WithTimeout(s.Context(), query.FullWait)
+	defer cancel()
+
+	for {
+		row, err := partitionstate.LoadJobProgress(s, job.Number)
+		if row != nil || err != nil || !sleep.For(ctx, attemptPoll) {
+			return
+		}
+	}
+}
 
 // maxQueryTime ends a query before its call to another node times out.
 const maxQueryTime = 20 * time.Second

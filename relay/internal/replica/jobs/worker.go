@@ -23,7 +23,7 @@ const (
 	stepsPerSecond = 4
 	// jobRetryEvery is how soon a failed step is repeated.
 	jobRetryEvery = time.Second
-	// attemptPoll is how often a job asks whether the attempts have ended that it waits for.
+	// attemptPoll is how often a job asks whether it must still wait for attempts or for another partition.
 	attemptPoll = 20 * time.Millisecond
 )
 
