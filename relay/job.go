@@ -132,8 +132,8 @@ type JobCount struct {
 	ByStatus ResendCounts `json:",omitzero"`
 	// Repeated is the part of Count that was delivered, and is sent again only to follow older events of its key.
 	Repeated int
-	// NewestStates is the part of ByStatus.Delivered, without Repeated, that does no harm if it arrives again, because it
-	// is the newest state of a key: see LatestOnly.
+	// NewestStates is the part of ByStatus.Delivered, without Repeated, that does no harm if it arrives again, because
+	// it is the newest state of a key: see LatestOnly.
 	NewestStates int
 	// Replaced is the part of Count that is not sent, because a newer event replaces it: see LatestOnly.
 	Replaced int

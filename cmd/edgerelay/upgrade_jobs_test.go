@@ -34,7 +34,10 @@ func TestUpgrade_StoredJobsFinish(t *testing.T) {
 		return n
 	}
 
-	requests := map[string]string{"resend": `{"since":1,"missing":true,"per_second":6}`, "replay": `{"all":true,"per_second":6}`}
+	requests := map[string]string{
+		"resend": `{"since":1,"missing":true,"per_second":6}`,
+		"replay": `{"all":true,"per_second":6}`,
+	}
 	paths := map[string]string{}
 	for route := range requests {
 		paths[route] = "/api/webhooks/" + api.Subscribe(t, rc.URL+"/"+route, `,"ordered":true,"max_retries":1`).ID

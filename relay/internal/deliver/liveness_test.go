@@ -331,7 +331,9 @@ func leadOrderedPartition() (*Engine, *Dispatcher) {
 // ordering key is still sent.
 func TestResendDuringAttemptReleasesKey(t *testing.T) {
 	e, d := leadOrderedPartition()
-	l, k, again := d.lanes[0], relay.OrderingGroup("k"), relay.OrderingGroup("k")|1
+	l := d.lanes[0]
+	k := relay.OrderingGroup("k")
+	again := k | 1 // as releases before format 12 resend
 	l.ordering.enqueue(
 		&delivery{windowEvent: &windowEvent{sequence: 1, orderingGroup: k}, orderingGroup: k, parked: true},
 	)

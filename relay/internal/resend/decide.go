@@ -69,7 +69,7 @@ func (r *Reader) selectedAction(c *candidate) Action {
 	if r.selection.Basis == ByFailure {
 		selected = r.failures.selects(c.event.Sequence, c.webhook.Ordinal)
 	} else {
-		// No later events have waited for a delivery that has ended during the job. A user may also have just skipped it.
+		// No later events have waited for a delivery that has ended during the job. Or a user has just skipped it.
 		selected = !r.endedInJob(c) && r.selection.Matches(c.facts())
 	}
 

@@ -104,7 +104,7 @@ func TestStoredJobKeepsItsSelection(t *testing.T) {
 		{Statuses: Missed, Reason: SwitchedOff},
 		{Statuses: Missed, Reason: Unsent},
 		{Statuses: NotSent},
-		{Basis: ByFailure, Statuses: OpenFailures, Cause: relay.FailureCause{ResponseCode: 500, Error: "e", Digest: "d"}},
+		{Basis: ByFailure, Statuses: OpenFailures, Cause: relay.FailureCause{ResponseCode: 5, Error: "e", Digest: "d"}},
 		{Basis: ByFailure, Statuses: OpenFailures, Reason: Outage},
 		{Basis: ByFailure, Statuses: Dismissed},
 		{Basis: ByDelivery, Statuses: Skippable, EventID: "evt_1"},

@@ -181,7 +181,7 @@ func checkFailedMeansOneThing(t *testing.T, nodes ...servertest.API) {
 			duplicates += n - 1
 		}
 		if duplicates != w.repeats {
-			t.Errorf("%q: the dry run has announced %d repeats, and these have arrived: %v", w.drawn, w.repeats, w.arrived)
+			t.Errorf("%q: the dry run has %d repeats, and these have arrived: %v", w.drawn, w.repeats, w.arrived)
 		}
 
 		left := w.failedEverywhere(t, next, 2*rounds)

@@ -132,7 +132,8 @@ func TestNewerEventsThatHaveArrivedFollowTheResentOnes(t *testing.T) {
 					path, request := route(m)
 					var count jobCount
 					dryRun := api.Must(t, 200, "POST", path, request+`,"dry_run":true}`)
-					if dryRun.Into(t, &count); count.Count != 4 || count.Repeated != 2 || len(dryRun.Body.Warnings) != 1 {
+					dryRun.Into(t, &count)
+					if count.Count != 4 || count.Repeated != 2 || len(dryRun.Body.Warnings) != 1 {
 						t.Errorf("the dry run is %+v with the warnings %v", count, dryRun.Body.Warnings)
 					}
 

@@ -24,7 +24,7 @@ type jobTrial struct {
 	before         map[string][]update
 }
 
-// makeHistory publishes updates, of which each webhook refuses or misses some. Some webhooks end paused, with a backlog.
+// makeHistory publishes updates, of which each webhook refuses or misses some. Some end paused, with a backlog.
 func (s *updateStream) makeHistory() {
 	const steps = 8
 	for step := range steps {

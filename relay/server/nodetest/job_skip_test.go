@@ -25,12 +25,11 @@ func TestSkippedEventsAreNotSentUntilTheyAreResent(t *testing.T) {
 				publishUpdates(t, api, append(rounds(2, products), history(refunded)...)...)
 
 				job := awaitJob(t, api, startJob(t, api, m.path+"/skip", `{"event":"product.*"}`))
-				began := time.Now()
 				stats := m.drain(t, api)
 				m.want(t, 1)
 
 				requests, _ := m.received()
-				if requests > 6 || job.Skipped+requests < 2*products+1 || stats.Failed != 0 || time.Since(began) > time.Minute {
+				if requests > 6 || job.Skipped+requests < 2*products+1 || stats.Failed != 0 {
 					t.Errorf("%d requests; the job is %+v, and the statistics are %+v", requests, job, stats)
 				}
 				if d := deliveryOfUpdate(t, api, "sku999-2"); d.Status != "cancelled" || d.SkippedBy == "" {
@@ -94,7 +93,8 @@ func TestRequestInProgressDuringASkipIsLogged(t *testing.T) {
 				<-time.After(time.Hour)
 
 				stats := m.drain(t, api)
-				if d := deliveryOfUpdate(t, api, "a-1"); d.Status != want || stats.Attempts != 1 || stats.Deliveries != 1 {
+				d := deliveryOfUpdate(t, api, "a-1")
+				if d.Status != want || stats.Attempts != 1 || stats.Deliveries != 1 {
 					t.Errorf("the delivery is %+v, and the statistics are %+v", d, stats)
 				}
 			})

@@ -52,7 +52,8 @@ func (f *failureFlags) selectFailures(
 		return "", r, userinput.Mistake("give either the name or id of a webhook, or --all-webhooks")
 	}
 	if len(ids) > 0 && (within.hasTime() || r.Event != "" || r.ResponseCode != 0 || r.Error != "") {
-		return "", r, userinput.Mistake("ids can't be combined with --since, --until, --event, --response-code or --error")
+		return "", r, userinput.Mistake("ids can't be combined with " +
+			"--since, --until, --event, --response-code or --error")
 	}
 	for _, id := range ids {
 		if !strings.HasPrefix(id, "fail_") {

@@ -135,7 +135,8 @@ func (h Handler) resendOne(w *relay.Webhook, c *resendRequest) (int, []relay.War
 	if f.Expired {
 		return 0, nil, relay.FieldConflict("event_id",
 			"the event is past its retention and can't be resent by its id; "+
-				"if its delivery has failed, send it from the list of failures, or with edgerelay webhooks resend --failed")
+				"if its delivery has failed, send it from the list of failures, "+
+				"or with edgerelay webhooks resend --failed")
 	}
 	if err := CheckHasData(f.Event); err != nil {
 		return 0, nil, err

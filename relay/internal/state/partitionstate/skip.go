@@ -185,7 +185,8 @@ func (a *applier) restore(w waiting, before relay.State) {
 		}
 
 		row := DeliveryRow{
-			State: relay.Dead, Attempts: f.Attempts, Failure: w.row.Failure, Accepted: w.row.Accepted, Dismissed: f.Dismissed,
+			State: relay.Dead, Attempts: f.Attempts, Dismissed: f.Dismissed,
+			Failure: w.row.Failure, Accepted: w.row.Accepted,
 		}
 		a.set(keyDelivery(o.Sequence, o.Webhook), row.encode())
 	})
