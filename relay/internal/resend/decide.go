@@ -53,6 +53,11 @@ func (r *Reader) decide(c *candidate) Pick {
 		return pick
 	}
 
+	// By the time of its source, an event that the job has already sent can be newer than later ones.
+	if pick.IsState && (r.mayHaveSent(c, handled) || r.wasQueued(c) && c.willArrive()) {
+		r.noteVersion(c, true)
+	}
+
 	if !handled {
 		r.addRepeat(&pick, key, c)
 		r.addReplacement(&pick, c)

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
@@ -93,6 +94,7 @@ func TestEventSaysThatItWaitsForAResend(t *testing.T) {
 
 		job := jobID.FindString(run("webhooks resend test --missing --since 1h --per-second 1").Want(t, 0).Out)
 		run("publish order.created --sample --ordering-key k --id live").Want(t, 0)
+		<-time.After(time.Second / 2) // between two steps of the job, no earlier event of the key waits
 		run("events get live").Want(t, 0, "waits until the resend "+job+" has passed the ordering key k")
 	})
 }
