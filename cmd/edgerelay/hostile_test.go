@@ -238,6 +238,10 @@ func (h *hostile) one() int {
 		_, faults = x.Check()
 	case resp.StatusCode == 404 && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html"):
 		// The damaged path is one of the manual's or the UI's, whose errors are pages.
+	case r.path == "/api/events/batch" && bytes.HasPrefix(got, []byte(`{"success":false,"data":[`)):
+		// The damaged request is still a batch, whose refusal has the error of each event.
+		x.CheckResponse(fmt.Sprintf("#/paths/~1api~1events~1batch/post/responses/%d", resp.StatusCode))
+		faults = x.Faults
 	case resp.StatusCode >= 400 && resp.Request.Method != "HEAD":
 		if x.Request = resp.Request; contract.ErrorNames[resp.StatusCode] != "" {
 			x.CheckResponse("#/components/responses/" + contract.ErrorNames[resp.StatusCode])

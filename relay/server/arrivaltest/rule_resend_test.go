@@ -64,6 +64,24 @@ func (v *verdict) checkResend() {
 	}
 }
 
+// keyResentUntil returns when the last request before a time has ended in which the job sent an earlier event with the
+// ordering key of event n, or 0. The event must wait for these.
+func (v *verdict) keyResentUntil(n int, before time.Duration) (until time.Duration) {
+	key := v.events[n].key
+	if v.Job == "" || !v.Ordered || key == "" {
+		return 0
+	}
+
+	for _, e := range v.events[:n] {
+		for _, r := range e.requests {
+			if e.key == key && e.at <= v.JobAt && v.JobAt <= r.from && r.from < before {
+				until = max(until, min(r.to, before))
+			}
+		}
+	}
+	return until
+}
+
 // countSentAgain counts the attempts in a period that may use the job's rate. It also resends events that had failed.
 func (v *verdict) countSentAgain(p period) (n int) {
 	for _, e := range v.events {
