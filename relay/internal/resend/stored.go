@@ -1,6 +1,8 @@
 package resend
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"slices"
 
@@ -123,7 +125,9 @@ func RestoringJob(cancelled *relay.ReplayJob) *relay.ReplayJob {
 		return nil
 	}
 
+	id := sha256.Sum256([]byte(cancelled.ID)) // so a repeated cancellation starts no further job
 	return &relay.ReplayJob{
+		ID:            "job_" + hex.EncodeToString(id[:16]),
 		Store:         cancelled.Store,
 		Webhook:       cancelled.Webhook,
 		AllWebhooks:   cancelled.AllWebhooks,

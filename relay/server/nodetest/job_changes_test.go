@@ -183,6 +183,11 @@ func TestCancelledJobLeavesNoKeyInAnOldState(t *testing.T) {
 					t.Errorf("the cancellation has no warning: %s", r.Raw)
 				}
 
+				api.Must(t, 200, "DELETE", "/api/jobs/"+id, "")
+				if jobs := api.Must(t, 200, "GET", m.path+"/jobs", "").IDs(t); len(jobs) != 2 {
+					t.Errorf("after two cancellations, the jobs are %v", jobs)
+				}
+
 				<-time.After(10 * time.Minute)
 				m.wantNewest(t, 3, products, 6*products-1)
 			})

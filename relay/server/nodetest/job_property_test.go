@@ -21,6 +21,7 @@ type jobTrial struct {
 	eventType      string // "": the job selects any
 	count          jobCount
 	id             string
+	cancelled      bool
 	before         map[string][]update
 }
 
@@ -86,33 +87,52 @@ func (s *updateStream) start(j *jobTrial) {
 
 func (j *jobTrial) skips() bool { return strings.HasSuffix(j.route, "/skip") }
 
+// cancel cancels a job, unless nothing is left of it. A node may be unavailable, so it may take several requests.
+func (s *updateStream) cancel(j *jobTrial) {
+	servertest.Eventually(s.t, "the cancellation", func() bool {
+		status := s.node().Ask(s.t, "DELETE", "/api/jobs/"+j.id, "").Status
+		j.cancelled = j.cancelled || status == 200
+		return status == 200 || status == 409
+	})
+}
+
 func (s *updateStream) checkJob(j *jobTrial) {
 	name := fmt.Sprintf("%s %s with %s", j.route[len(j.path):], j.request, s.markets[j.marketplace])
 
-	job := awaitJob(s.t, s.node(), j.id)
+	// A cancellation may have started another job.
+	for _, id := range s.node().Must(s.t, 200, "GET", j.path+"/jobs", "").IDs(s.t) {
+		awaitJob(s.t, s.node(), id)
+	}
+	job := getJob(s.t, s.node(), j.id)
 	j.drain(s.t, s.node())
 
 	// A waiting delivery is not queued again, and may arrive by itself before the job has come to it.
 	queued := j.count.Count - j.count.ByStatus.Waiting
 	isDone := queued <= job.Done && job.Done <= j.count.Count
-	if *job.Count != j.count.Count || !isDone || job.Replayed+job.Skipped != queued {
+	isExact := *job.Count == j.count.Count && isDone && job.Replayed+job.Skipped == queued
+	if !isExact && !j.cancelled {
 		s.t.Errorf("%s: the dry run has counted %+v, and the job %d; it is %+v", name, j.count, *job.Count, job)
 	}
 
 	latestOnly := strings.Contains(s.markets[j.marketplace], "latest_only")
 	_, byKey := j.received()
 	for key, all := range byKey {
-		if problem := checkOrder(all, len(j.before[key]), latestOnly); problem != "" {
+		inOrderFrom := len(j.before[key])
+		if j.cancelled { // new events are no longer held, and are repeated if they pass the old ones
+			inOrderFrom = len(all)
+		}
+
+		if problem := checkOrder(all, inOrderFrom, latestOnly); problem != "" {
 			s.t.Errorf("%s: %s: %s has got %v before, and then %v",
 				name, problem, key, j.before[key], all[len(j.before[key]):])
 		}
 	}
 }
 
-// checkOrder says what is wrong with the updates of a key, of which some came before the job.
-func checkOrder(all []update, before int, latestOnly bool) string {
+// checkOrder says what is wrong with the updates of a key, which must be ascending from an index on.
+func checkOrder(all []update, inOrderFrom int, latestOnly bool) string {
 	byNumber := func(a, b update) int { return cmp.Compare(a.N, b.N) }
-	if !slices.IsSortedFunc(all[before:], byNumber) {
+	if !slices.IsSortedFunc(all[inOrderFrom:], byNumber) {
 		return "the order is wrong"
 	}
 	if all[len(all)-1] != slices.MaxFunc(all, byNumber) && !latestOnly {
@@ -163,6 +183,9 @@ func TestJobsDoWhatTheyCountAndKeysEndWithTheirNewestEvent(t *testing.T) {
 			}
 
 			s.publish()
+			if step%2 == 0 {
+				s.cancel(jobs[s.random.IntN(len(jobs))])
+			}
 			s.until("PATCH", s.receivers[s.random.IntN(len(s.receivers))].path, `{"paused":false}`)
 			<-time.After(time.Duration(s.random.IntN(2000)) * time.Millisecond)
 		}

@@ -120,10 +120,6 @@ func (h Handler) Cancel() error {
 	}
 
 	restoring := resend.RestoringJob(j) // it must be derived first, because a cancelled job forgets ids
-	if j.CancelledAt != 0 {
-		restoring = nil
-	}
-
 	j, err = h.Jobs.CancelJob(h.Audited(h.PathID, h.cancelDetails(j)...), j, h.userName())
 	if err != nil {
 		return err
@@ -139,9 +135,10 @@ func (h Handler) Cancel() error {
 	return h.Succeed(200, s, h.restoreOrder(restoring, s)...)
 }
 
-// restoreOrder starts a result of resend.RestoringJob if a key may need it, and returns the warning that says so.
+// restoreOrder starts a result of resend.RestoringJob if a key may need it, and returns the warning that says so. It
+// is called for every cancellation of a job, because an earlier one may have failed halfway.
 func (h Handler) restoreOrder(j *relay.ReplayJob, cancelled *jobJSON) []relay.Warning {
-	if !h.Jobs.HasOrderedWebhooks(j) {
+	if started, _ := h.Jobs.FindJob(j.Store, j.ID); started != nil || !h.Jobs.HasOrderedWebhooks(j) {
 		return nil
 	}
 
@@ -152,7 +149,6 @@ func (h Handler) restoreOrder(j *relay.ReplayJob, cancelled *jobJSON) []relay.Wa
 		return nil
 	}
 
-	j.ID = h.newID()
 	j.StartedBy = h.userName()
 	message := "the job " + j.ID + " now repeats newer events where an ordering key would end with an old one; " +
 		"cancel it too if the receiver doesn't need that"
