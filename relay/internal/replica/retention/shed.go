@@ -30,7 +30,7 @@ func (k *Keeper) limitBacklogs() {
 
 	var reported map[uint32]int64
 	for _, p := range k.Partitions.Started() {
-		if !canShed || p.Counts.FarFromLimit() {
+		if !canShed || !p.HasReplica() || p.Counts.FarFromLimit() {
 			p.Counts.SetDown(nil)
 			continue
 		}
