@@ -99,6 +99,7 @@ type groupRows struct {
 	laterAccepted int64       // when its event was accepted, unix ms
 	laterIsDue    bool        // it is a failure that waits only for the next probe
 	whole         bool        // there are no more rows
+	nextSource    turn.Source // of the row behind them; FromKey if that is not known
 }
 
 // readNextOfGroup reads the next rows of an ordering group into memory. It releases Engine.mu meanwhile.
@@ -145,6 +146,7 @@ func (l *lane) readNextOfGroup(group uint64) error {
 		o.startNext(q)
 	default:
 		q.preceded = false
+		q.source = rows.nextSource // a new event must not wait among the resent ones of other keys
 		l.ordering.admitRows(q, rows, settled, err != nil)
 	}
 	return err
@@ -232,10 +234,18 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 // readGroup reads the first rows of an ordering group.
 func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 	r, now := l.d.partition.Reader(), l.d.clock.now().UnixMilli()
-	rows, err := partitionstate.ReadOrderingGroup(r, l.webhook, group, limit)
+	rows, err := partitionstate.ReadOrderingGroup(r, l.webhook, group, limit+1)
 	if err != nil {
-		return groupRows{}, err
+		return groupRows{nextSource: turn.FromKey}, err
 	}
+
+	found.nextSource = turn.FromKey
+	more := len(rows) > limit
+	if more {
+		found.nextSource = sourceOf(rows[limit].DeliveryRow)
+		rows = rows[:limit]
+	}
+
 	for _, row := range rows {
 		if waits := waitsForTimer(row.DeliveryRow, now); waits || row.AwaitsResend() {
 			found.laterIsDue = !waits
@@ -244,12 +254,12 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 		}
 		e, err := partitionstate.LoadEvent(r, row.Sequence)
 		if err != nil {
-			return groupRows{}, err
+			return groupRows{nextSource: turn.FromKey}, err
 		}
 		if e != nil {
 			found.deliveries = append(found.deliveries, l.newParked(e, row.DeliveryRow, sourceOf(row.DeliveryRow)))
 		}
 	}
-	found.whole = len(rows) < limit
+	found.whole = !more
 	return found, nil
 }

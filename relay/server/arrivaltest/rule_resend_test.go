@@ -64,22 +64,35 @@ func (v *verdict) checkResend() {
 	}
 }
 
-// keyResentUntil returns when the last request before a time has ended in which the job sent an earlier event with the
-// ordering key of event n, or 0. The event must wait for these.
-func (v *verdict) keyResentUntil(n int, before time.Duration) (until time.Duration) {
+// withoutJob returns the part of a wait of event n that the job doesn't explain. An event must wait until the job has
+// sent the earlier ones of its ordering key.
+func (v *verdict) withoutJob(n int, wait period) period {
 	key := v.events[n].key
-	if v.Job == "" || !v.Ordered || key == "" {
-		return 0
+	if v.Job == "" || !v.Ordered || key == "" || wait.to <= v.JobAt {
+		return wait
 	}
 
+	rest := wait
 	for _, e := range v.events[:n] {
+		if e.key != key || e.at > v.JobAt {
+			continue
+		}
+
+		resent := false
 		for _, r := range e.requests {
-			if e.key == key && e.at <= v.JobAt && v.JobAt <= r.from && r.from < before {
-				until = max(until, min(r.to, before))
+			if v.JobAt <= r.from && r.from < wait.to {
+				resent = true
+				rest.from = max(rest.from, min(r.to, wait.to))
 			}
 		}
+
+		// A paced job must also have passed an event that is older than the job. checkResend checks its pace.
+		isAhead := !resent || v.JobRate > 0 && v.events[n].at <= v.JobAt
+		if v.Job == "resend" && len(e.requests) > 0 && isAhead {
+			return period{wait.from, max(wait.from, v.JobAt)}
+		}
 	}
-	return until
+	return rest
 }
 
 // countSentAgain counts the attempts in a period that may use the job's rate. It also resends events that had failed.

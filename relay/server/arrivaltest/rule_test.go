@@ -333,7 +333,7 @@ func (v *verdict) firstSuccessAfter(at time.Duration) time.Duration {
 
 // checkWait checks one wait of an event for its next request.
 func (v *verdict) checkWait(n int, wait period, isRetry bool) {
-	wait.from = max(wait.from, v.keyResentUntil(n, wait.to))
+	wait = v.withoutJob(n, wait)
 	if wait.to-wait.from <= slack {
 		return
 	}

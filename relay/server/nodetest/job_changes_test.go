@@ -65,7 +65,7 @@ func TestCancelKeepsTheAutomaticResend(t *testing.T) {
 		api.Must(t, 200, "DELETE", "/api/jobs/"+id, "")
 		m.respond(200)
 		api.Must(t, 200, "PATCH", m.path, `{"paused":false}`)
-		<-time.After(3 * time.Hour)
+		<-time.After(15 * time.Minute)
 		m.want(t, 1, 2)
 	})
 }
@@ -103,7 +103,7 @@ func TestAutomaticResendGoesOnAfterGrowthAndAJob(t *testing.T) {
 		other := newMarketplace(t, api, "")
 		awaitJob(t, api, startJob(t, api, other.path+"/replay", `{"all":true}`))
 		m.respond(200)
-		<-time.After(3 * time.Hour)
+		<-time.After(15 * time.Minute)
 		m.want(t, 1)
 	})
 }

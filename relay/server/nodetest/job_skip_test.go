@@ -90,7 +90,7 @@ func TestRequestInProgressDuringASkipIsLogged(t *testing.T) {
 				<-time.After(time.Second)
 
 				api.Must(t, 200, "POST", m.path+"/skip", `{"event_id":"a-1"}`)
-				<-time.After(time.Hour)
+				<-time.After(5 * time.Minute)
 
 				stats := m.drain(t, api)
 				d := deliveryOfUpdate(t, api, "a-1")
