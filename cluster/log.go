@@ -316,7 +316,8 @@ func (t *tail) add(logs []*raft.Log) {
 		t.logs, t.bytes = nil, 0
 	}
 	for _, l := range logs {
-		t.logs = append(t.logs, l)
+		// A leader's entry is part of raft's future, so a pointer to it would keep the entry's result in memory too.
+		t.logs = append(t.logs, new(*l))
 		t.bytes += memoryOf(l)
 	}
 	i := 0
