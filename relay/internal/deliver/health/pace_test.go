@@ -112,3 +112,31 @@ func TestEventsAreBlamedOnlyAfterARoundOfFirstAttempts(t *testing.T) {
 		}
 	}
 }
+
+func TestRateFallsIfAQuotaRunsOutDuringRetries(t *testing.T) {
+	for _, perSecond := range []int{20, 60, 2000} {
+		r := Rate{PerSecond: float64(perSecond)}
+		r.apply(&Signs{Recovered: perSecond}, perSecond, 0, sixtyFourSlots, start)
+
+		now := start
+		for now.Before(start.Add(30 * time.Second)) {
+			now = now.Add(r.interval())
+			r.apply(&Signs{RefusedAgain: 1, Started: now}, 0, 0, sixtyFourSlots, now)
+		}
+
+		if r.PerSecond != outageRate {
+			t.Errorf("from %d requests per second, the rate fell to %v", perSecond, r.PerSecond)
+		}
+	}
+}
+
+func TestRefusedRetriesStopCountingOnceAFirstAttemptPasses(t *testing.T) {
+	var r retries
+	r.apply(&Signs{Recovered: 1}, 1)
+	r.apply(&Signs{RefusedAgain: roundRefusals}, 0)
+	r.apply(&Signs{}, 1)
+
+	if counted := r.apply(&Signs{RefusedAgain: 1}, 0); counted != 0 {
+		t.Errorf("%d refused retries count", counted)
+	}
+}

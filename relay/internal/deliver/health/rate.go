@@ -22,8 +22,9 @@ type Rate struct {
 // retries tells a limit from bad events. At a limit, retries pass as often as first attempts. Those of bad events never
 // pass.
 type retries struct {
-	credit int // how many more refused retries count for the rate; negative after further ones
-	passed int // first attempts that have passed since the credit was far overdrawn
+	credit  int  // how many more retries may be refused before their events are suspected; negative after further ones
+	passed  int  // first attempts that have passed since the credit was far overdrawn
+	counted bool // refused retries count for the rate
 }
 
 // apply returns how many of the refused retries count.
@@ -35,9 +36,14 @@ func (r *retries) apply(s *Signs, accepted int) (refused int) {
 		r.passed += accepted
 	}
 
-	refused = min(s.RefusedAgain, max(r.credit, 0))
+	// A quota that is used up refuses any number of retries. Only a request that passes meanwhile speaks against it.
+	r.counted = r.credit > 0 || r.counted && accepted == 0
 	r.credit -= s.RefusedAgain
-	return refused
+
+	if !r.counted {
+		return 0
+	}
+	return s.RefusedAgain
 }
 
 // blameEvents reports whether a round of first attempts has passed, but no retry. At a limit, a few do so by chance.
