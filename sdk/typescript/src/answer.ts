@@ -1,6 +1,6 @@
 import {EdgerelayError, raiseProxyLimit, type ErrorBody} from './error.js';
 import {fromJson} from './json.js';
-import type {Receipt, Warning} from './routes.js';
+import type {Receipt, Warning} from './types.js';
 
 /** A response of the API. Lists also have `next_cursor`. */
 export interface Answer {

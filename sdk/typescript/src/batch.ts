@@ -3,7 +3,7 @@ import type {Parts} from './call.js';
 import {BatchError, EdgerelayError} from './error.js';
 import {toJson} from './json.js';
 import {mayBeTooLarge, tooBusy, Tries, type Servers} from './retry.js';
-import type {NewEvent, Receipt} from './routes.js';
+import type {NewEvent, Receipt} from './types.js';
 
 /** The limits of one request. A node takes more bytes, but nginx by default does not. */
 export const maxEvents = 1_000;

@@ -5,7 +5,7 @@ import {EdgerelayError} from './error.js';
 import {toJson} from './json.js';
 import {pages} from './list.js';
 import {defaultRetries, Tries} from './retry.js';
-import type {Warning} from './routes.js';
+import type {Warning} from './types.js';
 
 export interface CallOptions {
   /** Ends the call, which then throws the signal's reason. */

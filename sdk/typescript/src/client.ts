@@ -4,8 +4,9 @@ import type {CallOptions, Parts} from './call.js';
 import {canCollect, Collector} from './collect.js';
 import type {Options} from './connection.js';
 import {EdgerelayError} from './error.js';
-import {Routes, type NewEvent, type Receipt} from './routes.js';
+import {Routes} from './routes.js';
 import {follow, type StreamFilter, type StreamMessage} from './stream.js';
+import type {NewEvent, Receipt} from './types.js';
 
 /**
  * The client of edgerelay's HTTP API.

@@ -1,6 +1,6 @@
 import {EdgerelayError, raiseProxyLimit} from './error.js';
 import {mayBeTooLarge, type Servers} from './retry.js';
-import type {Warning} from './routes.js';
+import type {Warning} from './types.js';
 
 export interface Options {
   /**

@@ -1,4 +1,4 @@
-import type {Receipt} from './routes.js';
+import type {Receipt} from './types.js';
 
 /** The API's error response or, if `status` is 0, the reason why there was no response. */
 export class EdgerelayError extends Error {

@@ -4,6 +4,6 @@ export type {CallOptions, Parts} from './call.js';
 export {Client} from './client.js';
 export type {Fetch, Options} from './connection.js';
 export {BatchError, EdgerelayError} from './error.js';
-export type * from './routes.js';
 export type {StreamFilter, StreamMessage} from './stream.js';
+export type * from './types.js';
 export {VerificationError, verifyWebhook, type VerifyOptions} from './verify.js';

@@ -1,5 +1,5 @@
 import type {Answer} from './answer.js';
-import type {Warning} from './routes.js';
+import type {Warning} from './types.js';
 
 const pageSize = 100; // the API allows 200, but attempts contain whole bodies
 

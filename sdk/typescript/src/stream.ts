@@ -3,7 +3,7 @@ import {abortAfter, connectionError, type Connection} from './connection.js';
 import {EdgerelayError} from './error.js';
 import {fromJson} from './json.js';
 import {Tries} from './retry.js';
-import type {Attempt, Event} from './routes.js';
+import type {Attempt, Event} from './types.js';
 
 /** An accepted event, without its deliveries, or an attempt. */
 export type StreamMessage =

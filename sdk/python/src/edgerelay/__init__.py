@@ -1,11 +1,11 @@
 """The client of edgerelay's HTTP API. Except for `AsyncClient`, it needs only the standard library."""
 
-from . import _routes
+from . import _types
 from ._batch import new_id
 from ._client import AsyncClient, Client
 from ._errors import BatchError, EdgerelayError
-from ._routes import *
 from ._stream import StreamMessage
+from ._types import *
 from ._verify import VerificationError, verify_webhook
 
 __all__ = [
@@ -18,4 +18,4 @@ __all__ = [
     "new_id",
     "verify_webhook",
 ]
-__all__ += _routes.__all__
+__all__ += _types.__all__

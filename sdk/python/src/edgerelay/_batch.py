@@ -12,7 +12,7 @@ from ._http import Steps
 from ._json import encoded
 from ._retry import RETRIES, Tries
 from ._servers import Servers
-lazy from ._routes import NewEvent, Receipt
+from ._types import NewEvent, Receipt
 
 MAX_EVENTS = 1000
 MAX_BYTES = 1 << 20

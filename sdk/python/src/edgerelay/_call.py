@@ -14,7 +14,7 @@ from ._json import ParseFloat, encoded
 from ._retry import Tries
 from ._servers import Servers
 from ._stream import Stream
-lazy from ._routes import NewEvent, Receipt, Warning
+from ._types import NewEvent, Receipt, Warning
 
 _PAGE_SIZE = 100  # the API allows 200, but attempts contain whole bodies
 

@@ -8,8 +8,9 @@ lazy import httpx
 
 from ._collect import Collector
 from ._connection import Connections
-from ._routes import AsyncRoutes, NewEvent, Receipt, Routes, Warning
+from ._routes import AsyncRoutes, Routes
 from ._stream import StreamMessage
+from ._types import NewEvent, Receipt, Warning
 
 
 class Client(Routes):

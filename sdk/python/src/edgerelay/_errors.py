@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-lazy from ._routes import Receipt
+from ._types import Receipt
 
 _TEMPORARY_CODES = {"overloaded", "unavailable", "meta_unavailable", "outcome_unknown"}
 

@@ -8,7 +8,7 @@ from ._errors import EdgerelayError
 from ._http import Request, Response
 from ._json import ParseFloat, parsed
 from ._retry import Tries
-lazy from ._routes import Attempt, Event
+from ._types import Attempt, Event
 
 LONGEST_SILENCE = 60
 """A connection is broken if nothing arrives for this many seconds. The node sends heartbeats more often."""

@@ -56,7 +56,9 @@ func generate() (map[string]string, error) {
 		return nil, err
 	}
 
+	files["sdk/typescript/src/types.ts"] = typeScriptTypes(clients)
 	files["sdk/typescript/src/routes.ts"] = typeScriptRoutes(clients)
+	files["sdk/python/src/edgerelay/_types.py"] = pythonTypes(clients)
 	files["sdk/python/src/edgerelay/_routes.py"] = pythonRoutes(clients)
 	files["cmd/edgerelay/internal/applycmd/edgerelay.schema.json"] = schema
 	return files, nil

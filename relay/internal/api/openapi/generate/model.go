@@ -1,5 +1,7 @@
 package main
 
+import "slices"
+
 // clientModel has the operations and types that the clients offer. The read_ files build it from the document. The
 // file of each language knows only this model.
 type clientModel struct {
@@ -44,6 +46,33 @@ type shapeField struct {
 	name, text string
 	required   bool
 	shape      *shape
+}
+
+// typesOfRoutes returns the names of the types that the methods take and return, sorted.
+func (m *clientModel) typesOfRoutes() []string {
+	var names []string
+	for _, o := range m.operations {
+		names = slices.Concat(names, o.query.names(), o.body.names(), o.result.names())
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// names returns the names that are needed to refer to a type, which may be nil.
+func (s *shape) names() []string {
+	if s == nil {
+		return nil
+	}
+	if s.name != "" {
+		return []string{s.name}
+	}
+
+	var names []string
+	for _, part := range s.of {
+		names = append(names, part.names()...)
+	}
+	return names
 }
 
 // aboutRoutes is the comment of the class that has the methods.

@@ -6,23 +6,29 @@ import (
 	"strings"
 )
 
-const pythonHeader = `# Generated from the OpenAPI document by ` + "`make reference`" + `.
-"""The API's types and routes."""
+const pythonHeader = "# Generated from the OpenAPI document by `make reference`.\n"
+
+const pythonTypesStart = `"""The API's types."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Iterator
 from datetime import datetime
-from typing import Any, Literal, NotRequired, TypedDict, Unpack, cast
+from typing import Any, Literal, NotRequired, TypedDict
+`
+
+const pythonRoutesStart = `"""The API's routes."""
+
+from collections.abc import AsyncGenerator, Iterator
+from typing import Unpack, cast
 
 from ._call import path
 from ._run import AsyncRunner, Runner
 `
 
-// pythonRoutes returns the types and methods of the client in Python.
-func pythonRoutes(m *clientModel) string {
+// pythonTypes returns the types of the client in Python.
+func pythonTypes(m *clientModel) string {
 	var b strings.Builder
-	b.WriteString(pythonHeader)
+	b.WriteString(pythonHeader + pythonTypesStart)
 
 	names := &shape{}
 	for _, s := range m.shapes {
@@ -53,6 +59,14 @@ func pythonRoutes(m *clientModel) string {
 			b.WriteString(wrapped(f.name+": "+kind, "    ") + "\n" + pythonComment(f.text, "    "))
 		}
 	}
+	return b.String()
+}
+
+// pythonRoutes returns the methods of the client in Python.
+func pythonRoutes(m *clientModel) string {
+	var b strings.Builder
+	b.WriteString(pythonHeader + pythonRoutesStart)
+	b.WriteString("from ._types import (\n" + wrapped(strings.Join(m.typesOfRoutes(), ", "), "    ") + "\n)\n")
 
 	b.WriteString("\n\nclass Routes(Runner):\n")
 	b.WriteString(pythonComment(aboutRoutes, "    "))

@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// typeScriptRoutes returns the types and methods of the client in TypeScript.
-func typeScriptRoutes(m *clientModel) string {
+const typeScriptHeader = "// Generated from the OpenAPI document by `make reference`.\n"
+
+// typeScriptTypes returns the types of the client in TypeScript.
+func typeScriptTypes(m *clientModel) string {
 	var b strings.Builder
-	b.WriteString("// Generated from the OpenAPI document by `make reference`.\n\n" +
-		"import {Caller, path, type CallOptions} from './call.js';\n")
+	b.WriteString(typeScriptHeader)
 	for _, s := range m.shapes {
 		b.WriteString("\n" + typeScriptComment(s.text, ""))
 		if s.kind == literalKind {
@@ -30,6 +31,14 @@ func typeScriptRoutes(m *clientModel) string {
 		}
 		b.WriteString("}\n")
 	}
+	return b.String()
+}
+
+// typeScriptRoutes returns the methods of the client in TypeScript.
+func typeScriptRoutes(m *clientModel) string {
+	var b strings.Builder
+	b.WriteString(typeScriptHeader + "\nimport {Caller, path, type CallOptions} from './call.js';\n")
+	b.WriteString("import type {\n" + wrapped(strings.Join(m.typesOfRoutes(), ", "), "  ") + "\n} from './types.js';\n")
 
 	b.WriteString("\n" + typeScriptComment(aboutRoutes, ""))
 	b.WriteString("export class Routes extends Caller {\n")
