@@ -16,7 +16,7 @@ from .node import LOST, Reply, answer, failure
 class CallTest(NodeTest):
     def test_failed_call_is_repeated_with_the_same_idempotency_key(self) -> None:
         client = self.node.client(
-            LOST, failure(503, "unavailable", retry_after=2), answer({"id": "w"}, 201), key="erk_1", store="eu"
+            LOST, failure(503, "unavailable", retry_after=2), answer({"id": "w"}, 201), key="erk_1", tenant="eu"
         )
         webhook = client.create_webhook(name="Orders", url="https://shop.example", events=["order.*"])
         self.assertEqual(webhook["id"], "w")
@@ -25,15 +25,9 @@ class CallTest(NodeTest):
         )
         headers = [sent.headers for sent in self.node.sent]
         self.assertEqual(len({h["Idempotency-Key"] for h in headers}), 1)
-        self.assertEqual((headers[0]["Authorization"], headers[0]["Edgerelay-Store"]), ("Bearer erk_1", "eu"))
+        self.assertEqual((headers[0]["Authorization"], headers[0]["Edgerelay-Tenant"]), ("Bearer erk_1", "eu"))
         self.assertTrue(0.05 <= self.pauses[0] <= 0.1)
         self.assertEqual(self.pauses[1], 2)
-
-    def test_tenant_is_sent_in_the_header_that_all_releases_know(self) -> None:
-        self.node.client(answer({"id": "w"}), tenant="eu").get_webhook("w")
-        self.assertEqual(self.node.sent[0].headers["Edgerelay-Store"], "eu")
-        with self.assertRaisesRegex(ValueError, "different tenants"):
-            self.node.client(tenant="eu", store="us")
 
     def test_error_has_its_field_and_is_not_repeated(self) -> None:
         client = self.node.client(failure(400, "invalid", "retry.jitter"))

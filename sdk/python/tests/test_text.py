@@ -61,7 +61,7 @@ class TextTest(unittest.TestCase):
         ]
         text, draw = "".join(parts).encode(), random.Random(1)
         for end in range(len(text) + 1):
-            stream = Caller("http://a", None, None, None, 1, 0, None, None, None)._stream("0")
+            stream = Caller("http://a", None, None, 1, 0, None, None, None)._stream("0")
             stream.connect()
             size = draw.randint(1, 9)
             got = [m.event for at in range(0, end, size) for m in stream.read(text[:end][at : at + size])]

@@ -6,6 +6,8 @@ import type {Receipt, Warning} from './types.js';
 export interface Answer {
   data: unknown;
   next_cursor?: string | null;
+  /** On an empty page of events, attempts or failures: since when events are stored, or null if none are. */
+  stored_since?: string | null;
   warnings?: Warning[];
   [more: string]: unknown;
 }

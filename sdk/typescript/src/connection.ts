@@ -12,8 +12,6 @@ export interface Options {
   key?: string | undefined;
   /** Selects a tenant for an admin key. Other keys belong to one tenant. */
   tenant?: string | undefined;
-  /** @deprecated The former name of `tenant`. */
-  store?: string | undefined;
   /** Limits each try of a call. Default: 30,000. `Infinity` sets no limit. `publishBatch` gets at least 60 s. */
   timeoutMs?: number;
   /** How often a failed call is retried. By default four times, and in an outage for 30 s. */
@@ -59,11 +57,7 @@ export class Connection implements Servers {
     // Without a version, a node answers 202 even to a batch of which it stored nothing.
     this.#headers = new Headers({'User-Agent': 'edgerelay-client-typescript/2'});
     if (options.key) this.#headers.set('Authorization', `Bearer ${options.key}`);
-    const tenant = options.tenant || options.store;
-    if (options.store && options.store !== tenant) {
-      throw new TypeError('the options tenant and store name different tenants; set only tenant');
-    }
-    if (tenant) this.#headers.set('Edgerelay-Store', tenant); // older nodes know only this header
+    if (options.tenant) this.#headers.set('Edgerelay-Tenant', options.tenant);
     this.#fetch = options.fetch ?? ((url, init) => fetch(url, init));
   }
 

@@ -27,16 +27,12 @@ class Caller:
         server: str | Sequence[str],
         key: str | None,
         tenant: str | None,
-        store: str | None,
         timeout: float,
         retries: int | None,
         on_warning: Callable[[Warning], None] | None,
         parse_float: ParseFloat,
         ssl_context: ssl.SSLContext | None,
     ) -> None:
-        tenant = tenant or store
-        if store and store != tenant:
-            raise ValueError("tenant and store name different tenants; pass only tenant")
         if not re.fullmatch(r"[\t -~]*", (key or "") + (tenant or "")):
             raise ValueError("the key and the tenant must be one line of ASCII each")
         # Without a version, a node answers 202 even to a batch of which it stored nothing.
@@ -44,7 +40,7 @@ class Caller:
         if key:
             self._headers["Authorization"] = f"Bearer {key}".strip()
         if tenant:
-            self._headers["Edgerelay-Store"] = tenant.strip()
+            self._headers["Edgerelay-Tenant"] = tenant.strip()
         self._servers = Servers(server, ssl_context)
         self._timeout, self._retries, self._on_warning, self._parse_float = timeout, retries, on_warning, parse_float
 

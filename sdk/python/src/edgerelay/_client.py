@@ -26,7 +26,6 @@ class Client(Routes):
         key: str | None = None,
         *,
         tenant: str | None = None,
-        store: str | None = None,  # the former name of tenant
         timeout: float = 30,
         retries: int | None = None,
         collect: bool = False,
@@ -49,7 +48,7 @@ class Client(Routes):
         - `parse_float`: reads numbers with a fraction or an exponent, as in `json.loads`. `Decimal` keeps their digits.
         - `ssl_context`: for a private certificate authority or a client certificate.
         """
-        super().__init__(server, key, tenant, store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = Connections(self._servers)
         self._send = Collector(self._connections, retries).send if collect else self._connections.send
 
@@ -125,7 +124,6 @@ class AsyncClient(AsyncRoutes):
         key: str | None = None,
         *,
         tenant: str | None = None,
-        store: str | None = None,  # the former name of tenant
         timeout: float = 30,
         retries: int | None = None,
         on_warning: Callable[[Warning], None] | None = None,
@@ -141,7 +139,7 @@ class AsyncClient(AsyncRoutes):
 
         if http_client and ssl_context:
             raise ValueError("ssl_context has no effect with http_client; pass it to httpx.AsyncClient as verify")
-        super().__init__(server, key, tenant, store, timeout, retries, on_warning, parse_float, ssl_context)
+        super().__init__(server, key, tenant, timeout, retries, on_warning, parse_float, ssl_context)
         self._connections = AsyncConnections(self._servers, http_client)
 
     async def __aenter__(self) -> Self:
