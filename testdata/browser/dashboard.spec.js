@@ -40,10 +40,10 @@ test('the overview follows a node from its first webhook to failures', async ({
   });
 
   await test.step('failures of another tenant are named', async () => {
-    await node.must(201, 'POST', '/api/stores', {name: 'shop2'});
-    await node.must(201, 'POST', '/api/webhooks?store=shop2', fields);
-    await node.must(202, 'POST', '/api/events?store=shop2', {event: 'order.refunded', data: {}});
-    await expect.poll(async () => (await node.get('/api/problems?store=shop2')).length).toBe(1);
+    await node.must(201, 'POST', '/api/tenants', {name: 'shop2'});
+    await node.must(201, 'POST', '/api/webhooks?tenant=shop2', fields);
+    await node.must(202, 'POST', '/api/events?tenant=shop2', {event: 'order.refunded', data: {}});
+    await expect.poll(async () => (await node.get('/api/problems?tenant=shop2')).length).toBe(1);
     await page.clock.fastForward(5000);
     await expect(main.getByRole('heading', {name: '1 other tenant needs attention'})).toBeVisible();
     await expect(main.getByText(allRight)).toBeHidden();
@@ -60,7 +60,7 @@ test('the overview follows a node from its first webhook to failures', async ({
 
   await test.step('a key of one tenant sees a pause, and no other tenant', async () => {
     await node.addKey({name: 'admin', role: 'admin'});
-    const key = await node.addKey({name: 'reader', role: 'read', store: 'default'});
+    const key = await node.addKey({name: 'reader', role: 'read', tenant: 'default'});
     await node.must(200, 'POST', '/api/cluster/pause');
     guard.allowErrors('status of 401');
     await page.goto('/webhooks/overview?all=true');

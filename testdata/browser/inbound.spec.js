@@ -77,7 +77,7 @@ test('an endpoint is changed and deleted, but not with the role read', async ({p
   await test.step('a reader can only copy the URL', async () => {
     await node.addKey({name: 'Me', role: 'admin'});
     await page.reload();
-    await signIn(page, await node.addKey({name: 'Reader', role: 'read', store: 'default'}));
+    await signIn(page, await node.addKey({name: 'Reader', role: 'read', tenant: 'default'}));
     const controls = page.locator('main :enabled:not(option)');
     await expect(page.locator('tbody tr')).toHaveCount(2);
     await expect(controls).toHaveCount(0);

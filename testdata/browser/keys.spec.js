@@ -10,7 +10,7 @@ import {
 import {expect, test} from './fixtures/test.js';
 
 const admin = {name: 'Me', role: 'admin'};
-const manager = {name: 'Blue', role: 'manage', store: 'blue'};
+const manager = {name: 'Blue', role: 'manage', tenant: 'blue'};
 
 test.beforeEach(({guard}) => guard.allowErrors('status of 401'));
 
@@ -53,10 +53,10 @@ test('the first key closes the API, and signs in the user who created it', async
 
 test("the key of a tenant signs in, and sees only that tenant's webhooks", async ({page, context, node}) => {
   await node.addKey(admin);
-  await node.must(201, 'POST', '/api/stores', {name: 'blue'});
-  for (const store of ['default', 'blue']) {
-    const webhook = {name: store + "'s", url: 'https://a.example/', events: ['*']};
-    await node.must(201, 'POST', '/api/webhooks?store=' + store, webhook);
+  await node.must(201, 'POST', '/api/tenants', {name: 'blue'});
+  for (const tenant of ['default', 'blue']) {
+    const webhook = {name: tenant + "'s", url: 'https://a.example/', events: ['*']};
+    await node.must(201, 'POST', '/api/webhooks?tenant=' + tenant, webhook);
   }
   await page.goto('/webhooks');
   await expect(page.getByRole('heading', {name: 'Sign in'})).toBeVisible();
@@ -82,7 +82,7 @@ test("the key of a tenant signs in, and sees only that tenant's webhooks", async
 
 test('unsaved input survives the end of a session', async ({page, context, node}) => {
   await node.addKey(admin);
-  await node.must(201, 'POST', '/api/stores', {name: 'blue'});
+  await node.must(201, 'POST', '/api/tenants', {name: 'blue'});
   const key = await node.addKey(manager);
   await page.goto('/webhooks/create');
   await signIn(page, key);
@@ -112,7 +112,7 @@ test('a read-only key can change nothing, and sees no input of the previous user
   await openSection(page, 'Request');
   await page.getByLabel('Custom headers').fill('X-Token: s3cret');
   await page.getByRole('button', {name: 'Sign out'}).click();
-  await signIn(page, await node.addKey({name: 'Reader', role: 'read', store: 'default'}));
+  await signIn(page, await node.addKey({name: 'Reader', role: 'read', tenant: 'default'}));
   await expect(page.getByText('Your key can read these settings')).toBeVisible();
   await expect(page.getByLabel('Custom headers')).not.toHaveValue(/s3cret/);
 

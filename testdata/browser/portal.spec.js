@@ -69,7 +69,7 @@ test.beforeEach(async ({page, node, guard}) => {
     header_prefix: 'X-Teahouse-',
     portal: {name: 'Teahouse', logo: 'https://logo.example/tea.svg', color: '#e5b800', origins: [site]},
   });
-  node.key = await node.addKey({name: 'Shop', role: 'manage', store: 'default'});
+  node.key = await node.addKey({name: 'Shop', role: 'manage', tenant: 'default'});
 });
 
 test.afterEach(() => company.close());

@@ -25,9 +25,9 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
   await page.getByRole('button', {name: 'Save changes'}).click();
   await expect(page.getByLabel('Color')).toHaveAccessibleDescription(/#rrggbb/);
   await page.getByLabel('Color').fill('#0055cc');
-  await node.must(200, 'PATCH', '/api/settings?store=blue', {user_agent: 'Meanwhile'});
+  await node.must(200, 'PATCH', '/api/settings?tenant=blue', {user_agent: 'Meanwhile'});
   await saveSettings(page);
-  expect(await node.get('/api/settings?store=blue')).toMatchObject({
+  expect(await node.get('/api/settings?tenant=blue')).toMatchObject({
     portal: {name: 'Blue Shop', color: '#0055cc'},
     customers: {rate_limit: {per_second: 5}},
     max_retries: 7,
@@ -35,7 +35,7 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
   });
   await page.getByLabel('Use a schedule of this tenant').uncheck();
   await saveSettings(page);
-  expect(await node.get('/api/settings?store=blue')).toMatchObject({max_retries: null, retry: null});
+  expect(await node.get('/api/settings?tenant=blue')).toMatchObject({max_retries: null, retry: null});
 
   await page.getByRole('link', {name: 'Tenants'}).click();
   await page.getByLabel('Search tenants').fill('LU');
@@ -51,9 +51,9 @@ test('an admin creates a tenant, changes its settings and deletes it', async ({p
 test('a link opens its own tenant, or says that the key belongs to another', async ({page, node, guard}) => {
   guard.allowErrors('status of 404');
   const ofDefault = '/webhooks/' + (await node.addWebhook({name: 'Of default'}));
-  for (const name of ['blue', 'green']) await node.must(201, 'POST', '/api/stores', {name});
+  for (const name of ['blue', 'green']) await node.must(201, 'POST', '/api/tenants', {name});
   const webhook = {name: 'Of blue', url: 'https://a.example/', events: ['*']};
-  const {id} = (await node.must(201, 'POST', '/api/webhooks?store=blue', webhook)).data;
+  const {id} = (await node.must(201, 'POST', '/api/webhooks?tenant=blue', webhook)).data;
   const ofBlue = `/webhooks/${id}?tenant=blue`;
   await page.goto('/webhooks/events?tenant=blue');
   await expect(page.locator('pre')).toContainText('Edgerelay-Tenant: blue');
@@ -64,7 +64,7 @@ test('a link opens its own tenant, or says that the key belongs to another', asy
 
   await node.addKey(admin);
   await page.goto(ofBlue);
-  await signIn(page, await node.addKey({name: 'Green', role: 'read', store: 'green'}));
+  await signIn(page, await node.addKey({name: 'Green', role: 'read', tenant: 'green'}));
   await expect(
     page.getByText('The link is for the tenant blue, and your key belongs to green'),
   ).toBeVisible();
@@ -74,21 +74,17 @@ test('a link opens its own tenant, or says that the key belongs to another', asy
   await expect(page).toHaveURL(ofDefault + '?tenant=green');
 });
 
-test('a bookmark with store and dead opens the same view as tenant and failed', async ({page, node}) => {
-  await node.must(201, 'POST', '/api/stores', {name: 'blue'});
+test('a bookmark opens the view with its tenant and status', async ({page, node}) => {
+  await node.must(201, 'POST', '/api/tenants', {name: 'blue'});
 
-  for (const search of ['?status=dead&store=blue', '?status=failed&tenant=blue']) {
-    await page.goto('about:blank'); // ends the requests of the previous page
-    const [request] = await Promise.all([
-      page.waitForRequest(/\/api\/events\?/),
-      page.goto('/webhooks/events' + search),
-    ]);
-    await expect(page.getByLabel('Delivery status')).toHaveValue('failed');
-    await expect(page).toHaveURL(/\?status=\w+&tenant=blue$/);
+  const [request] = await Promise.all([
+    page.waitForRequest(/\/api\/events\?/),
+    page.goto('/webhooks/events?status=failed&tenant=blue'),
+  ]);
+  await expect(page.getByLabel('Delivery status')).toHaveValue('failed');
 
-    expect(request.url()).toContain('summary=failed');
-    expect(request.headers()['edgerelay-store']).toBe('blue');
-  }
+  expect(request.url()).toContain('summary=failed');
+  expect(request.headers()['edgerelay-tenant']).toBe('blue');
 });
 
 test('a customer is found, with its webhooks, events and portal links', async ({page, node}) => {

@@ -88,7 +88,6 @@ export function addressOf(page) {
 
   const tenant = tenantIn(search) || selectedTenant();
   const params = new URLSearchParams(search);
-  params.delete('store');
   if (tenant && tenant !== 'default') params.set('tenant', tenant);
   else params.delete('tenant');
 

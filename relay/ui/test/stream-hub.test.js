@@ -34,11 +34,11 @@ function start(t) {
   const sources = [];
   const hub = new Hub(url => sources[sources.push(new Source(url)) - 1]);
   const openSources = () => sources.filter(source => source.readyState !== 2);
-  const connect = (filter, {session = 's', store = ''} = {}) => {
+  const connect = (filter, {session = 's', tenant = ''} = {}) => {
     const page = {received: [], postMessage: message => page.received.push(message), close() {}};
     hub.connect(page);
     page.send = data => page.onmessage({data});
-    page.send({subscribe: {session, store, filter}});
+    page.send({subscribe: {session, tenant, filter}});
     page.batches = () => page.received.filter(message => message.messages);
     page.events = () => page.batches().flatMap(batch => batch.messages.map(message => message.id));
     return page;
@@ -119,17 +119,17 @@ test('after an error response the connection is tried again, and the gap is told
   assert.ok(page.batches()[0].isGap);
 });
 
-test('another session ends the streams of the old one, and each store has its own', t => {
+test('another session ends the streams of the old one, and each tenant has its own', t => {
   const {connect, openSources, tick} = start(t);
   const old = connect({}, {session: 'old'});
   tick(100);
-  connect({}, {session: 'new', store: 'blue'});
+  connect({}, {session: 'new', tenant: 'blue'});
   connect({}, {session: 'new'});
   tick(100);
   assert.deepEqual(old.received, [{isEnded: true}]);
   assert.deepEqual(
     openSources().map(source => source.url),
-    ['/api/events/stream?store=blue', '/api/events/stream?'],
+    ['/api/events/stream?tenant=blue', '/api/events/stream?'],
   );
 });
 

@@ -28,10 +28,10 @@ const permitted = {
   admin: ['read', 'replay', 'resend', 'customer', 'manage', 'admin'],
 };
 
-/** tenantIn returns the tenant that an address names, or ''. Requests and old bookmarks say store. */
+/** tenantIn returns the tenant that an address names, or ''. */
 export function tenantIn(address = globalThis.location?.search || '') {
   const params = new URLSearchParams(address.match(/\?[^#]*/)?.[0]);
-  return params.get('tenant') || params.get('store') || '';
+  return params.get('tenant') || '';
 }
 
 // roleIn returns the role that the session has in a tenant as an admin, or through a person's groups.
@@ -96,12 +96,11 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   if (body !== undefined) headers['Content-Type'] = isBlob ? body.type : 'application/json';
   if (method !== 'GET' && session.token) headers['X-CSRF-Token'] = session.token;
   if (selectedTenant() && !tenantIn(path) && !path.startsWith('/webhooks/'))
-    headers['Edgerelay-Store'] = selectedTenant();
+    headers['Edgerelay-Tenant'] = selectedTenant();
   if (ifMatch) headers['If-Match'] = ifMatch;
   if (askFirst !== undefined) headers['Edgerelay-Ask-First'] = String(askFirst);
-  // A proxy may need Authorization for itself. But during an upgrade, older nodes read only that header.
+  // A proxy may need Authorization for itself.
   if (session.key) headers['Edgerelay-Portal-Key'] = session.key;
-  if (session.key && isRetry) headers.Authorization = 'Bearer ' + session.key;
   let resp, result;
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
@@ -113,12 +112,11 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   }
   if (result.data instanceof Object) etags.set(result.data, resp.headers.get('ETag') ?? undefined);
   if (result.success) return result;
-  const retry = () => apiRequest(method, path, body, {ifMatch, askFirst, isRetry: true});
-  if (session.key && resp.status === 401 && !isRetry) return retry();
   const {error} = result;
   const status = error.code === 'unauthorized' ? 401 : resp.status; // it is 403 behind a proxy's password
   const mayBeOld = status === 403 && headers['X-CSRF-Token'] && !isRetry;
-  if (mayBeOld && (await renewToken())) return retry();
+  if (mayBeOld && (await renewToken()))
+    return apiRequest(method, path, body, {ifMatch, askFirst, isRetry: true});
   if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
   if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
   let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs

@@ -1,7 +1,7 @@
 // The hub shares one connection to the event stream among all tabs. A browser opens at most six connections to a node
 // over HTTP/1.1, so one for each tab would block the seventh request. stream-worker.js runs the hub for all tabs.
 //
-// A page sends {subscribe: {session, store, filter}}, then {ready: true} after each batch, and {close: true}. After
+// A page sends {subscribe: {session, tenant, filter}}, then {ready: true} after each batch, and {close: true}. After
 // signing out it sends {endSession: true}. It gets
 // {isConnected}, {isRefused: true}, {isEnded: true} and batches: {messages, isGap}. isGap means that messages may be
 // missing before the batch.
@@ -42,12 +42,12 @@ export function commonFilter([first, ...others]) {
   return Object.fromEntries(Object.entries(first).filter(isCommon));
 }
 
-// Hub has the pages that follow the stream, and their connections: one for each store.
+// Hub has the pages that follow the stream, and their connections: one for each tenant.
 export class Hub {
   /** @param {(url: string) => EventSource} openSource */
   constructor(openSource = url => new EventSource(basePath + url)) {
     this.openSource = openSource;
-    this.connections = new Map(); // by store
+    this.connections = new Map(); // by tenant
     this.session = undefined; // of all pages, because they share the cookie
   }
 
@@ -75,11 +75,11 @@ export class Hub {
   }
 
   // A page with another session signed in later or hasn't noticed it. Both ask the API who is signed in, and come back.
-  connectionFor({session, store}) {
+  connectionFor({session, tenant}) {
     if (session !== this.session) this.endSession();
     this.session = session;
-    if (!this.connections.has(store)) this.connections.set(store, new Connection(store, this.openSource));
-    return this.connections.get(store);
+    if (!this.connections.has(tenant)) this.connections.set(tenant, new Connection(tenant, this.openSource));
+    return this.connections.get(tenant);
   }
 
   endSession() {
@@ -89,8 +89,8 @@ export class Hub {
 }
 
 class Connection {
-  constructor(store, openSource) {
-    this.store = store;
+  constructor(tenant, openSource) {
+    this.tenant = tenant;
     this.openSource = openSource;
     this.pages = new Set();
     this.url = ''; // of the open source
@@ -122,7 +122,7 @@ class Connection {
       if (this.pages.size === 0) return this.close();
       const filter = commonFilter([...this.pages].map(page => page.filter));
       const url =
-        '/api/events/stream?' + new URLSearchParams({...(this.store && {store: this.store}), ...filter});
+        '/api/events/stream?' + new URLSearchParams({...(this.tenant && {tenant: this.tenant}), ...filter});
       if (url !== this.url) this.open(url);
     }, 20);
   }

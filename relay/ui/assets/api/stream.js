@@ -62,7 +62,7 @@ export function useStream(filter, onMessages, enabled = true, onGap = () => {}) 
   callbacks.current = {onMessages, onGap};
   const isVisible = usePageVisible();
   const present = Object.fromEntries(Object.entries(filter).filter(([, value]) => value));
-  const subscription = JSON.stringify({session: session.token, store: selectedTenant(), filter: present});
+  const subscription = JSON.stringify({session: session.token, tenant: selectedTenant(), filter: present});
   useEffect(() => {
     if (!enabled || !isVisible) return;
     const port = openPort();

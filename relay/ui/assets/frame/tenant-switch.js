@@ -11,7 +11,7 @@ import {basePath} from './base-path.js';
  * @param {{section: string}} props the address of the current section
  */
 export function TenantSwitch({section}) {
-  const {data = [], next_cursor, reload} = useApi(hasRole('admin') ? '/api/stores?limit=200' : null);
+  const {data = [], next_cursor, reload} = useApi(hasRole('admin') ? '/api/tenants?limit=200' : null);
   const [, redraw] = useReducer(n => n + 1, 0);
   useEffect(() => {
     addEventListener('tenantschanged', reload);

@@ -63,21 +63,5 @@ export const webhookStates = {
   off: 'Off',
 };
 
-/**
- * summaryOfName translates the finer names in old bookmarks.
- * @type {Record<string, string>}
- */
-export const summaryOfName = {
-  retrying: 'delayed',
-  retry_after: 'delayed',
-  limited: 'delayed',
-  on_hold: 'failing',
-  breaker_open: 'failing',
-  paused: 'paused',
-  all_paused: 'paused',
-  switched_off: 'off',
-  disabled: 'off',
-};
-
 /** @param {string} text */
 export const capitalized = text => text.charAt(0).toUpperCase() + text.slice(1);

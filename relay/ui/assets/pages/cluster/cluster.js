@@ -93,7 +93,7 @@ const Figure = ({value, note}) => html`<td class="num hide one">
 
 const cores = n => `${n.toLocaleString()} ${n === 1 ? 'core' : 'cores'}`;
 
-// Usage shows dashes for a node that is unreachable or runs an older version.
+// Usage shows dashes for a node that is unreachable or has just started.
 function Usage({usage}) {
   const cpu = usage?.cpu_cores;
   const memory = usage?.memory_bytes;

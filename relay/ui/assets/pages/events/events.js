@@ -54,7 +54,7 @@ export function Events() {
   const [isErasing, setIsErasing] = useState(false);
   const closeDialog = () => setIsErasing(false);
 
-  const summary = outcomes[params.status]?.label?.toLowerCase(); // old bookmarks have the API's statuses
+  const summary = params.status;
 
   const filter = {event: params.event, summary, customer, ref, text, ...timeFilter(params)};
   const isLive = !summary && !ref && !filter.until; // the stream can't tell which new events match these

@@ -106,20 +106,20 @@ function Create({onClose}) {
 }
 
 function CreateForm({isFirst, onCreate, onClose}) {
-  const stores = useApi('/api/stores', {allPages: true});
-  const create = async ({name, role, store, expires}) => {
+  const tenants = useApi('/api/tenants', {allPages: true});
+  const create = async ({name, role, tenant, expires}) => {
     requireFields({name}, {name: 'Enter a name.'});
     const expiry = expires && {expires_at: new Date(expires).toISOString()};
     const {data} = await apiRequest('POST', '/api/keys', {
       name,
       role,
-      ...(!ofCluster(role) && {store}),
+      ...(!ofCluster(role) && {tenant}),
       ...expiry,
     });
     if (isFirst) await signInWith(data.key);
     onCreate(data);
   };
-  const blank = {name: '', role: isFirst ? 'admin' : 'send', store: currentTenant(), expires: ''};
+  const blank = {name: '', role: isFirst ? 'admin' : 'send', tenant: currentTenant(), expires: ''};
   const form = useForm(blank, create);
   const {values, change, input, errorOf} = form;
   return html`<${Modal} title="Create Key" onClose=${onClose}>
@@ -135,9 +135,9 @@ function CreateForm({isFirst, onCreate, onClose}) {
         <${Select} value=${values.role} onChange=${role => change({role})} options=${roles}/></>
       ${
         !ofCluster(values.role) &&
-        html`<${Field} label="Tenant" error=${errorOf('store')}>
-          <${Select} value=${values.store} onChange=${store => change({store})}
-            options=${(stores.data || [{name: values.store}]).map(s => [s.name, s.name])}/></>`
+        html`<${Field} label="Tenant" error=${errorOf('tenant')}>
+          <${Select} value=${values.tenant} onChange=${tenant => change({tenant})}
+            options=${(tenants.data || [{name: values.tenant}]).map(s => [s.name, s.name])}/></>`
       }
       <${Field} label="Expires (optional)" error=${errorOf('expires_at')}>
         <input type="datetime-local" ...${input('expires')}/></>

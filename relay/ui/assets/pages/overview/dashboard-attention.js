@@ -30,7 +30,7 @@ export function Attention({stats, isAll, isNew}) {
   const problems = usePolled(!isAll && '/api/problems' + query({limit: shownProblems, own: true})),
     concerns = usePolled(!isAll && '/api/attention?webhooks=false'),
     cluster = usePolled(hasRole('admin') && '/api/cluster'),
-    others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_stores=true&window=1h');
+    others = usePolled(hasRole('admin') && !isAll && '/api/stats?all_tenants=true&window=1h');
   const expiries = useExpiries();
   const {attention, backlog} = stats.data,
     failed = attention.failed_deliveries,

@@ -11,7 +11,7 @@ import {FirstSteps} from './first-steps.js';
 
 export function Dashboard() {
   const [params, setParams] = useParams();
-  const hasTenants = useApi(hasRole('admin') ? '/api/stores?limit=2' : null).data?.length > 1;
+  const hasTenants = useApi(hasRole('admin') ? '/api/tenants?limit=2' : null).data?.length > 1;
   const isAll = hasRole('admin') && Boolean(params.all);
   const scopes = [
     [false, 'Tenant ' + currentTenant()],
@@ -33,7 +33,7 @@ export function Dashboard() {
 /** @param {{isAll: boolean}} props */
 function Content({isAll}) {
   const [params, setParams] = useParams();
-  const {stats, control} = useStats('/api/stats' + query({all_stores: isAll || null}), params);
+  const {stats, control} = useStats('/api/stats' + query({all_tenants: isAll || null}), params);
   const webhooks = useApi(isAll ? null : '/api/webhooks?limit=1');
   const isNew = webhooks.data?.length === 0;
   useInterval(5000, stats.reload);

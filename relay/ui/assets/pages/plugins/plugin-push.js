@@ -68,12 +68,8 @@ export const hasResult = p => p.events > 0 || p.timed_out;
 
 // loadPreview returns the preview of a version, or undefined if there is nothing to show.
 async function loadPreview(name, file) {
-  try {
-    const preview = await requestPreview(name, file);
-    return preview.data.webhooks.some(hasResult) ? preview : undefined;
-  } catch (error) {
-    if (!['not_found', 'too_large'].includes(error.code)) throw error; // those of an older node, during an upgrade
-  }
+  const preview = await requestPreview(name, file);
+  return preview.data.webhooks.some(hasResult) ? preview : undefined;
 }
 
 /**
@@ -94,9 +90,8 @@ export function usePush() {
     try {
       return await send({on_failed_trial: 'reject'});
     } catch (error) {
-      const isOldNode = error.field === 'on_failed_trial'; // during an upgrade
       const isAccepted = error.code === 'trial_failed' && (await ask(error.message, 'Save anyway', preview));
-      if (!isOldNode && !isAccepted) throw error;
+      if (!isAccepted) throw error;
       return send({});
     }
   };

@@ -18,7 +18,7 @@ const heads = html`<th>Tenant</th><th class="hide">Created</th><th><span class="
 
 export function Tenants() {
   const [params, setParams] = useParams();
-  const list = useList('/api/stores' + query({text: useDebounced(params.q)?.trim()}));
+  const list = useList('/api/tenants' + query({text: useDebounced(params.q)?.trim()}));
   const [isCreating, setCreating] = useState(false),
     [doomed, setDoomed] = useState('');
   const onClose = () => {
@@ -54,7 +54,7 @@ export function Tenants() {
 function CreateTenant({onClose}) {
   const form = useForm({name: ''}, async ({name}) => {
     requireFields({name}, {name: 'Enter a name.'});
-    await apiRequest('POST', '/api/stores', {name: name.trim()});
+    await apiRequest('POST', '/api/tenants', {name: name.trim()});
     onClose();
     toast('Tenant created');
   });
@@ -68,10 +68,10 @@ function CreateTenant({onClose}) {
 
 function DeleteTenant({name, onClose}) {
   const [typed, setTyped] = useState('');
-  const stats = useApi('/api/stats' + query({store: name}));
+  const stats = useApi('/api/stats' + query({tenant: name}));
   const remove = async () => {
     // The request is sent in the default tenant, so that it can be repeated when the current one is half deleted.
-    await apiRequest('DELETE', `/api/stores/${name}?store=default`);
+    await apiRequest('DELETE', `/api/tenants/${name}?tenant=default`);
     if (name === currentTenant()) navigate('/webhooks/tenants?tenant=default');
     else onClose();
   };

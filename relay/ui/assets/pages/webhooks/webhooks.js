@@ -33,7 +33,7 @@ import {rateColour} from '../webhook/overview.js';
 import {Problems} from './problems.js';
 import {NameCell, StatusCell} from './webhook-cells.js';
 import {keepOrder, maxSorted, sortWebhooks} from './webhook-order.js';
-import {summaryOfName, webhookStates} from '../../text/words.js';
+import {webhookStates} from '../../text/words.js';
 
 // Statistics load for visible rows only, and few at a time, because each request is expensive.
 const maxRequests = 4;
@@ -172,7 +172,7 @@ export function Webhooks() {
   const [params, setParams] = useParams();
   const text = useDebounced(params.q),
     isFiltered = Boolean(params.q || params.status);
-  const status = summaryOfName[params.status] || params.status || '',
+  const status = params.status || '',
     showsProblems = status === 'problem';
   const path =
     '/api/webhooks' + query({text, [showsProblems ? 'status' : 'summary']: status, limit: pageRows});
