@@ -64,7 +64,7 @@ run: build ## Start a node on http://127.0.0.1:8080 with its data in ./data
 	@bin/edgerelay serve
 
 quick: ## Run the short tests of packages without I/O, in under a minute
-	go test -short ./relay ./sdk/webhook $(addprefix ./relay/,canonical catalogue destination filter registry retry schema setting) \
+	go test -short ./relay ./relay/events/... ./relay/webhooks/... ./sdk/webhook \
 		$(addprefix ./relay/internal/,access api/openapi/... intake ratelimit replica/clock replica/placement \
 		state/... systemevent)
 
@@ -165,7 +165,7 @@ slow-seeds:
 	$(TEST) ./relay/server/nodetest -run Simulation -sim.time 1m
 	$(TEST) -tags e2e ./relay/server/arrivaltest -run ArriveSoon -sim.time 2m
 	$(TEST) -tags e2e ./cmd/edgerelay -run Schemathesis -schemathesis.time 45s
-	$(TEST) -tags e2e ./relay/canonical -run ECMAScript -ecmascript.values 20000
+	$(TEST) -tags e2e ./relay/events/canonical -run ECMAScript -ecmascript.values 20000
 
 slow-grown:
 	$(TEST) ./relay/internal/api/routetest ./relay/server/nodetest -grown

@@ -16,7 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/plugins/wasm"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // fuelChunk is the fuel that a guest receives at a time, enough for about 10 µs. That is how often a call's deadline is

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // run is a plugin chain in progress.

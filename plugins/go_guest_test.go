@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // A guest in Go with its complete runtime has no access to anything outside: no files and no network, a clock that

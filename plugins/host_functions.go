@@ -15,7 +15,7 @@ import (
 
 	"github.com/omnisales/edgerelay/plugins/wasm"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // hostFunc is a function that a guest may import. stack contains its parameters and receives its result.

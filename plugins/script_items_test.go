@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // outlinedValue returns a value in which canonical.Outline doesn't stop.

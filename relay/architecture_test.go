@@ -22,6 +22,8 @@ const (
 	servecmd   = program + "/internal/servecmd"
 	server     = "relay/server"
 	servertest = "relay/server/servertest"
+	events     = "relay/events/"
+	webhooks   = "relay/webhooks/"
 	internal   = "relay/internal/"
 	replica    = internal + "replica"
 	api        = internal + "api"
@@ -63,12 +65,12 @@ var wrappers = map[string][]string{
 	"github.com/cespare/xxhash": {
 		"relay", internal + "state/partitionstate", internal + "deliver/render", "cluster", "cluster/clustertest",
 	},
-	"github.com/santhosh-tekuri": {"relay/schema", servertest + "/contract"},
+	"github.com/santhosh-tekuri": {"relay/events/schema", servertest + "/contract"},
 	"github.com/yuin/goldmark":   {"relay/docs"},
-	"cel.dev/cel-go":             {"relay/filter"},
+	"cel.dev/cel-go":             {"relay/events/filter"},
 	"github.com/evanw/esbuild":   {program + "/internal/typescript"},
 	"golang.org/x/text": { // messages; legacy encodings; normal forms of names
-		"relay/schema", api + "/web", api + "/plan", "relay/userinput", internal + "content",
+		"relay/events/schema", api + "/web", api + "/plan", "relay/input/userinput", internal + "content",
 		program + "/internal/applycmd",
 	},
 }
@@ -76,13 +78,14 @@ var wrappers = map[string][]string{
 // pure packages return the same output for the same input, on every node and in every test. Time, ids and randomness are
 // arguments.
 var pure = []string{
-	"plugins/wasm", "cluster/codec", "relay", "relay/canonical", "relay/catalogue", "relay/filter", "relay/registry",
-	"relay/retry", "relay/schema", "relay/signature", internal + "access", internal + "queue", internal + "state",
-	internal + "state/metastate", internal + "state/partitionstate",
-	internal + "systemevent", internal + "deliver/health", internal + "deliver/render", replica + "/placement",
-	internal + "regexcost", internal + "share", internal + "ratelimit", "relay/reference", "relay/setting",
-	internal + "deliver/turn", internal + "content", internal + "resend",
-	internal + "inbound", "relay/remedy", "relay/spelling", "cluster/compression", "relay/diagnosis",
+	"relay", "plugins/wasm", "cluster/codec", "cluster/compression",
+	events + "canonical", events + "catalogue", events + "filter", events + "reference", events + "schema",
+	webhooks + "registry", webhooks + "retry", webhooks + "setting", webhooks + "signature",
+	"relay/health/diagnosis", "relay/health/remedy", "relay/input/spelling",
+	internal + "access", internal + "content", internal + "inbound", internal + "queue", internal + "ratelimit",
+	internal + "regexcost", internal + "resend", internal + "share", internal + "systemevent",
+	internal + "state", internal + "state/metastate", internal + "state/partitionstate",
+	internal + "deliver/health", internal + "deliver/render", internal + "deliver/turn", replica + "/placement",
 }
 
 // parts of a node do I/O. With their subfolders, they import the shared types and pure packages, but not each other.
@@ -143,8 +146,9 @@ func refuse(pkg, name string) string {
 	case strings.HasPrefix(pkg, "sdk/") && strings.Contains(name, ".") && !strings.HasPrefix(local, "sdk/"):
 		return "the SDK has no dependencies"
 	case !ours:
-		if slices.Contains(pure, pkg) && (name == "os" || name == "net/http" && pkg != "relay/retry" || strings.HasSuffix(name, "/rand")) {
-			return "a pure package does no I/O and has no randomness" // relay/retry reads HTTP dates
+		sends := name == "net/http" && pkg != webhooks+"retry" // package retry only reads HTTP dates
+		if slices.Contains(pure, pkg) && (name == "os" || sends || strings.HasSuffix(name, "/rand")) {
+			return "a pure package does no I/O and has no randomness"
 		}
 		return ""
 	case slices.Contains(strings.Split(local, "/"), "testdata"):

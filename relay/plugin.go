@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // Plugin is one version of a tenant's plugin: a WebAssembly module with a name. A stored value is immutable.

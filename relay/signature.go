@@ -7,7 +7,7 @@ import (
 )
 
 // Signature describes an additional signature of requests, in the form of another system, for receivers that verify that
-// form. It has either a Preset or the other fields; both may have a Secret. Templates are explained in relay/signature.
+// form. It has either a Preset or the other fields; both may have a Secret. Package signature explains templates.
 type Signature struct {
 	Preset    string            `json:"preset,omitempty" values:"none,convoy,github,outpost,shopify,stripe,svix"`
 	Headers   map[string]string `json:"headers,omitempty"` // a template for each header

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // Webhook is a subscription, as stored by the metadata group. A stored value is immutable: a change stores a new value

@@ -16,9 +16,9 @@ func TestTextsForPeopleAvoidRetiredWords(t *testing.T) {
 	root := os.DirFS("..")
 
 	for _, pattern := range []string{
-		"relay/catalogue/notices.json",
-		"relay/diagnosis/*.go",
-		"relay/remedy/*.go",
+		"relay/events/catalogue/notices.json",
+		"relay/health/diagnosis/*.go",
+		"relay/health/remedy/*.go",
 		"relay/internal/api/dryrun/*.go",
 		"relay/internal/api/events/*.go",
 		"relay/internal/api/failures/*.go",

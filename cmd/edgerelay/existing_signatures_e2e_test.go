@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 

@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // Host runs one plugin for one event. The Reason of the result must start with the plugin's name and version. Its only

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // awsFlags are about the roles of AWS that webhooks assume.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/server/internal/certreload"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // certificates are those that the node uses. A field is nil if there is none.

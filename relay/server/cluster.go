@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/bootstrap"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // clusterFlags determine how a node connects to the others.

@@ -13,11 +13,11 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/intake"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // Config has the settings of a node. They are the flags of `edgerelay serve`, and kong reads their names and defaults

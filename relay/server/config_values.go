@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // The types of flags that need more than kong's own. Kong calls their UnmarshalText, and names the flag in the error.

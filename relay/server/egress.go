@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker/kafka"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker/rabbitmq"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // egressMistakes returns the mistakes in the flags for reaching receivers.

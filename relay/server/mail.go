@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // mailFlags name the SMTP server for webhooks with an e-mail address.

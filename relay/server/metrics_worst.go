@@ -6,7 +6,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 // maxWorst limits the webhooks and stores that have metrics of their own. A cluster can have too many for a metric of

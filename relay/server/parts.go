@@ -15,8 +15,9 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/plugins"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
 	"github.com/omnisales/edgerelay/relay/docs"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/live"
@@ -33,10 +34,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/tracing"
-	"github.com/omnisales/edgerelay/relay/registry"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/relay/ui"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // The steps of Start, in their order. Each one needs those before it.

@@ -17,7 +17,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/plugins"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/openid"
@@ -30,9 +30,9 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/reconcile"
 	"github.com/omnisales/edgerelay/relay/internal/share"
-	"github.com/omnisales/edgerelay/relay/registry"
 	"github.com/omnisales/edgerelay/relay/server/internal/certreload"
 	"github.com/omnisales/edgerelay/relay/server/internal/logrepeat"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 // Machine is what a node uses of the program and the machine that run it. Package servertest has one in memory.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // notSet is the value of a shared setting whose flag is empty.

@@ -6,10 +6,10 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/openid"
 	"github.com/omnisales/edgerelay/relay/internal/api/sessions"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // signInFlags name the OpenID provider at which people sign in to the admin UI.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // The UI's preview of a retry schedule shows the same times as the gateway uses. The test needs node.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // URLs and plugin configs are encrypted only where they are stored. In memory they are plain text, because many parts

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // The OpenAPI document names all retry presets.

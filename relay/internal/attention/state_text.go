@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Values of ShownState.Summary: the only states that people are shown. A reason tells the rest.

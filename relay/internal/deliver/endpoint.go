@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/quota"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
 	"github.com/omnisales/edgerelay/relay/internal/ratelimit"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // endpoint is what the lanes of one webhook in all partitions share: its limits, and its host. Every lane asks it

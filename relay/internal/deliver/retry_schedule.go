@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // setNextState decides whether a delivery has succeeded, is retried or becomes a dead letter. For a retry it sets the

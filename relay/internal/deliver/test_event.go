@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Test sends an event once, outside of any queue and whatever the state of the webhook, and returns the outcome. The

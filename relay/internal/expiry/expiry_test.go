@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 var now = time.Date(2030, 6, 1, 0, 0, 0, 0, time.UTC)

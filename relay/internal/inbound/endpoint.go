@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/events/filter"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 )
 
 // Request is a request to an endpoint.

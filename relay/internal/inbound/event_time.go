@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/filter"
-	"github.com/omnisales/edgerelay/relay/reference"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/events/filter"
+	"github.com/omnisales/edgerelay/relay/events/reference"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/reference"
+	"github.com/omnisales/edgerelay/relay/events/reference"
 )
 
 // keyTable says which object a provider's event is about. Keys must not change between releases.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // The fields of the objects in a plugin's result. Any other is an error, because a misspelled "data" would pass on what

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 )
 
 // Custom is the provider whose signature or token the user describes.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // referenceTable has the references of a provider's event types. A key is a topic or its first words, and "" is for

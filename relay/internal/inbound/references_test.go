@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/omnisales/edgerelay/relay/reference"
+	"github.com/omnisales/edgerelay/relay/events/reference"
 )
 
 func TestReferencesOfProvidersFindTheShopper(t *testing.T) {

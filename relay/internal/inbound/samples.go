@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // sampleFiles has a providerSamples for each shop provider. The fields are the provider's, and the values are invented.

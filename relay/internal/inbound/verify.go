@@ -10,7 +10,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/content"
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 )
 
 // tolerance is how far a signed time may be from the node's, as in the libraries of Stripe and Standard Webhooks.

@@ -9,12 +9,12 @@ import (
 	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/schema"
+	"github.com/omnisales/edgerelay/relay/input/spelling"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/schema"
-	"github.com/omnisales/edgerelay/relay/spelling"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 const (

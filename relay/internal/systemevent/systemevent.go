@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Matcher finds the webhooks that receive an event. registry.Registry implements it.

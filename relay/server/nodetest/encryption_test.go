@@ -21,7 +21,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/relay/server/servertest/contract"
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // fullWebhooks returns requests that together set every field of a webhook. Each text has a random word.

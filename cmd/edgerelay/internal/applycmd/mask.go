@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // stream matches the paths of the standard input and of a shell's <(command). They have no directory.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // editor returns the YAML of a field, such as auth.password or plugins.0.name, or nil to leave the field out. It calls

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // listsCmd measures how fast the API's lists respond when much data is stored. It requests the first page and one in

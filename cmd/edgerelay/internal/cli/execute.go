@@ -10,9 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/omnisales/edgerelay/relay/retry"
-	"github.com/omnisales/edgerelay/relay/signature"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

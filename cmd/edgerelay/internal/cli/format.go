@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

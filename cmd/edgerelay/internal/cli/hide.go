@@ -11,7 +11,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

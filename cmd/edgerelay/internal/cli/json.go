@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // ReadJSONFlag returns the JSON that a flag names: the value itself, a file (@file), or standard input (-).

@@ -8,7 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // selector describes the flags and arguments of one name that select what a command reads or changes.

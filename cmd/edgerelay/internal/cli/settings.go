@@ -8,7 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // Time is a point in time. Its zero value means that the flag was not given.

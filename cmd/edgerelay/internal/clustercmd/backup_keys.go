@@ -9,8 +9,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // keyIDs returns the ids of the keys that the secrets in a backup need.

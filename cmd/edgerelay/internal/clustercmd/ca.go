@@ -18,7 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/syncedfile"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 type clusterCACmd struct {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net"
 	"slices"
 
-	urls "github.com/omnisales/edgerelay/relay/destination"
+	urls "github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/backup"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 type clusterRestoreCmd struct {

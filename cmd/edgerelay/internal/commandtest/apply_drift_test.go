@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // In variants, «a≠b» offers two values that differ, and «a≈b» two that mean the same.

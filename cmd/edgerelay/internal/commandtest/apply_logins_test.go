@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
-	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 

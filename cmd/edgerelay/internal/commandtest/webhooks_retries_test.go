@@ -10,8 +10,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/retry"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

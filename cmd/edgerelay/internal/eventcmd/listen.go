@@ -16,11 +16,11 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/registry"
-	"github.com/omnisales/edgerelay/relay/spelling"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/input/spelling"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 	"github.com/omnisales/edgerelay/sdk/client"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/events/filter"
 )
 
 // leaveOutFilter notes a filter of Convoy or Outpost, with a proposal in CEL if there is one. Somebody has to check it,

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/events/filter"
 )
 
 func TestFiltersInCEL(t *testing.T) {

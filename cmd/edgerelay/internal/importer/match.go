@@ -3,7 +3,7 @@ package importer
 import (
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

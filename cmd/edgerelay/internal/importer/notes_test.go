@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/relay/schema"
+	"github.com/omnisales/edgerelay/relay/events/schema"
 )
 
 // variation is an ordinary endpoint with one change, and what must become of it.

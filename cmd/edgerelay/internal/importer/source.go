@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // Source is the HTTP API of the system that an account is read from. It is safe for concurrent use.

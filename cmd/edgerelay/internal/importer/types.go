@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/schema"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/schema"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -4,7 +4,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // groups has the headings in --help, in the order in which the commands first use them.

@@ -26,8 +26,8 @@ import (
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/source"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/tenantcmd"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/webhookcmd"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/server"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 //go:generate go run ./generate

@@ -12,8 +12,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/server"
-	"github.com/omnisales/edgerelay/relay/userinput"
 )
 
 // ConfigFile is the file of --config. It is empty if there is none.

@@ -13,7 +13,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 var mysqlURL = regexp.MustCompile(`(?is)^(?:pdo[-_])?(?:mysql|mariadb|trilogy)[\w+-]*` +

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/certs"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/input/certs"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -10,11 +10,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 )
 
 // pastRequest rebuilds the request of an attempt with the settings of that time. It leaves out the parts whose settings

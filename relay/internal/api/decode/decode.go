@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/spelling"
-	"github.com/omnisales/edgerelay/relay/userinput"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/input/spelling"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // Fields calls fn for each field of a JSON object. Syntax errors become 400 responses that name the field.

@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/jobs"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/resend"
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 func (h Handler) resendRange(w *relay.Webhook, c *resendRequest) (jobs.ReplayedJSON, []relay.Warning, error) {

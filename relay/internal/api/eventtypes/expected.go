@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // WithExpected returns the tenant's types, followed by the usual types of its inbound endpoints, which may have had no

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/schema"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
-	"github.com/omnisales/edgerelay/relay/schema"
 )
 
 const (

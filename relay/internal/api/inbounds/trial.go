@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // trialTime is how long a trial starts further runs.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/canonical"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 var schemaSet = regexp.MustCompile(`^schema\.(.*\.)?(required|enum|type)$`)

@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
-	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
 type concernJSON struct {

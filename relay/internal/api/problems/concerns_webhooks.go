@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/catalogue"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
-	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
 // maxExplained is for how many webhooks a report reads the stored errors, the worst first.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // outageJSON is the JSON of the deliveries that a webhook lost in an outage of its receiver.

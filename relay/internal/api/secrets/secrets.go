@@ -3,9 +3,9 @@ package secrets
 
 import (
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Mask replaces secret values in responses. Keys that may change webhooks see header values, plugin configs and URLs in

@@ -16,7 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/portal"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webhooks"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // Service has what the handlers need besides the request.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 func tokenURLOf(w *relay.Webhook) string {

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // maxSpentLogins limits relay.Auth.SpentLogins.

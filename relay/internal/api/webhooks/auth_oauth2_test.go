@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/input/certs"
 )
 
 func newPrivateKey(t *testing.T) string {

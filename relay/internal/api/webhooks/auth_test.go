@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // credential is a saved value that may give access to a receiver or to its identity provider.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // checkUseOfLogin returns an error if a customer uses a stored login for something else. was is the webhook before the

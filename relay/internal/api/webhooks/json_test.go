@@ -7,7 +7,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
-	"github.com/omnisales/edgerelay/relay/retry"
+	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
 // newHandler returns the handler of a request to a healthy node with two versions of the plugin redact.

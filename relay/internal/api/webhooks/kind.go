@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // allowKind returns an error if the sender of the request can't give a webhook this kind of destination.

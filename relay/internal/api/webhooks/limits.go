@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
-	"github.com/omnisales/edgerelay/relay/setting"
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // The functions in this file read a field within the limits that package setting has for its path.

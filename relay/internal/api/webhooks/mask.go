@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // shownHeaders returns a webhook's headers. It decrypts their values only if the request's key may see them.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
-	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/events/filter"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // The plugins and the filter that a tenant gives a customer's webhook may keep data from that customer. So the customer

@@ -2,7 +2,7 @@ package webhooks
 
 import (
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/filter"
+	"github.com/omnisales/edgerelay/relay/events/filter"
 )
 
 // readRule reads a rule or a filter. null and "" remove it.

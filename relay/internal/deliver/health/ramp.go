@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Ramp is the slow start of one node towards one receiver. It begins with few requests and small batches, and raises

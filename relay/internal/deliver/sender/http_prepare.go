@@ -2,7 +2,7 @@ package sender
 
 import (
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // newHTTPSender parses a webhook's address and rules, and prepares its authentication.

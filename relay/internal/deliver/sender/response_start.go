@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // maskMargin is how many bytes after relay.MaxResponseStart are searched too, so that a secret that begins before the

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay/signature"
+	"github.com/omnisales/edgerelay/relay/webhooks/signature"
 )
 
 // addedSignature is the additional signature of a webhook, with the keys made from its secrets.

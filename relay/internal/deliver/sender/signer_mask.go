@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // minSignature is the length of the shortest signature, that of SHA-1 in Base64.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // newRequest returns a token request (RFC 6749, 4.4.2 and 6; RFC 7523, 2). assertion and refreshToken are "" if the

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Resolver looks up the addresses of a host.

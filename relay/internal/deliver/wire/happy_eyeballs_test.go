@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // needLoopbackRange skips the test unless all of 127.0.0.0/8 is local. macOS has only 127.0.0.1, and connections to the

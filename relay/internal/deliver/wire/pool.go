@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // hostKey identifies the requests that can share a connection.

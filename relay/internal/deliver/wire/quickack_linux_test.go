@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // patientConn has deadlines that are a minute later, because the machine may be busy between the header and the body.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // attemptAgainst makes an attempt on a connection whose other end runs a script, in virtual time, and returns how long

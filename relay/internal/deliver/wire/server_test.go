@@ -18,8 +18,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // The fasthttp client in the benchmark never stops its cleaner goroutine.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // A reset shows that the kernel has dropped what it had not delivered yet.

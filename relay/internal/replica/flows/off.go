@@ -8,7 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 // offFinder follows the new events of all partitions, and reports those that a webhook skips because somebody has

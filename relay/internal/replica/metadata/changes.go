@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
+	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
-	"github.com/omnisales/edgerelay/relay/reference"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Changes changes metadata. Each change applies on every node when its method returns.

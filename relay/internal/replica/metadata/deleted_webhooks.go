@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // DeleteWebhook deletes a tenant's webhook, and keeps its remains.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
-	"github.com/omnisales/edgerelay/relay/remedy"
 )
 
 // failingAfter is how long a webhook must fail without a success to be logged. So a receiver that fails now and then

@@ -1,8 +1,8 @@
 package partition
 
 import (
+	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-	"github.com/omnisales/edgerelay/relay/reference"
 )
 
 // setReferences gives a tenant's events the hashes of their references.

@@ -3,7 +3,7 @@ package retention
 import (
 	"context"
 
-	"github.com/omnisales/edgerelay/relay/registry"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 // RetainEvery is for the tests.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 

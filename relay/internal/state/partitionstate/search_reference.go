@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/reference"
 )
 
 // Reference selects the events that have a value in one of the fields that their type names as references.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/reference"
 )
 
 // NewestUnindexed returns when the newest event was accepted, in unix ms, that a search by reference may miss because

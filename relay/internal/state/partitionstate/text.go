@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/omnisales/edgerelay/relay/canonical"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
 // TextMatcher finds a text in the data of events, ignoring case. It is not safe for concurrent use.

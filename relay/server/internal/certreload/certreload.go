@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/certs"
+	"github.com/omnisales/edgerelay/relay/input/certs"
 )
 
 // interval is how often Watch reads the files.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/api/openapi"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 //go:embed templates
@@ -20,7 +20,7 @@ var templates embed.FS
 
 // settingFiles has the file that each template becomes.
 var settingFiles = map[string]string{
-	"table.go.tmpl":  "relay/setting/table_generated.go",
+	"table.go.tmpl":  "relay/webhooks/setting/table_generated.go",
 	"server.go.tmpl": "relay/internal/api/webhooks/settings_generated.go",
 	"client.go.tmpl": "sdk/client/webhook_generated.go",
 	"flags.go.tmpl":  "cmd/edgerelay/internal/webhookcmd/flags_generated.go",

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // fakeKafka leads a topic with one partition. It takes a second to accept a connection.

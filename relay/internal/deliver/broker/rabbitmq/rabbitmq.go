@@ -15,8 +15,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/omnisales/edgerelay/relay/destination"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/broker"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // client implements broker.Client.

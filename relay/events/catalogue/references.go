@@ -1,0 +1,45 @@
+package catalogue
+
+import (
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/reference"
+)
+
+func (t *Type) setReferences(fields []string) {
+	t.References = append([]string{}, fields...)
+	t.indexed = reference.WithOwnID(t.Name, t.References)
+	t.fingerprint = reference.Fingerprint(t.indexed)
+}
+
+// ReferencesOf returns the references of a tenant's type, and their reference.Fingerprint.
+func (ty *Types) ReferencesOf(tenant uint32, name string) (fields []string, fingerprint uint32) {
+	t, ok := ty.Find(tenant, name)
+	if !ok {
+		return nil, 0
+	}
+	return t.indexed, t.fingerprint
+}
+
+// Summary returns the references that lists show for an event. They are a part of its data, and must be hidden with it.
+func (ty *Types) Summary(e *relay.Event) []reference.Shown {
+	fields, _ := ty.ReferencesOf(e.Store, e.Type)
+	return reference.Summary(fields, e.Data)
+}
+
+// References returns the references of a tenant's types, by name. It includes hidden types, and built-in types that
+// the tenant has switched off, because their events may still be stored.
+func (ty *Types) References(tenant uint32) map[string][]string {
+	all := map[string][]string{}
+	for _, t := range AllBuiltIn() {
+		all[t.Name] = t.indexed
+	}
+
+	ty.mu.RLock()
+	defer ty.mu.RUnlock()
+	if own := ty.stores[tenant]; own != nil {
+		for name, t := range own.byName {
+			all[name] = t.indexed
+		}
+	}
+	return all
+}
