@@ -73,7 +73,7 @@ func TestConcurrentUploadsCompileOnce(t *testing.T) {
 		})
 		pushes.Go(func() { // by tenants that have uploaded it before
 			p := *used
-			p.Store = 100 + store
+			p.Tenant = 100 + store
 			if err := h.Prepare(t.Context(), &p); err != nil {
 				t.Error(err)
 			}

@@ -165,7 +165,7 @@ func (r *run) call(l *relay.ResolvedPlugin, step *relay.PluginStep) *guestError 
 		v.stats.count(in.elapsed, f != nil)
 	}
 	if f != nil && f.bug != nil {
-		r.host.options.Logger.Error("plugin call failed because of a fault in edgerelay", "plugin", l.Plugin.Ref(), "store", l.Plugin.Store, "error", f.bug)
+		r.host.options.Logger.Error("plugin call failed because of a fault in edgerelay", "plugin", l.Plugin.Ref(), "store", l.Plugin.Tenant, "error", f.bug)
 	}
 	v.pool.giveBack(in, usable)
 	return f

@@ -33,7 +33,7 @@ func Example() {
 	sum := sha256.Sum256(module)
 	chain := []relay.ResolvedPlugin{{
 		Use:    relay.ChainEntry{Name: "redact", Config: []byte(`{"fields":["email"]}`), OnError: relay.OnErrorRetry},
-		Plugin: &relay.Plugin{Store: 1, Name: "redact", Version: 1, SHA256: hex.EncodeToString(sum[:]), Size: len(module)},
+		Plugin: &relay.Plugin{Tenant: 1, Name: "redact", Version: 1, SHA256: hex.EncodeToString(sum[:]), Size: len(module)},
 	}}
 	var out relay.ChainResult
 	host.Run(chain, &relay.ChainInput{EventType: "customer.created", Body: []byte(`{"data":{"email":"ada@shop.example"}}`)}, &out)

@@ -108,7 +108,7 @@ type versionKey struct {
 	version int
 }
 
-func keyOf(p *relay.Plugin) versionKey { return versionKey{p.Store, p.Name, p.Version} }
+func keyOf(p *relay.Plugin) versionKey { return versionKey{p.Tenant, p.Name, p.Version} }
 
 type poolKey struct {
 	tenant uint32
@@ -231,13 +231,13 @@ func (h *Host) version(p *relay.Plugin) (*version, error) {
 	if v := h.versions[key]; v != nil {
 		return v, nil
 	}
-	if pool := h.pools[poolKey{p.Store, p.SHA256}]; p.Version == 0 && pool != nil { // an upload is never registered
+	if pool := h.pools[poolKey{p.Tenant, p.SHA256}]; p.Version == 0 && pool != nil { // an upload is never registered
 		return &version{pool: pool}, nil
 	}
 	if _, gone := h.released[key]; gone {
 		return nil, errReleased
 	}
-	v = &version{pool: h.pool(p.Store, p.SHA256)}
+	v = &version{pool: h.pool(p.Tenant, p.SHA256)}
 	h.versions[key] = v
 	return v, nil
 }

@@ -88,7 +88,7 @@ func TestInspectedModuleStaysLoaded(t *testing.T) {
 	t.Parallel()
 	h := openHost(t) // cannot fetch any module
 	module := guest(t, "set_field")
-	p := relay.Plugin{Store: 1, Name: "set", Version: 1, SHA256: hashOf(module)}
+	p := relay.Plugin{Tenant: 1, Name: "set", Version: 1, SHA256: hashOf(module)}
 	found, err := h.Inspect(t.Context(), 1, module, event("evt_1", kilobyte))
 	must(t, err)
 	must(t, h.Prepare(t.Context(), &p))
@@ -117,13 +117,13 @@ func TestPrefetchedModuleStaysLoaded(t *testing.T) {
 	t.Parallel()
 	h := openHost(t)
 	p := h.add("set", guest(t, "set_field"), "").Plugin
-	done, err := h.Prefetch(t.Context(), p.Store, p.SHA256)
+	done, err := h.Prefetch(t.Context(), p.Tenant, p.SHA256)
 	must(t, err)
 	delete(h.modules, p.SHA256)
 	must(t, h.Prepare(t.Context(), p))
 	done()
 	h.Release(p)
-	if done, err := h.Prefetch(t.Context(), p.Store, p.SHA256); err == nil {
+	if done, err := h.Prefetch(t.Context(), p.Tenant, p.SHA256); err == nil {
 		done()
 		t.Error("a module that is not there is ready")
 	}

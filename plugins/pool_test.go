@@ -103,7 +103,7 @@ func TestTenantsDoNotShareInstances(t *testing.T) {
 	a := h.add("redact", guest(t, "echo"), "")
 	b := a
 	other := *a.Plugin
-	other.Store = 2
+	other.Tenant = 2
 	b.Plugin = &other
 	twice := *a.Plugin // a second upload by the same tenant uses the same pool
 	twice.Name = "copy"
@@ -173,7 +173,7 @@ func TestResidentMemoryIsLimited(t *testing.T) {
 	var chains [][]relay.ResolvedPlugin
 	for i := range 12 {
 		l := h.add(fmt.Sprintf("p%d", i), guest(t, "echo"), "")
-		l.Plugin.Store = uint32(i)
+		l.Plugin.Tenant = uint32(i)
 		chains = append(chains, []relay.ResolvedPlugin{l})
 	}
 	for range 3 {

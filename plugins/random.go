@@ -44,7 +44,7 @@ func (c *invocation) randomSeed() [sha256.Size]byte {
 	// Each entry of a chain has its own values, so that one plugin's visible id is not another one's token.
 	plugin := c.link.Plugin
 	return c.host.secretSeed("call %d %q %q %q %d",
-		plugin.Store, c.in.WebhookID, c.in.EventID, plugin.Name, countUses(c.run.earlier, plugin.Name))
+		plugin.Tenant, c.in.WebhookID, c.in.EventID, plugin.Name, countUses(c.run.earlier, plugin.Name))
 }
 
 // secretSeed returns a seed for a purpose that nobody can compute without the secret.

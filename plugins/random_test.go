@@ -38,7 +38,7 @@ func TestRandomValuesDependOnTheSecret(t *testing.T) {
 	} {
 		on := func(h *testHost, tenant uint32) string {
 			link := h.add(name, module, `{"do":"world"}`)
-			link.Plugin.Store = tenant
+			link.Plugin.Tenant = tenant
 			return h.lastOutput(link)
 		}
 

@@ -25,7 +25,7 @@ func (s *stats) count(took time.Duration, failed bool) {
 }
 
 func (v *version) read(key versionKey) relay.PluginStats {
-	s := relay.PluginStats{Store: key.tenant, Name: key.name, Version: key.version, Errors: v.stats.errors.Load(),
+	s := relay.PluginStats{Tenant: key.tenant, Name: key.name, Version: key.version, Errors: v.stats.errors.Load(),
 		Seconds: time.Duration(v.stats.nanos.Load()).Seconds(), Memory: v.pool.memory()}
 	for i := range s.Buckets {
 		s.Buckets[i] = v.stats.buckets[i].Load()
@@ -53,5 +53,5 @@ func (h *Host) StatsOf(p *relay.Plugin) relay.PluginStats {
 	if v := h.versions[key]; v != nil {
 		return v.read(key)
 	}
-	return relay.PluginStats{Store: p.Store, Name: p.Name, Version: p.Version}
+	return relay.PluginStats{Tenant: p.Tenant, Name: p.Name, Version: p.Version}
 }

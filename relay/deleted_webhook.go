@@ -18,7 +18,7 @@ type DeletedWebhook struct {
 func (w *Webhook) Remains(now int64, maskURL func(string) string) *DeletedWebhook {
 	d := &DeletedWebhook{
 		Ordinal:   w.Ordinal,
-		Tenant:    w.Store,
+		Tenant:    w.Tenant,
 		ID:        w.ID,
 		Customer:  w.Customer,
 		Name:      w.Name,
@@ -35,7 +35,7 @@ func (w *Webhook) Remains(now int64, maskURL func(string) string) *DeletedWebhoo
 func (d *DeletedWebhook) ForLog() *Webhook {
 	w := &Webhook{
 		Ordinal:  d.Ordinal,
-		Store:    d.Tenant,
+		Tenant:   d.Tenant,
 		ID:       d.ID,
 		Customer: d.Customer,
 		Name:     d.Name,

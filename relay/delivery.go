@@ -192,7 +192,7 @@ func NewSentBatch(w *Webhook, events ...BatchMember) *SentBatch {
 		members = append(members, e.OrderingKey...)
 	}
 
-	id := derive([]byte("batch_"), 'b', w.Store, "", string(members), w.Ordinal, 0)
+	id := derive([]byte("batch_"), 'b', w.Tenant, "", string(members), w.Ordinal, 0)
 	return &SentBatch{string(id), len(events)}
 }
 
@@ -247,31 +247,31 @@ const (
 func (d *DeletedFailures) Recent(now int64) bool { return now-d.Until <= 24*3600*1000 }
 
 // FailureID returns the id of a delivery's failure. A delivery that fails again gets the same id.
-func FailureID(store uint32, orderingKey, eventID string, webhook uint32) string {
-	return string(derive([]byte("fail_"), 'f', store, orderingKey, eventID, webhook, 0))
+func FailureID(tenant uint32, orderingKey, eventID string, webhook uint32) string {
+	return string(derive([]byte("fail_"), 'f', tenant, orderingKey, eventID, webhook, 0))
 }
 
 // DeliveryID returns the id of an event's delivery to a webhook.
-func DeliveryID(store uint32, orderingKey, eventID string, webhook uint32) string {
-	return string(AppendDeliveryID(nil, store, orderingKey, eventID, webhook))
+func DeliveryID(tenant uint32, orderingKey, eventID string, webhook uint32) string {
+	return string(AppendDeliveryID(nil, tenant, orderingKey, eventID, webhook))
 }
 
 // AppendDeliveryID appends the result of DeliveryID to dst.
-func AppendDeliveryID(dst []byte, store uint32, orderingKey, eventID string, webhook uint32) []byte {
-	return derive(append(dst, "dlv_"...), 'd', store, orderingKey, eventID, webhook, 0)
+func AppendDeliveryID(dst []byte, tenant uint32, orderingKey, eventID string, webhook uint32) []byte {
+	return derive(append(dst, "dlv_"...), 'd', tenant, orderingKey, eventID, webhook, 0)
 }
 
 // AttemptID returns the id of an attempt. number is Attempt.LogIndex.
-func AttemptID(store uint32, orderingKey, eventID string, webhook uint32, number uint64) string {
-	return string(derive([]byte("att_"), 'a', store, orderingKey, eventID, webhook, number))
+func AttemptID(tenant uint32, orderingKey, eventID string, webhook uint32, number uint64) string {
+	return string(derive([]byte("att_"), 'a', tenant, orderingKey, eventID, webhook, number))
 }
 
 // derive appends a hash of everything that identifies a delivery. The ordering key belongs to it because older releases
 // accepted one event id under several ordering keys.
-func derive(dst []byte, kind byte, store uint32, orderingKey, eventID string, webhook uint32, n uint64) []byte {
+func derive(dst []byte, kind byte, tenant uint32, orderingKey, eventID string, webhook uint32, n uint64) []byte {
 	var buf [320]byte
 	b := append(buf[:0], kind)
-	b = binary.BigEndian.AppendUint32(b, store)
+	b = binary.BigEndian.AppendUint32(b, tenant)
 	b = binary.BigEndian.AppendUint32(b, webhook)
 	b = binary.BigEndian.AppendUint64(b, n)
 	b = append(append(b, eventID...), 0) // an id has no NUL

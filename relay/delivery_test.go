@@ -3,7 +3,7 @@ package relay
 import "testing"
 
 func TestOnlyBatchesOfTheSameEventsShareAnID(t *testing.T) {
-	w := &Webhook{Store: 1, Ordinal: 1}
+	w := &Webhook{Tenant: 1, Ordinal: 1}
 	a := BatchMember{ID: "a", OrderingKey: "k", AcceptedAt: 1}
 	b := BatchMember{ID: "b"}
 
@@ -12,8 +12,8 @@ func TestOnlyBatchesOfTheSameEventsShareAnID(t *testing.T) {
 		"more events":          NewSentBatch(w, a, b),
 		"another ordering key": NewSentBatch(w, BatchMember{ID: "a", OrderingKey: "l", AcceptedAt: 1}),
 		"id used again":        NewSentBatch(w, BatchMember{ID: "a", OrderingKey: "k", AcceptedAt: 2}),
-		"another webhook":      NewSentBatch(&Webhook{Store: 1, Ordinal: 2}, a),
-		"another tenant":       NewSentBatch(&Webhook{Store: 2, Ordinal: 1}, a),
+		"another webhook":      NewSentBatch(&Webhook{Tenant: 1, Ordinal: 2}, a),
+		"another tenant":       NewSentBatch(&Webhook{Tenant: 2, Ordinal: 1}, a),
 	}
 	seen := map[string]string{}
 	for name, batch := range batches {

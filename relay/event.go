@@ -17,7 +17,7 @@ const TestEventPrefix = "evt_test_"
 type Event struct {
 	// Sequence is the event's position in its partition's commit order, from 1.
 	Sequence    uint64
-	Store       uint32
+	Tenant      uint32 `json:"Store"`
 	ID          string // [A-Za-z0-9_-]{1,128}
 	Type        string // "order.created"
 	CreatedAt   int64  // unix seconds, as the publisher says

@@ -8,7 +8,7 @@ import (
 // EventType is an event type that a tenant added, or its own version of a built-in one, as stored by the metadata
 // group. A stored value is immutable.
 type EventType struct {
-	Store       uint32 `json:"store"`
+	Tenant      uint32 `json:"store"`
 	Version     uint64 `json:"version"` // metadata index of the last change; detects concurrent updates
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`

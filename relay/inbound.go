@@ -5,7 +5,7 @@ import "reflect"
 // Inbound is an inbound endpoint, as stored by the metadata group: a URL at which the webhooks of another system become
 // events. A stored value is immutable.
 type Inbound struct {
-	Store    uint32 `json:"store"`
+	Tenant   uint32 `json:"store"`
 	ID       string `json:"id"`      // random, and the end of its URL
 	Version  uint64 `json:"version"` // metadata index of the last change; detects concurrent updates
 	Name     string `json:"name"`    // the first word of its event types; it never changes
@@ -76,7 +76,7 @@ const DecisionSkipped = "skipped"
 
 // Uses reports whether the endpoint runs a plugin version. newest says whether that is the plugin's newest version.
 func (in *Inbound) Uses(p *Plugin, newest bool) bool {
-	if in.Plugin == nil || in.Store != p.Store {
+	if in.Plugin == nil || in.Tenant != p.Tenant {
 		return false
 	}
 	return in.Plugin.Name == p.Ref() || newest && in.Plugin.Name == p.Name
@@ -91,7 +91,7 @@ func (in *Inbound) HasSecret() bool { return in.Secret.KeyID != "" }
 // Secrets returns a webhook that has only the endpoint's id and secrets. So the code that checks and replaces the keys
 // of webhooks' secrets covers these too.
 func (in *Inbound) Secrets() *Webhook {
-	w := &Webhook{Store: in.Store, ID: in.ID, Secret: in.Secret, NextSecret: in.PreviousSecret, SigningKey: in.KeptKey}
+	w := &Webhook{Tenant: in.Tenant, ID: in.ID, Secret: in.Secret, NextSecret: in.PreviousSecret, SigningKey: in.KeptKey}
 	if in.Plugin != nil {
 		w.Plugins = []ChainEntry{{Name: in.Plugin.Name, SealedConfig: in.Plugin.Config}}
 	}

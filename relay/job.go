@@ -10,7 +10,7 @@ import (
 type ReplayJob struct {
 	Number  uint64 `json:"number"` // assigned at creation, ascending
 	ID      string `json:"id"`
-	Store   uint32 `json:"store"`
+	Tenant  uint32 `json:"store"`
 	Webhook uint32 `json:"webhook"` // ordinal; 0 with AllWebhooks
 	Kind    string `json:"kind" values:"replay,resend,skip:12"`
 
@@ -180,7 +180,7 @@ func TenantScope(tenant uint32) uint32 { return 1<<31 | tenant }
 // Scope returns the number under which a job is stored and listed: the ordinal of its webhook, or TenantScope.
 func (j *ReplayJob) Scope() uint32 {
 	if j.AllWebhooks {
-		return TenantScope(j.Store)
+		return TenantScope(j.Tenant)
 	}
 	return j.Webhook
 }

@@ -21,8 +21,8 @@ type Tenant struct {
 // DefaultTenant exists in every cluster.
 var DefaultTenant = Tenant{Ordinal: 1, Name: "default"}
 
-// ValidStore reports whether s can be a tenant's name.
-func ValidStore(s string) bool { return validName(s, 63) }
+// ValidTenantName reports whether s can be a tenant's name.
+func ValidTenantName(s string) bool { return validName(s, 63) }
 
 // validName reports whether s has 1 to most characters of a-z 0-9 _ - and starts with a letter or digit.
 func validName(s string, most int) bool {
@@ -83,7 +83,7 @@ type Key struct {
 	ID         string   `json:"id"` // key_ + 16 hex, or NewLinkID
 	Name       string   `json:"name"`
 	Role       Role     `json:"role" values:"admin,manage,publish,read,monitor:5,customer:7,support:8,send:9"`
-	Store      uint32   `json:"store,omitempty"` // 0 with Role.OfCluster
+	Tenant     uint32   `json:"store,omitempty"` // 0 with Role.OfCluster
 	Prefix     string   `json:"prefix"`          // the key's first characters, to tell keys apart
 	Hash       [32]byte `json:"hash"`            // SHA-256 of the key
 	CreatedAt  int64    `json:"created_at"`      // unix seconds
@@ -109,7 +109,7 @@ type Audit struct {
 	At        int64  `json:"at"`               // unix ms
 	Actor     string `json:"actor"`            // a key's id, "admin-key-file", or "open" if the API needs no key
 	Action    string `json:"action"`           // "webhook.create"
-	Store     uint32 `json:"store"`            // tenant of the changed object; 0: it belongs to none
+	Tenant    uint32 `json:"store"`            // tenant of the changed object; 0: it belongs to none
 	Target    string `json:"target,omitempty"` // an id or a name
 	Address   string `json:"address"`          // of the client
 	RequestID string `json:"request_id,omitempty"`
@@ -119,8 +119,8 @@ type Audit struct {
 	TargetName string `json:"target_name,omitempty" since:"5,gateway"`
 	// Changes are the fields that were changed, or the parameters of an action such as a resend, without secrets.
 	Changes []Change `json:"changes,omitempty" since:"5,gateway"`
-	// OfNewStore is true if the record belongs to the tenant that its command creates.
-	OfNewStore bool `json:"of_new_store,omitempty" since:"5,gateway"`
+	// OfNewTenant is true if the record belongs to the tenant that its command creates.
+	OfNewTenant bool `json:"of_new_store,omitempty" since:"5,gateway"`
 	// Portal is true for an action of a customer, and for a new portal link. People outside can cause any number of
 	// these records, so they have a limit of their own and displace no others.
 	Portal bool `json:"portal,omitempty" since:"7,gateway"`

@@ -11,7 +11,7 @@ import (
 
 // Plugin is one version of a tenant's plugin: a WebAssembly module with a name. A stored value is immutable.
 type Plugin struct {
-	Store   uint32 `json:"store"`
+	Tenant  uint32 `json:"store"`
 	Name    string `json:"name"`
 	Version int    `json:"version"` // from 1; never reused
 	SHA256  string `json:"sha256"`  // of the uploaded module, hex
@@ -106,7 +106,7 @@ const (
 	MaxPluginConfig  = 16 << 10
 	MaxChain         = setting.LimitPlugins
 	MaxPluginName    = 64
-	MaxStorePlugins  = 1000 // versions, including deleted ones that stored events still use
+	MaxTenantPlugins = 1000 // versions, including deleted ones that stored events still use
 	MaxPluginHeaders = 16
 )
 
@@ -244,7 +244,7 @@ var PluginLatencyBuckets = [...]float64{5e-6, 1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 
 
 // PluginStats are the statistics of a plugin version on one node, since the node loaded it.
 type PluginStats struct {
-	Store   uint32
+	Tenant  uint32 `json:"Store"`
 	Name    string
 	Version int
 	Calls   uint64

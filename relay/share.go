@@ -7,7 +7,7 @@ type Owner struct {
 }
 
 // Owner returns the tenant and the customer of the webhook.
-func (w *Webhook) Owner() Owner { return Owner{w.Store, w.Customer} }
+func (w *Webhook) Owner() Owner { return Owner{w.Tenant, w.Customer} }
 
 // Resource names something that all tenants and customers share.
 type Resource string

@@ -2,7 +2,7 @@ package relay
 
 // StreamRequest selects what a client gets from a tenant's live stream.
 type StreamRequest struct {
-	Store   uint32
+	Tenant  uint32
 	After   string                      // id of the last message received; "": start now
 	Kind    StreamKind                  // 0: both
 	Type    func(eventType string) bool // nil: every type

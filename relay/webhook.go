@@ -13,7 +13,7 @@ type Webhook struct {
 	Ordinal  uint32 `json:"ordinal"` // assigned at creation, never reused
 	Version  uint64 `json:"version"` // metadata index of the last change; detects concurrent updates
 	Revision uint32 `json:"revision"`
-	Store    uint32 `json:"store"`
+	Tenant   uint32 `json:"store"`
 	ID       string `json:"id"` // UUID
 	// Customer is the tenant's customer who owns the webhook, or "" if the tenant itself does. It never changes.
 	Customer string `json:"customer,omitempty" since:"7"`

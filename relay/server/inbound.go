@@ -83,13 +83,13 @@ func (n *Node) collectInbound(ch chan<- prometheus.Metric, only *relay.Tenant) {
 		desc("inbound_requests_total", "Requests to an inbound endpoint.", "store", "inbound", "result"))
 
 	for _, e := range n.replicas.Metadata.Inbound.All() {
-		if only != nil && e.Store != only.Ordinal {
+		if only != nil && e.Tenant != only.Ordinal {
 			continue
 		}
 
 		counts := e.Counts()
 		for _, result := range inbound.Results {
-			requests(float64(counts[result]), n.keys.TenantName(e.Store), e.Name, string(result))
+			requests(float64(counts[result]), n.keys.TenantName(e.Tenant), e.Name, string(result))
 		}
 	}
 }

@@ -187,10 +187,10 @@ func collectPlugins(ch chan<- prometheus.Metric, modules *plugins.Host, keys *ac
 	failed := desc("plugin_errors_total", "Plugin calls that ended in an error.", labels...)
 	memory := desc("plugin_memory_bytes", "Memory used by a plugin: its code and its instances.", labels...)
 	for _, s := range modules.Stats() {
-		if only != nil && only.Ordinal != s.Store {
+		if only != nil && only.Ordinal != s.Tenant {
 			continue
 		}
-		values := []string{keys.TenantName(s.Store), s.Name, strconv.Itoa(s.Version)}
+		values := []string{keys.TenantName(s.Tenant), s.Name, strconv.Itoa(s.Version)}
 		buckets, below := map[float64]uint64{}, uint64(0)
 		for i, bound := range relay.PluginLatencyBuckets {
 			below += s.Buckets[i]

@@ -27,7 +27,7 @@ func collectWorst(ch chan<- prometheus.Metric, partitions *partition.Partitions,
 	ofWebhooks := func(send sendValue, all []partition.Ranked) {
 		for _, r := range all {
 			if w := webhooks.Webhook(r.Ordinal); w != nil { // else it was just deleted
-				send(float64(r.Deliveries), keys.TenantName(w.Store), w.ID)
+				send(float64(r.Deliveries), keys.TenantName(w.Tenant), w.ID)
 			}
 		}
 	}

@@ -94,7 +94,7 @@ func (s pluginStore) PutPlugin(ctx context.Context, p *relay.Plugin, module []by
 // quarantine stops the deliveries of a webhook whose plugin keeps failing. It does nothing if the chain was changed in
 // the meantime.
 func (n *Node) quarantine(w *relay.Webhook, q relay.Quarantine) {
-	err := n.replicas.Changes.Quarantine(n.ctx, w.Store, w.ID, q)
+	err := n.replicas.Changes.Quarantine(n.ctx, w.Tenant, w.ID, q)
 	if e, ok := relay.AsError(err); ok && (e.Code == relay.CodeConflict || e.Code == relay.CodeNotFound) {
 		return
 	}

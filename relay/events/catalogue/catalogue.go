@@ -116,10 +116,10 @@ func TypeOf(e *relay.EventType) *Type {
 }
 
 func (ty *Types) put(e *relay.EventType) {
-	s := ty.stores[e.Store]
+	s := ty.stores[e.Tenant]
 	if s == nil {
 		s = &tenantTypes{byName: map[string]*Type{}}
-		ty.stores[e.Store] = s
+		ty.stores[e.Tenant] = s
 	}
 	if at, found := slices.BinarySearch(s.names, e.Name); !found {
 		s.names = slices.Insert(s.names, at, e.Name)

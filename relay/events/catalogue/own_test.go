@@ -38,7 +38,7 @@ func TestPatternMatches(t *testing.T) {
 // A tenant does not see the types of another.
 func TestTypesBelongToTheirTenant(t *testing.T) {
 	c := New()
-	c.Reset([]*relay.EventType{{Store: 1, Name: "b"}, {Store: 1, Name: "a", Schema: []byte(`{"required":["x"]}`)}, {Store: 2, Name: "c"}})
+	c.Reset([]*relay.EventType{{Tenant: 1, Name: "b"}, {Tenant: 1, Name: "a", Schema: []byte(`{"required":["x"]}`)}, {Tenant: 2, Name: "c"}})
 	if _, ok := c.Find(2, "a"); ok {
 		t.Error("another store's type was found")
 	}
@@ -49,7 +49,7 @@ func TestTypesBelongToTheirTenant(t *testing.T) {
 	if a.Check([]byte(`{}`), &schema.Budget{}) == nil || a.Check([]byte(`{"x":1}`), &schema.Budget{}) != nil {
 		t.Error("the schema is not held to")
 	}
-	c.Put(&relay.EventType{Store: 1, Name: "a"})
+	c.Put(&relay.EventType{Tenant: 1, Name: "a"})
 	if a, _ := c.Find(1, "a"); a.Check([]byte(`{}`), &schema.Budget{}) != nil {
 		t.Error("the old schema is held to")
 	}

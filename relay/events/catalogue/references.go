@@ -22,7 +22,7 @@ func (ty *Types) ReferencesOf(tenant uint32, name string) (fields []string, fing
 
 // Summary returns the references that lists show for an event. They are a part of its data, and must be hidden with it.
 func (ty *Types) Summary(e *relay.Event) []reference.Shown {
-	fields, _ := ty.ReferencesOf(e.Store, e.Type)
+	fields, _ := ty.ReferencesOf(e.Tenant, e.Type)
 	return reference.Summary(fields, e.Data)
 }
 

@@ -25,9 +25,9 @@ func TestBuiltInTypesReferToTheirShopperOrderAndProduct(t *testing.T) {
 
 func TestChangedBuiltInTypeKeepsItsReferencesUnlessItNamesOthers(t *testing.T) {
 	types := New()
-	types.Put(&relay.EventType{Store: 1, Name: "product.created"})
-	types.Put(&relay.EventType{Store: 2, Name: "product.created", References: &[]string{"ean"}})
-	types.Put(&relay.EventType{Store: 3, Name: "product.created", References: &[]string{}})
+	types.Put(&relay.EventType{Tenant: 1, Name: "product.created"})
+	types.Put(&relay.EventType{Tenant: 2, Name: "product.created", References: &[]string{"ean"}})
+	types.Put(&relay.EventType{Tenant: 3, Name: "product.created", References: &[]string{}})
 
 	for tenant, want := range map[uint32][]string{1: {"sku", "product_id", "id"}, 2: {"ean"}, 3: {}} {
 		got, fingerprint := types.ReferencesOf(tenant, "product.created")

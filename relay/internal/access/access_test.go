@@ -62,7 +62,7 @@ func TestFirstKeyEndsOpenAccess(t *testing.T) {
 func TestRolesAndTenantsOfKeys(t *testing.T) {
 	d := NewKeyStore()
 	d.PutTenant(relay.Tenant{Ordinal: 2, Name: "blue"})
-	for _, k := range []relay.Key{{ID: "key_admin", Role: relay.RoleAdmin}, {ID: "key_blue", Role: relay.RoleRead, Store: 2}, {ID: "key_old", Role: relay.RoleRead, Store: 2, ExpiresAt: 50}} {
+	for _, k := range []relay.Key{{ID: "key_admin", Role: relay.RoleAdmin}, {ID: "key_blue", Role: relay.RoleRead, Tenant: 2}, {ID: "key_old", Role: relay.RoleRead, Tenant: 2, ExpiresAt: 50}} {
 		k.Hash = sha256.Sum256([]byte(k.ID))
 		d.PutKey(&k)
 	}
@@ -162,7 +162,7 @@ func TestCursorsAreBoundToTenantAndPurpose(t *testing.T) {
 func TestKeyOfADeletedTenantIsRefused(t *testing.T) {
 	d := NewKeyStore()
 	d.PutTenant(relay.Tenant{Ordinal: 2, Name: "blue", DeletedAt: 7})
-	d.PutKey(&relay.Key{ID: "key_late", Role: relay.RoleManage, Store: 2, Hash: sha256.Sum256([]byte("late"))})
+	d.PutKey(&relay.Key{ID: "key_late", Role: relay.RoleManage, Tenant: 2, Hash: sha256.Sum256([]byte("late"))})
 	_, err := NewAuthenticator(d, "", true, nil).Authenticate(Request{Authorization: "Bearer late"})
 	if code(err) != relay.CodeUnauthorized {
 		t.Errorf("the key of a deleted tenant: %v", err)

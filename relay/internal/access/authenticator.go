@@ -54,7 +54,7 @@ type Request struct {
 	Host, Origin, SecFetchSite, Authorization string
 	// Proxy describes what has forwarded the request, or is "".
 	Proxy string
-	// Store is the tenant that the request names, or "".
+	// Tenant is the tenant that the request names, or "".
 	Tenant string
 	// OrDeleted allows an admin to name a tenant that was deleted.
 	OrDeleted bool
@@ -128,7 +128,7 @@ func (a *Authenticator) byKey(text string, r Request) (Principal, error) {
 	case k.Role.OfCluster():
 		return a.inTenant(Principal{Actor: k.ID, Name: k.Name, Role: k.Role}, r)
 	}
-	tenant, ok := a.keys.tenantOf(k.Store)
+	tenant, ok := a.keys.tenantOf(k.Tenant)
 	if !ok || tenant.DeletedAt != 0 {
 		return Principal{}, unauthorized("invalid API key; its tenant was deleted")
 	}

@@ -67,7 +67,7 @@ func parseGrant(entry string) (g Grant, mistake string) {
 		g.Tenant = everyTenant
 	case !hasTenant:
 		g.Tenant = relay.DefaultTenant.Name
-	case g.Tenant != everyTenant && !relay.ValidStore(g.Tenant):
+	case g.Tenant != everyTenant && !relay.ValidTenantName(g.Tenant):
 		return g, "must have a tenant's name after the colon, or * for every tenant"
 	}
 	return g, ""

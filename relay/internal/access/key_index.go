@@ -29,11 +29,11 @@ const (
 // listsOf returns the lists that contain a key.
 func listsOf(k *relay.Key) []keyList {
 	if k.Role != relay.RoleCustomer {
-		return []keyList{{kind: allKeys}, {kind: keysOfTenant, tenant: k.Store}}
+		return []keyList{{kind: allKeys}, {kind: keysOfTenant, tenant: k.Tenant}}
 	}
 	return []keyList{
-		{linksByAge, k.Store, ""}, {linksByAge, k.Store, k.Customer},
-		{linksByExpiry, k.Store, ""}, {linksByExpiry, k.Store, k.Customer}, {kind: linksByExpiry},
+		{linksByAge, k.Tenant, ""}, {linksByAge, k.Tenant, k.Customer},
+		{linksByExpiry, k.Tenant, ""}, {linksByExpiry, k.Tenant, k.Customer}, {kind: linksByExpiry},
 	}
 }
 

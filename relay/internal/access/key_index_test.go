@@ -17,12 +17,12 @@ func idsOf(keys []*relay.Key) (ids []string) {
 
 func storeWithLinks() *KeyStore {
 	link := func(id string, tenant uint32, customer string, created, expires int64) *relay.Key {
-		return &relay.Key{ID: id, Role: relay.RoleCustomer, Store: tenant, Customer: customer, CreatedAt: created, ExpiresAt: expires}
+		return &relay.Key{ID: id, Role: relay.RoleCustomer, Tenant: tenant, Customer: customer, CreatedAt: created, ExpiresAt: expires}
 	}
 	ks := NewKeyStore()
 	ks.Reset(nil, []*relay.Key{
 		link("c", 1, "ann", 2, 50), link("a", 1, "ann", 1, 300), link("other", 2, "ann", 9, 300),
-		{ID: "key", Role: relay.RoleRead, Store: 1, CreatedAt: 1, ExpiresAt: 2},
+		{ID: "key", Role: relay.RoleRead, Tenant: 1, CreatedAt: 1, ExpiresAt: 2},
 	}, true)
 	ks.PutKey(link("b", 1, "bob", 2, 200))
 	ks.PutKey(link("b", 1, "bob", 2, 200))

@@ -32,7 +32,7 @@ func (k *Keyring) Has(id string) bool {
 // readable.
 func (k *Keyring) SealMasked(random io.Reader, w *relay.Webhook) (_ *relay.Webhook, err error) {
 	seal := func(field string, plain []byte) *relay.Sealed {
-		s, failed := k.Seal(random, plain, FieldAAD(w.Store, w.ID, field))
+		s, failed := k.Seal(random, plain, FieldAAD(w.Tenant, w.ID, field))
 		err = cmp.Or(err, failed)
 		return &s
 	}
@@ -57,7 +57,7 @@ func (k *Keyring) OpenMasked(w *relay.Webhook) *relay.Webhook {
 		if *s == nil {
 			return unchanged
 		}
-		plain, err := k.Open(**s, FieldAAD(w.Store, w.ID, field))
+		plain, err := k.Open(**s, FieldAAD(w.Tenant, w.ID, field))
 		if err != nil {
 			return unchanged
 		}

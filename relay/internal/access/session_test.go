@@ -16,7 +16,7 @@ func TestSessionActsAsItsKey(t *testing.T) {
 	}
 	d := NewKeyStore()
 	d.PutTenant(relay.Tenant{Ordinal: 7, Name: "blue"})
-	d.PutKey(&relay.Key{ID: "key_1", Role: relay.RoleManage, Store: 7, Hash: sha256.Sum256([]byte("erk_blue"))})
+	d.PutKey(&relay.Key{ID: "key_1", Role: relay.RoleManage, Tenant: 7, Hash: sha256.Sum256([]byte("erk_blue"))})
 	g := NewAuthenticator(d, "0123456789abcdef", true, ring)
 	if _, _, err := g.SignIn(rand.Reader, "erk_red", 1000); err == nil {
 		t.Error("an unknown key signs in")

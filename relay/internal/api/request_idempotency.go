@@ -99,7 +99,7 @@ func (r *call) releaseKey(a *metastate.IdempotencyRecord, failure error) error {
 func (r *call) claimKey(header, key string) (*metastate.IdempotencyRecord, error) {
 	seed := [32]byte(web.RandomBytes(r.opt.Random, 32))
 	// Key and Request are digests of the bytes that were sent, because older nodes know nothing else.
-	a := &metastate.IdempotencyRecord{Store: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
+	a := &metastate.IdempotencyRecord{Tenant: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
 	if header == key {
 		a.OtherKey = r.keyDigest(strconv.Quote(key))
 	} else if !web.QuotedKey.MatchString(key) { // such a key has no bare form
@@ -162,5 +162,5 @@ func (r *call) digest(body []byte) []byte {
 
 // responseAAD binds encrypted values to the tenant and the key.
 func responseAAD(a *metastate.IdempotencyRecord) []byte {
-	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Store, a.Key)
+	return fmt.Appendf(nil, "answer\x00%d\x00%x", a.Tenant, a.Key)
 }

@@ -50,7 +50,7 @@ func TestChangesOfACustomerAreLimited(t *testing.T) {
 	opt.Now = func() time.Time { return time.Unix(1_700_000_000, 0) }
 
 	for _, k := range []relay.Key{{Role: relay.RoleCustomer, Customer: "green"}, {Role: relay.RoleManage}} {
-		k.ID, k.Store, k.Hash = string(k.Role), 1, sha256.Sum256([]byte(k.Role))
+		k.ID, k.Tenant, k.Hash = string(k.Role), 1, sha256.Sum256([]byte(k.Role))
 		opt.KeyStore.PutKey(&k)
 	}
 	opt.Authenticator = access.NewAuthenticator(opt.KeyStore, "", false, opt.Keyring)

@@ -52,7 +52,7 @@ func BenchmarkStats(b *testing.B) {
 		}
 		for i := uint32(1); i <= benchWebhooks; i++ {
 			w := webtest.NewWebhook()
-			w.Ordinal, w.Store, w.ID = i, benchTenantOf(i), fmt.Sprint(i)
+			w.Ordinal, w.Tenant, w.ID = i, benchTenantOf(i), fmt.Sprint(i)
 			n.Registry.Put(w)
 		}
 		opt := bareOptions()
@@ -114,7 +114,7 @@ func fillWeek(r *replicatest.Cluster, partition, count int) {
 		for i := range perEntry {
 			webhook := 1 + rng.Uint32N(benchWebhooks)
 			e := replicatest.Event(fmt.Sprintf("evt_%07d", first+i), webhook)
-			e.Event.Store, e.Event.Type = benchTenantOf(webhook), types[rng.IntN(len(types))].Name
+			e.Event.Tenant, e.Event.Type = benchTenantOf(webhook), types[rng.IntN(len(types))].Name
 			accept.Events = append(accept.Events, e)
 		}
 		for _, e := range propose(accept.Encode()).Events {

@@ -26,7 +26,7 @@ func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
 	byTenant := map[uint32][]*Problem{}
 	for _, p := range found {
 		if !p.IsOwn() || !p.isAllOwn() && p.fails() {
-			byTenant[p.Webhook.Store] = append(byTenant[p.Webhook.Store], p)
+			byTenant[p.Webhook.Tenant] = append(byTenant[p.Webhook.Tenant], p)
 		}
 	}
 

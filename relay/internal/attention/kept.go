@@ -53,7 +53,7 @@ func (j *Judge) keptConcerns(tenant uint32) (all []relay.Concern, _ error) {
 		}
 		all = append(all, relay.Concern{
 			Attention:  relay.Attention{Refused: n},
-			ConcernKey: relay.ConcernKey{Tenant: e.Store, Kind: KindKept, Subject: e.Name},
+			ConcernKey: relay.ConcernKey{Tenant: e.Tenant, Kind: KindKept, Subject: e.Name},
 			Severity:   relay.SeverityProblem,
 			Count:      n,
 			Text:       "The inbound endpoint " + e.Name + " keeps " + requests + " that could not become events.",

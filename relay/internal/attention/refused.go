@@ -160,9 +160,9 @@ func (j *Judge) findShutOut(refused []relay.RefusedEvents) map[uint32][]string {
 			continue
 		}
 
-		hasWorked := j.Inbound.Types.CountOwn(e.Store, e.Name+".") > 0 // its first event adds a type
-		if inbound.ShutsOut(requests[id], hasWorked, countedSince[e.Store], j.Now()) {
-			names[e.Store] = append(names[e.Store], e.Name)
+		hasWorked := j.Inbound.Types.CountOwn(e.Tenant, e.Name+".") > 0 // its first event adds a type
+		if inbound.ShutsOut(requests[id], hasWorked, countedSince[e.Tenant], j.Now()) {
+			names[e.Tenant] = append(names[e.Tenant], e.Name)
 		}
 	}
 	return names

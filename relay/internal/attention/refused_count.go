@@ -96,7 +96,7 @@ func (j *Judge) CountRefused(tenant uint32, key *relay.Key, err error) {
 		if key.Role == relay.RoleCustomer { // a portal link belongs to no publisher
 			return
 		}
-		tenant = key.Store
+		tenant = key.Tenant
 		sender = "the key " + key.Name
 	}
 
@@ -124,7 +124,7 @@ func (j *Judge) CountRefusedInbound(e *inbound.Endpoint, code string) {
 			reason = "not_stored"
 		}
 	}
-	j.countRefused(e.Store, reason, inboundSender+e.Name)
+	j.countRefused(e.Tenant, reason, inboundSender+e.Name)
 }
 
 func (j *Judge) countRefused(tenant uint32, reason, sender string) {

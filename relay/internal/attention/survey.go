@@ -118,7 +118,7 @@ func (j *Judge) Survey(tenant uint32, only ...uint32) Survey {
 
 	var judged []Problem
 	for _, ordinal := range slices.Compact(SetOf(troubled...).Ordinals) {
-		if w := j.Registry.Webhook(ordinal); w != nil && (w.Store == tenant || tenant == partitionstate.AllTenants) {
+		if w := j.Registry.Webhook(ordinal); w != nil && (w.Tenant == tenant || tenant == partitionstate.AllTenants) {
 			judged = append(judged, j.judge(f, w))
 		}
 	}

@@ -13,7 +13,7 @@ func TestProblemOfOneWebhookIsFoundOnlyByItsTenant(t *testing.T) {
 	for _, ordinal := range []uint32{7, 8} {
 		w := webtest.NewWebhook()
 		w.Ordinal = ordinal
-		w.Store = 1
+		w.Tenant = 1
 		w.Quarantined = []relay.Quarantine{{Name: "mask", Version: 1}}
 		r.Registry.Put(w)
 	}

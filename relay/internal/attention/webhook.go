@@ -93,7 +93,7 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 	w := p.Webhook
 	add := func(kind string, count int, text, remedy, link string) {
 		all = append(all, relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: w.Store, Kind: kind, Subject: w.ID},
+			ConcernKey: relay.ConcernKey{Tenant: w.Tenant, Kind: kind, Subject: w.ID},
 			Severity:   relay.SeverityProblem,
 			Count:      count,
 			Text:       fmt.Sprintf("%s (%s): %s", w.Name, p.Summary, text),

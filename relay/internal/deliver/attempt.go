@@ -311,7 +311,7 @@ func (dl *delivery) traced(w *relay.Webhook, method string, now time.Time) *rela
 		EventType:  dl.eventType,
 		Webhook:    w,
 		Method:     method,
-		DeliveryID: relay.DeliveryID(w.Store, dl.orderingKey, dl.id, w.Ordinal),
+		DeliveryID: relay.DeliveryID(w.Tenant, dl.orderingKey, dl.id, w.Ordinal),
 		Attempt:    dl.attempts + 1,
 		TakenAt:    dl.since,
 		StartedAt:  now,

@@ -68,7 +68,7 @@ func BenchmarkDeliver(b *testing.B) {
 		b.Run(fmt.Sprintf("max_in_flight=%d", limit), func(b *testing.B) {
 			settings := &relay.Settings{}
 			webhook := &relay.Webhook{
-				Store:          1,
+				Tenant:         1,
 				Ordinal:        1,
 				ID:             "hook",
 				URL:            "http://127.0.0.1:1000",
@@ -108,7 +108,7 @@ func BenchmarkDeliver(b *testing.B) {
 				sequence++
 				r.Events = []*relay.Event{{
 					Sequence: sequence,
-					Store:    1,
+					Tenant:   1,
 					ID:       "evt_0123456789abcdef0123456789abcdef",
 					Type:     "order.created",
 					Targets:  []relay.Target{{Webhook: 1}},

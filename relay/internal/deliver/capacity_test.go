@@ -129,7 +129,7 @@ func TestHangingCustomersLeaveSlotsToOthers(t *testing.T) {
 	for i, w := range webhooks {
 		w.Customer = fmt.Sprint("customer ", i/2)
 	}
-	webhooks[hanging+1].Store = 2
+	webhooks[hanging+1].Tenant = 2
 	for i := range uint32(hanging) {
 		for _, dl := range startAll(e, d, i, 1) {
 			answer(e, dl)

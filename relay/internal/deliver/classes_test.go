@@ -180,7 +180,7 @@ func (withoutSubscribers) ApplyFilters([]relay.Target, string, []byte) ([]relay.
 func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got effects, o *relay.Outcome) {
 	t.Helper()
 	opt := Options{Preparer: sending, Down: func(*relay.Webhook, time.Time) {}, Abort: func() {}}
-	w.Store, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
+	w.Tenant, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
 	w.TimeoutSeconds, w.MaxRetries, w.MaxInFlight = 600, 1, 2
 	var now atomic.Int64 // in unix seconds
 	now.Store(1_700_000_000)
@@ -196,7 +196,7 @@ func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got eff
 
 	partition := memoryPartition{outcomes: make(chan *relay.Outcome, 1)}
 	d := e.StartDispatcher(partition, 1).(*Dispatcher)
-	event := &relay.Event{Sequence: 1, Store: 1, ID: "evt_1", Type: "order.created", Data: []byte("{}")}
+	event := &relay.Event{Sequence: 1, Tenant: 1, ID: "evt_1", Type: "order.created", Data: []byte("{}")}
 	event.Targets = []relay.Target{{Webhook: 1}}
 	d.Applied(&partitionstate.Result{Events: []*relay.Event{event}})
 	o = <-partition.outcomes

@@ -132,7 +132,7 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		reresolved:    row.Revision != 0,
 	}
 	if dl.job != 0 && !dl.failed {
-		dl.jobRate = int32(l.d.partition.JobRate(e.Store, l.webhook, row.Job))
+		dl.jobRate = int32(l.d.partition.JobRate(e.Tenant, l.webhook, row.Job))
 	}
 	if row.Revision&relay.RevisionAsAccepted != 0 {
 		dl.replayedAt = row.Revision &^ relay.RevisionAsAccepted

@@ -108,7 +108,7 @@ func TestNodeWithADeadProxyHandsOverAndReturns(t *testing.T) {
 		return errNoProxy
 	}
 	withDetours(t, failOn(fault, "n3"), func(r *testCluster) {
-		r.subscribe("idle", func(h *watchedWebhook) { h.Store = 2 })
+		r.subscribe("idle", func(h *watchedWebhook) { h.Tenant = 2 })
 		r.waitForOrders(r.publishOrders())
 		r.waitForLeaders("n1", "n2")
 
@@ -169,7 +169,7 @@ func TestTenantThatRefusesOneNodeMovesNoLeader(t *testing.T) {
 		return wire.NewError(relay.AttemptConnectionRefused, "nothing listens at the address")
 	}
 	withDetours(t, failOn(fault, "n3"), func(r *testCluster) {
-		r.subscribe("idle", func(h *watchedWebhook) { h.Store = 2 })
+		r.subscribe("idle", func(h *watchedWebhook) { h.Tenant = 2 })
 		r.subscribe("second", func(*watchedWebhook) {})
 		r.subscribe("third", func(*watchedWebhook) {})
 		r.waitForOrders(r.publishOrders())

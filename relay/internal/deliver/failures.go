@@ -55,7 +55,7 @@ func (w *worker) failAtSender(a attempt, webhook *relay.Webhook, reason string) 
 // announceDead adds delivery.dead to the outcome.
 func (w *worker) announceDead(a attempt, webhook *relay.Webhook, reason string) {
 	opt, dl := &w.engine.opt, a.dl
-	of := &relay.Event{Store: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
+	of := &relay.Event{Tenant: dl.tenant, ID: dl.id, Type: dl.eventType, OrderingKey: dl.orderingKey}
 	addSystemEvent(a.o, systemevent.Dead(opt.Registry, webhook, a.o, of, reason, opt.Now()))
 }
 

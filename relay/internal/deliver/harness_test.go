@@ -184,7 +184,7 @@ func (t *testNode) eventually(done func() bool) {
 func (t *testNode) subscribe(url string, change func(*relay.Webhook)) *relay.Webhook {
 	t.t.Helper()
 	w := &relay.Webhook{
-		Store:          1,
+		Tenant:         1,
 		ID:             "hook-" + strconv.FormatInt(t.published.Add(1), 10),
 		URL:            url,
 		Events:         []string{"*"},
@@ -217,7 +217,7 @@ func (t *testNode) publish(n int, targets ...*relay.Webhook) (ids []string) {
 		at := t.published.Add(1)
 		e := partitionstate.NewEvent{
 			Event: &relay.Event{
-				Store:     1,
+				Tenant:    1,
 				ID:        fmt.Sprintf("evt_%d", at),
 				Type:      "order.created",
 				CreatedAt: 1_737_023_400,

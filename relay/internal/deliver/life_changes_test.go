@@ -13,7 +13,7 @@ import (
 
 func (l *life) subscribeOne() {
 	w := l.put(&relay.Webhook{
-		Store:          1,
+		Tenant:         1,
 		ID:             fmt.Sprintf("hook-%d", len(l.model.webhooks)),
 		URL:            fmt.Sprintf("http://127.0.0.1:%d", 1000+len(l.model.webhooks)%3),
 		Events:         []string{"*"},
@@ -129,7 +129,7 @@ func (l *life) resendSome() {
 		kind := []string{relay.JobResend, relay.JobReplay}[l.rng.IntN(2)]
 		_, err = l.Service.Jobs.StartJob(context.Background(), &relay.ReplayJob{
 			ID:      fmt.Sprintf("job_%d", l.rng.Uint64()),
-			Store:   1,
+			Tenant:  1,
 			Webhook: w.Ordinal,
 			Kind:    kind,
 			Until:   time.Now().UnixMilli(),

@@ -247,7 +247,7 @@ func (l *life) draw() (events []partitionstate.NewEvent) {
 		l.sent++
 		e := partitionstate.NewEvent{
 			Event: &relay.Event{
-				Store:       1,
+				Tenant:      1,
 				ID:          fmt.Sprintf("evt_%d", l.sent),
 				Type:        []string{"order.created", replaceable[0], replaceable[0], replaceable[1]}[l.rng.IntN(4)],
 				OrderingKey: []string{"", "a", "b"}[l.rng.IntN(3)],

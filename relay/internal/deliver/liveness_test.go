@@ -26,7 +26,7 @@ import (
 func newEngineWithoutWorkers(perHost int, webhooks ...relay.Webhook) (*Engine, map[uint32]*relay.Webhook) {
 	all := map[uint32]*relay.Webhook{}
 	for i, w := range webhooks {
-		w.Store, w.Ordinal, w.URL, w.Active = 1, uint32(i), "http://127.0.0.1:1000", true
+		w.Tenant, w.Ordinal, w.URL, w.Active = 1, uint32(i), "http://127.0.0.1:1000", true
 		all[w.Ordinal] = &w
 	}
 	e := &Engine{
@@ -443,7 +443,7 @@ func TestReplayJobContinuesAfterClockWasAhead(t *testing.T) {
 	}
 	fixed.Store(true)
 	s.clockOffset.Store(int64(20 * time.Minute))
-	job := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: webhook.Ordinal, Kind: relay.JobReplay, PerSecond: 4}
+	job := &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: webhook.Ordinal, Kind: relay.JobReplay, PerSecond: 4}
 	if _, err := s.Service.Jobs.StartJob(context.Background(), job); err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func TestClockThatWasAheadDelaysNothing(t *testing.T) {
 	})
 	first := partitionstate.NewEvent{
 		Event: &relay.Event{
-			Store:       1,
+			Tenant:      1,
 			ID:          "evt_first",
 			Type:        "order.created",
 			OrderingKey: "k",

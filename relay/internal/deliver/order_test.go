@@ -284,7 +284,7 @@ func TestRowDoesNotOvertakeUnreadEvent(t *testing.T) {
 		s.accept([]partitionstate.NewEvent{
 			{
 				Event: &relay.Event{
-					Store:       1,
+					Tenant:      1,
 					ID:          id,
 					Type:        "order.created",
 					OrderingKey: "k",
@@ -379,7 +379,7 @@ func TestModelLearnsResendFromBeforeCrash(t *testing.T) {
 		l.accept([]partitionstate.NewEvent{
 			{
 				Event: &relay.Event{
-					Store:       1,
+					Tenant:      1,
 					ID:          "evt_missed",
 					OrderingKey: "k",
 					Type:        "order.created",

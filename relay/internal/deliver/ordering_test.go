@@ -76,7 +76,7 @@ func (t *testNode) keyed(w *relay.Webhook, n, count int, keys ...string) {
 			at := t.published.Add(1)
 			e := partitionstate.NewEvent{
 				Event: &relay.Event{
-					Store:       1,
+					Tenant:      1,
 					ID:          fmt.Sprintf("evt_%d", at),
 					OrderingKey: key,
 					Type:        "order.created",

@@ -94,7 +94,7 @@ func (t *testNode) configure(w *relay.Webhook, config string, names ...string) u
 			relay.ChainEntry{Name: name, Config: []byte(config), OnError: relay.OnErrorRetry},
 		)
 		if t.plugins[name] != nil {
-			t.Registry.PutPlugin(&relay.Plugin{Store: 1, Name: name, Version: 1, FirstRevision: 1})
+			t.Registry.PutPlugin(&relay.Plugin{Tenant: 1, Name: name, Version: 1, FirstRevision: 1})
 		}
 	}
 	chained.Revision = t.revisions.Add(1) + 1

@@ -81,7 +81,7 @@ func (t *testCluster) subscribe(id string, change func(*watchedWebhook)) *watche
 	t.Helper()
 	h := &watchedWebhook{
 		Webhook: &relay.Webhook{
-			Store:          1,
+			Tenant:         1,
 			ID:             id,
 			URL:            "http://" + id + ".example/",
 			Events:         []string{"order." + id},
@@ -112,7 +112,7 @@ func (t *testCluster) publish(h *watchedWebhook, n int) {
 			t.WaitFor(id+" is accepted", func() bool {
 				e := partitionstate.NewEvent{
 					Event: &relay.Event{
-						Store:     1,
+						Tenant:    1,
 						ID:        id,
 						Type:      "order." + h.ID,
 						CreatedAt: 1_737_023_400,
@@ -356,7 +356,7 @@ func TestOrderedDeliveriesReachRateLimit(t *testing.T) {
 			for i := range 120 {
 				events = append(events, partitionstate.NewEvent{
 					Event: &relay.Event{
-						Store:       1,
+						Tenant:      1,
 						ID:          fmt.Sprint("evt_", key, i),
 						OrderingKey: key,
 						Type:        "order.line",

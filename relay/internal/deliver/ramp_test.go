@@ -78,7 +78,7 @@ func TestOnlyTheTenantsOwnSuccessesMakeA429Free(t *testing.T) {
 
 			n.status = func([]string) int { return 429 }
 			other := n.subscribe(c.url, func(w *relay.Webhook) {
-				w.Store += c.tenant
+				w.Tenant += c.tenant
 				w.MaxRetries = 1
 			})
 			id := n.publish(1, other)[0]

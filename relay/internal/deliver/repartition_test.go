@@ -29,7 +29,7 @@ func (t *testCluster) keyed(h *watchedWebhook, key string, n int) {
 	t.WaitFor(id+" is accepted", func() bool {
 		e := partitionstate.NewEvent{
 			Event: &relay.Event{
-				Store:       1,
+				Tenant:      1,
 				ID:          id,
 				OrderingKey: key,
 				Type:        "order." + h.ID,
@@ -140,7 +140,7 @@ func TestReplayKeepsOrderAfterRepartitioning(t *testing.T) {
 	startTestCluster(t, func(r *testCluster) {
 		h := r.subscribe("letters", func(h *watchedWebhook) { h.Ordered, h.MaxRetries = true, 2 })
 		h.respond = func() (int, string, time.Duration) { return http.StatusInternalServerError, "", time.Millisecond }
-		job := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: h.Ordinal, Kind: relay.JobReplay, PerSecond: 20}
+		job := &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: h.Ordinal, Kind: relay.JobReplay, PerSecond: 20}
 		for set := range 3 {
 			if set > 0 {
 				if err := r.Nodes["n1"].Service.Cluster.Repartition(r.Context(), 2+set); err != nil {

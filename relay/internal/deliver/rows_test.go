@@ -125,7 +125,7 @@ func TestNewEventAndItsRetryPassALargeReplayAlsoAfterAHold(t *testing.T) {
 		limited := *n.webhook
 		limited.RateLimit = &relay.RateLimit{PerSecond: 1, Burst: 1}
 		n.put(&limited)
-		job := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: limited.Ordinal, Kind: relay.JobReplay}
+		job := &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: limited.Ordinal, Kind: relay.JobReplay}
 		if _, err := n.Service.Jobs.StartJob(context.Background(), job); err != nil {
 			t.Fatal(err)
 		}

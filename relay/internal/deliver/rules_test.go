@@ -111,7 +111,7 @@ func TestOnlyCostlyRulesWaitForASlot(t *testing.T) {
 	}
 	s.awaitState(s.publish(1, costly)[0], relay.Succeeded) // its cost is not known yet
 	waiting := s.publish(1, costly)[0]
-	s.eventually(func() bool { _, waits := slots.tenants.Load(costly.Store); return waits })
+	s.eventually(func() bool { _, waits := slots.tenants.Load(costly.Tenant); return waits })
 	for _, id := range s.publish(2, cheap) {
 		s.awaitState(id, relay.Succeeded)
 	}

@@ -218,14 +218,14 @@ func (s *sim) subscribe(receivers ...string) {
 	s.eventually("a plugin is uploaded", func() bool {
 		_, err := s.some(s.rng).Service.Changes.PutPlugin(
 			context.Background(),
-			&relay.Plugin{Store: 1, Name: "sieve"},
+			&relay.Plugin{Tenant: 1, Name: "sieve"},
 			[]byte("any"),
 		)
 		return err == nil
 	})
 	for _, does := range receivers {
 		w := &relay.Webhook{
-			Store:          1,
+			Tenant:         1,
 			ID:             does,
 			URL:            "http://127.0.0.1:1000",
 			Events:         []string{"*"},
@@ -310,7 +310,7 @@ func simEvent(id string, content int) partitionstate.NewEvent {
 	_, _ = h.Write([]byte(id))
 	e := partitionstate.NewEvent{
 		Event: &relay.Event{
-			Store:       1,
+			Tenant:      1,
 			ID:          id,
 			Type:        "order.created",
 			OrderingKey: []string{"", "", "a", "b", "c", "d"}[h.Sum32()%6],

@@ -35,7 +35,7 @@ func (e *Engine) Test(
 	}
 	now := e.opt.Now()
 	ev := &relay.Event{
-		Store:      webhook.Store,
+		Tenant:     webhook.Tenant,
 		ID:         eventID,
 		Type:       eventType,
 		CreatedAt:  now.Unix(),
@@ -125,7 +125,7 @@ func (e *Engine) runChainExclusive(
 	}
 	call := newChainCall(plugins, dl, w)
 	dl.chain.ChainResult = &relay.ChainResult{}
-	return e.opt.Plugins.RunExclusive(ctx, w.Store, func() error {
+	return e.opt.Plugins.RunExclusive(ctx, w.Tenant, func() error {
 		call.Input.AttemptAt = e.opt.Now().UnixMilli()
 		adjust(&call.Input)
 		dl.chain.AttemptAt = call.Input.AttemptAt

@@ -39,7 +39,7 @@ type windowEvent struct {
 func newWindowEvent(e *relay.Event) *windowEvent {
 	ev := &windowEvent{
 		sequence:      e.Sequence,
-		tenant:        e.Store,
+		tenant:        e.Tenant,
 		id:            e.ID,
 		orderingKey:   e.OrderingKey,
 		orderingGroup: relay.OrderingGroup(e.OrderingKey),

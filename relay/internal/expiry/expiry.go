@@ -52,7 +52,7 @@ func (i Item) Position() string {
 // Find returns what should be replaced in the selected tenants, starting with the item that expires first. The keys of
 // the cluster have the tenant 0.
 func Find(keys *access.KeyStore, webhooks *registry.Registry, selected func(tenant uint32) bool, now time.Time) []Item {
-	own := slices.DeleteFunc(keys.Keys("", math.MaxInt), func(k *relay.Key) bool { return !selected(k.Store) })
+	own := slices.DeleteFunc(keys.Keys("", math.MaxInt), func(k *relay.Key) bool { return !selected(k.Tenant) })
 	items := dueKeys(own, now)
 
 	for _, c := range webhooks.Certificates(selected) {
@@ -95,10 +95,10 @@ func dueKeys(keys []*relay.Key, now time.Time) (items []Item) {
 	newerUse := map[user]int64{} // the last use of the keys that were seen so far
 
 	for _, k := range keys {
-		u := user{k.Store, k.Name}
+		u := user{k.Tenant, k.Name}
 		v := certs.Validity{From: time.Unix(k.CreatedAt, 0), Until: time.Unix(k.ExpiresAt, 0)}
 		if k.ExpiresAt != 0 && isDue(v, now) && isInUse(k, newerUse[u], now) {
-			items = append(items, Item{v, APIKey, k.Store, k.ID, k.Name})
+			items = append(items, Item{v, APIKey, k.Tenant, k.ID, k.Name})
 		}
 		newerUse[u] = max(newerUse[u], k.LastUsedAt)
 	}

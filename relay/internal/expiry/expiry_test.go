@@ -24,7 +24,7 @@ func allTenants(uint32) bool { return true }
 func TestKeysAreReportedWhileClientsDependOnThem(t *testing.T) {
 	key := func(created, used, expires int) *relay.Key {
 		return &relay.Key{
-			ID: rand.Text(), Name: "checkout", Role: relay.RoleSend, Store: 1,
+			ID: rand.Text(), Name: "checkout", Role: relay.RoleSend, Tenant: 1,
 			CreatedAt: inDays(created).Unix(), LastUsedAt: inDays(used).Unix(), ExpiresAt: inDays(expires).Unix(),
 		}
 	}
@@ -33,7 +33,7 @@ func TestKeysAreReportedWhileClientsDependOnThem(t *testing.T) {
 	permanent := key(-9, 0, 0)
 	permanent.ExpiresAt = 0
 	foreign := key(-5, 0, 85)
-	foreign.Store = 2
+	foreign.Tenant = 2
 
 	for name, c := range map[string]struct {
 		keys []*relay.Key
@@ -91,7 +91,7 @@ func TestCertificatesOfWebhooksAreReported(t *testing.T) {
 		"left over in a bundle":   {"", root("a", 99) + root("b", -600), ""},
 	} {
 		webhooks := registry.New()
-		w := relay.Webhook{Ordinal: 1, Store: 1, Active: true, TLS: &relay.TLS{Certificate: c.chain, CA: c.ca}}
+		w := relay.Webhook{Ordinal: 1, Tenant: 1, Active: true, TLS: &relay.TLS{Certificate: c.chain, CA: c.ca}}
 		webhooks.Put(new(w))
 		find := func(selected func(uint32) bool) []Item { return Find(access.NewKeyStore(), webhooks, selected, now) }
 

@@ -88,10 +88,10 @@ func (e *Endpoint) compile() *compiled {
 func (e *Endpoint) MaxWait() time.Duration { return e.provider.maxWait }
 
 // SecretAAD returns what the secrets of an endpoint are encrypted for.
-func SecretAAD(in *relay.Inbound) []byte { return access.FieldAAD(in.Store, in.ID, "secret") }
+func SecretAAD(in *relay.Inbound) []byte { return access.FieldAAD(in.Tenant, in.ID, "secret") }
 
 // ConfigAAD returns what the config of an endpoint's plugin is encrypted for.
-func ConfigAAD(in *relay.Inbound) []byte { return access.FieldAAD(in.Store, in.ID, relay.FieldConfig) }
+func ConfigAAD(in *relay.Inbound) []byte { return access.FieldAAD(in.Tenant, in.ID, relay.FieldConfig) }
 
 // PluginConfig returns the decrypted config of an endpoint's plugin, or nil if there is none.
 func PluginConfig(in *relay.Inbound, keyring *access.Keyring) ([]byte, error) {

@@ -51,13 +51,13 @@ func (s *Endpoints) put(in *relay.Inbound, old *Endpoint) {
 	if old != nil {
 		activity = old.Activity
 	}
-	if s.byTenant[in.Store] == nil {
-		s.byTenant[in.Store] = map[string]*Endpoint{}
+	if s.byTenant[in.Tenant] == nil {
+		s.byTenant[in.Tenant] = map[string]*Endpoint{}
 	}
 
 	e := newEndpoint(in, activity, s.keyring)
 	s.byID[in.ID] = e
-	s.byTenant[in.Store][in.Name] = e
+	s.byTenant[in.Tenant][in.Name] = e
 }
 
 // Delete removes an endpoint.
@@ -65,7 +65,7 @@ func (s *Endpoints) Delete(in *relay.Inbound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.byID, in.ID)
-	delete(s.byTenant[in.Store], in.Name)
+	delete(s.byTenant[in.Tenant], in.Name)
 }
 
 // ByID returns an endpoint of any tenant, or nil.

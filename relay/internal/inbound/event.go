@@ -66,7 +66,7 @@ func (v *Verified) Event() *relay.Event {
 	}
 
 	e := &relay.Event{
-		Store:       v.endpoint.Store,
+		Tenant:      v.endpoint.Tenant,
 		Type:        v.typeOf(chosenTopic),
 		Data:        data,
 		OrderingKey: validOrderingKey(key),

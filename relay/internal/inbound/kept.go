@@ -49,7 +49,7 @@ var (
 )
 
 func keptKeyAAD(in *relay.Inbound) []byte {
-	return access.FieldAAD(in.Store, in.ID, relay.FieldSigningKey)
+	return access.FieldAAD(in.Tenant, in.ID, relay.FieldSigningKey)
 }
 
 // EnsureKeptKey gives an endpoint a KeptKey if its plugin keeps requests. It drops a key that can't be decrypted.
@@ -201,7 +201,7 @@ func (e *Endpoint) OpenKept(sealed []byte) *Call {
 			choseID:  head.ChoseID,
 		},
 		Usual: &relay.Event{
-			Store:         e.Store,
+			Tenant:        e.Tenant,
 			ID:            head.ID,
 			Type:          head.Type,
 			OrderingKey:   head.OrderingKey,

@@ -75,7 +75,7 @@ func (s *Endpoints) WhyUnordered(w *relay.Webhook) string {
 		return ""
 	}
 
-	for _, e := range s.Of(w.Store) {
+	for _, e := range s.Of(w.Tenant) {
 		covers := func(pattern string) bool { return pattern == "*" || strings.HasPrefix(pattern, e.Name+".") }
 		if slices.ContainsFunc(w.Events, covers) && !e.GivesOrderingKeys() {
 			return "the events of the inbound endpoint " + e.Name + " have no ordering key, so they arrive in any " +

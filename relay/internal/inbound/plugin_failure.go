@@ -75,7 +75,7 @@ func (c *Call) FailureEvent(plugin, reason string) *relay.Event {
 }
 
 func (c *Call) failureEvent(plugin, reason string, isKept bool) *relay.Event {
-	e := &relay.Event{Store: c.Usual.Store, Type: relay.InboundFailed}
+	e := &relay.Event{Tenant: c.Usual.Tenant, Type: relay.InboundFailed}
 	e.Data = content.Encode(struct {
 		Inbound   string  `json:"inbound"`
 		Plugin    string  `json:"plugin"`

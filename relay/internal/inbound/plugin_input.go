@@ -29,7 +29,7 @@ func (v *Verified) NewCall() *Call {
 	c.Usual = v.Event()
 	c.IsEvent = c.Usual != nil && v.isEvent
 	if c.Usual == nil {
-		c.Usual = &relay.Event{Store: v.endpoint.Store, Type: v.typeOf(v.topic), Data: v.content.Data}
+		c.Usual = &relay.Event{Tenant: v.endpoint.Tenant, Type: v.typeOf(v.topic), Data: v.content.Data}
 	}
 
 	c.usualWarnings = slices.Clone(v.Warnings[before:])

@@ -206,7 +206,7 @@ func (c *Call) readEvent(given object, index int, usual leftOut) (*relay.Event, 
 	}
 
 	e := &relay.Event{
-		Store:         c.Usual.Store,
+		Tenant:        c.Usual.Tenant,
 		Type:          c.Usual.Type,
 		OrderingKey:   validOrderingKey(texts["ordering_key"]),
 		Data:          usual.data,

@@ -72,7 +72,7 @@ func (e *Endpoint) OtherType() string { return e.Name + ".other" }
 // It is hidden, because the events belong to no customer.
 // Without allReferences, it is a type that nodes of version 0.4.0 can use.
 func (e *Endpoint) NewType(name string, allReferences bool) *relay.EventType {
-	t := &relay.EventType{Store: e.Store, Name: name, Description: "From the inbound endpoint " + e.Name, Hidden: true}
+	t := &relay.EventType{Tenant: e.Tenant, Name: name, Description: "From the inbound endpoint " + e.Name, Hidden: true}
 
 	fields, added := e.references(name)
 	if allReferences {

@@ -27,8 +27,8 @@ func (nowhere) Digest(e *relay.Event) [partitionstate.DigestSize]byte {
 
 func benchIntake(b *testing.B, body string) {
 	types := catalogue.New()
-	types.Put(&relay.EventType{Store: 1, Name: "order.plain"})
-	types.Put(&relay.EventType{Store: 1, Name: "order.checked", Schema: []byte(`{"type":"object","required":["order_id","total","items"],"properties":{"order_id":{"type":"string"},"total":{"type":"number","minimum":0},"currency":{"enum":["USD","EUR"]},
+	types.Put(&relay.EventType{Tenant: 1, Name: "order.plain"})
+	types.Put(&relay.EventType{Tenant: 1, Name: "order.checked", Schema: []byte(`{"type":"object","required":["order_id","total","items"],"properties":{"order_id":{"type":"string"},"total":{"type":"number","minimum":0},"currency":{"enum":["USD","EUR"]},
 		"items":{"type":"array","items":{"type":"object","required":["price","quantity"],"properties":{"price":{"type":"number"},"quantity":{"type":"integer"}}}}}}`)})
 	in := New(Options{Acceptor: nowhere{}, MaxEventBytes: 98304, Now: func() time.Time { return now }, Random: io.Reader(rand.NewChaCha8([32]byte{1})), Types: types})
 	b.ReportAllocs()

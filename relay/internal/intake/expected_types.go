@@ -34,7 +34,7 @@ func (i *Intake) addExpectedTypes(ctx context.Context, events ...parsedEvent) {
 		if p.newType == nil {
 			continue
 		}
-		if _, known := i.opt.Types.Find(p.newType.Store, p.newType.Name); known {
+		if _, known := i.opt.Types.Find(p.newType.Tenant, p.newType.Name); known {
 			continue
 		}
 

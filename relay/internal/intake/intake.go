@@ -287,7 +287,7 @@ func (p *parsedEvent) result(a partitionstate.Accepted) relay.PublishResult {
 func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 	e := p.Event
 	if e.ID == "" {
-		id, err := i.newID(e.Store)
+		id, err := i.newID(e.Tenant)
 		if err != nil {
 			return &relay.Error{Code: relay.CodeInternal, Message: "internal error; no event id could be generated"}
 		}
@@ -302,7 +302,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 	}
 
 	if p.eventType.Schema != nil {
-		turn := i.opt.Cores.TakeIfLarge(e.Store, len(e.Data))
+		turn := i.opt.Cores.TakeIfLarge(e.Tenant, len(e.Data))
 		defer turn.End()
 	}
 	if err := p.eventType.Check(e.Data, checks); err != nil {

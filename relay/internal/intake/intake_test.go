@@ -35,7 +35,7 @@ func (a *acceptor) Accept(_ context.Context, events []partitionstate.NewEvent) (
 	out := make([]partitionstate.Accepted, len(events))
 	for i := range events {
 		e := events[i].Event
-		matched := len(a.webhooks.Match(nil, e.Store, e.Type, e.Channels, e.Customer))
+		matched := len(a.webhooks.Match(nil, e.Tenant, e.Type, e.Channels, e.Customer))
 		out[i] = partitionstate.Accepted{Sequence: uint64(i + 1), CreatedAt: e.CreatedAt, Matched: matched}
 	}
 	return out, nil
@@ -45,8 +45,8 @@ var now = time.Date(2025, 1, 16, 10, 30, 0, 500, time.UTC)
 
 func newIntake(to *acceptor, change ...func(*Options)) *Intake {
 	webhooks := registry.New()
-	webhooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Store: 1, Active: true, Events: []string{"*"}})
-	webhooks.Put(&relay.Webhook{Ordinal: 2, ID: "eu", Store: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"}})
+	webhooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Tenant: 1, Active: true, Events: []string{"*"}})
+	webhooks.Put(&relay.Webhook{Ordinal: 2, ID: "eu", Tenant: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"}})
 	opt := Options{Acceptor: to, MaxEventBytes: 1000, Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{1}), Types: catalogue.New()}
 	to.webhooks = webhooks
 	for _, c := range change {
@@ -63,7 +63,7 @@ func TestPublish(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	e := to.got[0].Event
-	if string(e.Data) != `{"b":1.5,"a":"<"}` || e.OrderingKey != "k" || e.Store != 1 {
+	if string(e.Data) != `{"b":1.5,"a":"<"}` || e.OrderingKey != "k" || e.Tenant != 1 {
 		t.Errorf("accepted %+v", e)
 	}
 	if r, err := in.Publish(t.Context(), 2, []byte(`{"event":"order.created","data":{}}`), ""); err != nil || r.Matched != 0 {
@@ -204,7 +204,7 @@ func TestEventSizeLimitIsExact(t *testing.T) {
 func TestDataMustSatisfyTheSchema(t *testing.T) {
 	var to acceptor
 	types := catalogue.New()
-	types.Put(&relay.EventType{Store: 1, Name: "invoice.paid", Schema: []byte(`{"required":["items"],"properties":{"items":{"items":{"properties":{"price":{"type":"number"}}}}}}`)})
+	types.Put(&relay.EventType{Tenant: 1, Name: "invoice.paid", Schema: []byte(`{"required":["items"],"properties":{"items":{"items":{"properties":{"price":{"type":"number"}}}}}}`)})
 	in := newIntake(&to, func(o *Options) { o.Types = types })
 	for _, c := range []struct {
 		store       uint32

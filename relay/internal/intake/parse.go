@@ -26,7 +26,7 @@ const (
 func (i *Intake) parse(
 	tenant uint32, body canonical.Text, idempotencyKey string, checks *schema.Budget,
 ) (parsedEvent, *relay.Error) {
-	e := &relay.Event{Store: tenant, CreatedAt: noTime}
+	e := &relay.Event{Tenant: tenant, CreatedAt: noTime}
 	p := parsedEvent{NewEvent: partitionstate.NewEvent{Event: e}}
 	var data canonical.Text
 	err := body.EachMember(func(key string, value canonical.Text) error {

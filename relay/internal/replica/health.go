@@ -34,7 +34,7 @@ func (s *statsByVersion) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, &list)
 	*s = statsByVersion{}
 	for i, o := range list {
-		(*s)[pluginVersion{o.Store, o.Name, o.Version}] = &list[i]
+		(*s)[pluginVersion{o.Tenant, o.Name, o.Version}] = &list[i]
 	}
 	return err
 }
@@ -116,7 +116,7 @@ func (h *Health) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 // AddPluginStats adds the counters of all other nodes that answer to this node's counters of a plugin version.
 func (h *Health) AddPluginStats(s *relay.PluginStats) {
 	for _, node := range h.pluginStats.Get() {
-		if o := (*node)[pluginVersion{s.Store, s.Name, s.Version}]; o != nil {
+		if o := (*node)[pluginVersion{s.Tenant, s.Name, s.Version}]; o != nil {
 			s.Add(o)
 		}
 	}

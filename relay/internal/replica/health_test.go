@@ -13,9 +13,9 @@ func TestPluginStatsIncludeAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		for i, name := range replicatest.NodeNames {
-			own := relay.PluginStats{Store: 1, Name: "a", Version: 2, Calls: []uint64{1, 10, 100}[i], Errors: 1, Memory: int64(i)}
+			own := relay.PluginStats{Tenant: 1, Name: "a", Version: 2, Calls: []uint64{1, 10, 100}[i], Errors: 1, Memory: int64(i)}
 			other := own
-			other.Store = 2
+			other.Tenant = 2
 			r.Plugins[name].Calls = []relay.PluginStats{other, own}
 		}
 		count := func(name string) relay.PluginStats {

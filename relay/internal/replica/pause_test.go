@@ -48,7 +48,7 @@ func TestPausedDeliveriesWait(t *testing.T) {
 		for _, id := range []string{"evt_1", "evt_2", "evt_3", "evt_4", "evt_5", "evt_6", "evt_7", "evt_8"} {
 			r.Publish(n, id)
 		}
-		if _, err := n.Service.Jobs.StartJob(r.Context(), &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: w.Ordinal, Kind: relay.JobReplay}); err != nil {
+		if _, err := n.Service.Jobs.StartJob(r.Context(), &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: w.Ordinal, Kind: relay.JobReplay}); err != nil {
 			t.Fatal(err)
 		}
 		r.Kill("n3")

@@ -192,7 +192,7 @@ func TestAcknowledgedPluginsSurvivePowerCuts(t *testing.T) {
 		checkPushed(t, s, acked)
 		fs = untilCut(fs, rng, 4, int64(3+rng.IntN(6)), acked, func(w, i int, ack func(string, string)) bool {
 			content := fmt.Sprintf("%d %d %d", round, w/2, i) // two workers at a time upload the same bytes
-			p, err := s.Service.Changes.PutPlugin(context.Background(), &relay.Plugin{Store: 1, Name: fmt.Sprint("p", w)}, replicatest.Module(content, metastate.ModuleChunk+5))
+			p, err := s.Service.Changes.PutPlugin(context.Background(), &relay.Plugin{Tenant: 1, Name: fmt.Sprint("p", w)}, replicatest.Module(content, metastate.ModuleChunk+5))
 			if err != nil {
 				t.Errorf("upload %s: %v", content, err)
 				return false

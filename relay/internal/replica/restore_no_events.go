@@ -41,7 +41,7 @@ func startWithoutEvents(to *cluster.Restorer, node string, stamp int64) (int, er
 	report := relay.JobPartition{Partition: int(placed.Partitions[0].Group)}
 	for _, job := range jobs {
 		changes = append(changes,
-			&metastate.CancelJob{Stamp: stamp, Tenant: job.Store, ID: job.ID},
+			&metastate.CancelJob{Stamp: stamp, Tenant: job.Tenant, ID: job.ID},
 			&metastate.CompleteJobPartition{Stamp: stamp, Number: job.Number, Progress: report, Of: 1},
 		)
 	}

@@ -94,7 +94,7 @@ func (c *candidate) MissingFor(reason Reason) bool {
 		return false
 	}
 
-	id := relay.FailureID(c.event.Store, c.event.OrderingKey, c.event.ID, c.webhook.Ordinal)
+	id := relay.FailureID(c.event.Tenant, c.event.OrderingKey, c.event.ID, c.webhook.Ordinal)
 	f, err := partitionstate.LoadFailure(c.state, c.webhook.Ordinal, id)
 	c.err = cmp.Or(c.err, err)
 	return f != nil && relay.ParseAttemptError(f.Error).AtSender()

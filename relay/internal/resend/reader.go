@@ -170,7 +170,7 @@ func (w *window) candidates(e *relay.Event, deliveries []partitionstate.Delivery
 	for i, d := range deliveries {
 		add(d.Webhook, &deliveries[i])
 	}
-	if len(deliveries) == 0 && e.Store == w.Job.Store && !w.Job.AllWebhooks {
+	if len(deliveries) == 0 && e.Tenant == w.Job.Tenant && !w.Job.AllWebhooks {
 		add(w.Job.Webhook, nil)
 	}
 	return all

@@ -128,7 +128,7 @@ func RestoringJob(cancelled *relay.ReplayJob) *relay.ReplayJob {
 	id := sha256.Sum256([]byte(cancelled.ID)) // so a repeated cancellation starts no further job
 	return &relay.ReplayJob{
 		ID:            "job_" + hex.EncodeToString(id[:16]),
-		Store:         cancelled.Store,
+		Tenant:        cancelled.Tenant,
 		Webhook:       cancelled.Webhook,
 		AllWebhooks:   cancelled.AllWebhooks,
 		LeftOut:       cancelled.LeftOut,

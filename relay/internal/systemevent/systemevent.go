@@ -59,7 +59,7 @@ func shownError(w *relay.Webhook, err string) string {
 	return relay.WithoutQuotes(err)
 }
 
-// Dead returns a delivery.dead event: a delivery has failed. Of its event e, only ID, Type, Store and
+// Dead returns a delivery.dead event: a delivery has failed. Of its event e, only ID, Type, Tenant and
 // OrderingKey are used.
 func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason string, at time.Time) *relay.Event {
 	if relay.Reserved(e.Type) {
@@ -77,7 +77,7 @@ func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason
 			WillResend bool   `json:"will_resend"`
 		}{
 			subject:    subjectOf(w, reason),
-			Failure:    relay.FailureID(e.Store, e.OrderingKey, e.ID, w.Ordinal),
+			Failure:    relay.FailureID(e.Tenant, e.OrderingKey, e.ID, w.Ordinal),
 			Event:      e.ID,
 			Type:       e.Type,
 			Attempts:   o.Attempt,
@@ -121,7 +121,7 @@ const maxNews = 5
 // line ends with the concern's Link, which must be a URL or empty, or else with its remedy. The event goes only to the
 // tenant's own webhooks without channels.
 func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay.Concern, at time.Time) *relay.Event {
-	return newEvent(to, &relay.Webhook{Store: tenant}, "delivery.needs_attention", at, func() any {
+	return newEvent(to, &relay.Webhook{Tenant: tenant}, "delivery.needs_attention", at, func() any {
 		var lines []string
 		for _, c := range news[:min(len(news), maxNews)] {
 			lines = append(lines, c.Text+" "+cmp.Or(c.Link, c.Remedy))
@@ -219,7 +219,7 @@ func Recovered(to Matcher, w *relay.Webhook, since, at time.Time, page string) *
 
 // Wanted reports whether a webhook subscribes to system events of a type about w.
 func Wanted(to Matcher, w *relay.Webhook, eventType string) bool {
-	return len(to.Match(nil, w.Store, eventType, w.Channels, w.Customer)) > 0
+	return len(to.Match(nil, w.Tenant, eventType, w.Channels, w.Customer)) > 0
 }
 
 func orNull(text string) *string {
@@ -246,7 +246,7 @@ func maskedURL(address string) string {
 
 // newEvent returns a system event. It has no id yet; the caller sets one when it commits the event.
 func newEvent(to Matcher, w *relay.Webhook, eventType string, at time.Time, data func() any) *relay.Event {
-	targets := to.Match(nil, w.Store, eventType, w.Channels, w.Customer)
+	targets := to.Match(nil, w.Tenant, eventType, w.Channels, w.Customer)
 	if len(targets) == 0 {
 		return nil
 	}
@@ -263,7 +263,7 @@ func newEvent(to Matcher, w *relay.Webhook, eventType string, at time.Time, data
 		return nil
 	}
 	return &relay.Event{
-		Store:        w.Store,
+		Tenant:       w.Tenant,
 		Type:         eventType,
 		CreatedAt:    at.Unix(),
 		Channels:     w.Channels,

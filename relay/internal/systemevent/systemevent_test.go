@@ -14,18 +14,18 @@ import (
 )
 
 var (
-	about1 = &relay.Webhook{Ordinal: 7, Store: 1, ID: "id-7", Name: "a <name>", URL: "https://a.example/hook/x?token=secret#no", Channels: []string{"eu"}, Active: true, Events: []string{"order.*"}}
+	about1 = &relay.Webhook{Ordinal: 7, Tenant: 1, ID: "id-7", Name: "a <name>", URL: "https://a.example/hook/x?token=secret#no", Channels: []string{"eu"}, Active: true, Events: []string{"order.*"}}
 	at     = time.Unix(1_737_023_400, 0)
 )
 
 func listener(ordinal, tenant uint32, channels []string, events ...string) *relay.Webhook {
-	return &relay.Webhook{Ordinal: ordinal, Store: tenant, Events: events, Channels: channels, Active: true}
+	return &relay.Webhook{Ordinal: ordinal, Tenant: tenant, Events: events, Channels: channels, Active: true}
 }
 
 // all returns one system event of each type.
 func all(to Matcher) map[string]*relay.Event {
 	o := &relay.Outcome{Attempt: 3, StatusCode: 500, Error: "status_500"}
-	e := &relay.Event{Store: 1, ID: "evt_1", Type: "order.created", OrderingKey: "k"}
+	e := &relay.Event{Tenant: 1, ID: "evt_1", Type: "order.created", OrderingKey: "k"}
 	failure := relay.Failure{ID: "fail_1", EventID: "evt_1", EventType: "order.created", StatusCode: 500, Error: "status_500"}
 	summary := &Summary{Count: 3, First: at, Last: at, Cause: failure, CauseCount: 2, Examples: []relay.Failure{failure}, Page: "https://ui.example/"}
 	return map[string]*relay.Event{"delivery.dead": Dead(to, about1, o, e, "because", at), "webhook.failing": Failing(to, about1, o, 20, at, at),
@@ -44,7 +44,7 @@ func TestOnlySubscribersOfTheTenantAndChannelGetSystemEvents(t *testing.T) {
 	r.Put(listener(2, 1, []string{"eu"}, "webhook.*", "delivery.*"))
 	r.Put(listener(3, 1, []string{"us"}, "webhook.*", "delivery.*"))
 	for name, e := range all(r) {
-		if e.Type != name || e.Store != 1 || len(e.Targets) != 2 || e.Targets[0].Webhook != 1 || e.Targets[1].Webhook != 2 || e.ID != "" {
+		if e.Type != name || e.Tenant != 1 || len(e.Targets) != 2 || e.Targets[0].Webhook != 1 || e.Targets[1].Webhook != 2 || e.ID != "" {
 			t.Errorf("%s: %+v", name, e)
 		}
 	}
@@ -105,7 +105,7 @@ func TestCustomersSeeNoPlugins(t *testing.T) {
 	o := &relay.Outcome{Attempt: 3, Error: "plugin: ledger@3: account 4711"}
 	failure := relay.Failure{Error: o.Error}
 	for _, e := range []*relay.Event{
-		Dead(r, &owned, o, &relay.Event{Store: 1, ID: "evt_1", Type: "order.created"}, "because", at),
+		Dead(r, &owned, o, &relay.Event{Tenant: 1, ID: "evt_1", Type: "order.created"}, "because", at),
 		DeliveriesFailed(r, &owned, &Summary{Count: 1, First: at, Last: at, Cause: failure, CauseCount: 1}, at),
 	} {
 		if data := string(e.Data); strings.Contains(data, "ledger") || !strings.Contains(data, `"last_error":"plugin"`) {

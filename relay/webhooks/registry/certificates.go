@@ -33,7 +33,7 @@ func (t *tenantData) addCertificates(w *relay.Webhook) {
 
 // certificatesOf ignores errors, because the API has validated both texts, and either may be empty.
 func certificatesOf(w *relay.Webhook) *Certificates {
-	c := &Certificates{Tenant: w.Store, WebhookID: w.ID, WebhookName: w.Name}
+	c := &Certificates{Tenant: w.Tenant, WebhookID: w.ID, WebhookName: w.Name}
 	if chain, _ := certs.Parse(w.TLS.Certificate); len(chain) > 0 {
 		c.Client = new(certs.ValidityOf(certs.FirstToExpire(chain[0], chain[1:])))
 	}

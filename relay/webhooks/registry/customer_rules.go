@@ -22,7 +22,7 @@ func (r *Registry) RulesFor(w *relay.Webhook) *relay.Webhook {
 	if w == nil || w.Customer == "" {
 		return nil
 	}
-	return r.CustomerRules(w.Store)
+	return r.CustomerRules(w.Tenant)
 }
 
 // HasPlugins reports whether a webhook has plugins of its own or from the rules.

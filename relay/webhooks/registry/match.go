@@ -14,11 +14,11 @@ import (
 // no channel with an event cost nothing.
 func indexKeys(w *relay.Webhook) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if !yield(appendKey(nil, w.Store, byID, w.ID)) || !yield(appendKey(nil, w.Store, byOwner, w.Customer)) || !w.AcceptsEvents() {
+		if !yield(appendKey(nil, w.Tenant, byID, w.ID)) || !yield(appendKey(nil, w.Tenant, byOwner, w.Customer)) || !w.AcceptsEvents() {
 			return
 		}
 		for _, p := range w.Events {
-			key := appendPattern(nil, w.Store, w.Customer, p)
+			key := appendPattern(nil, w.Tenant, w.Customer, p)
 			if len(w.Channels) == 0 && !yield(key) {
 				return
 			}
@@ -125,7 +125,7 @@ func Covers(patterns []string, eventType string) bool {
 
 // Hides reports whether a webhook gets no events of a type, because it is a customer's and the type is hidden.
 func (r *Registry) Hides(w *relay.Webhook, eventType string) bool {
-	return w.Customer != "" && r.Types.Hidden(w.Store, eventType)
+	return w.Customer != "" && r.Types.Hidden(w.Tenant, eventType)
 }
 
 // Offers reports whether a webhook may get the past events of a type. A customer's webhook may not if the type is hidden
@@ -134,7 +134,7 @@ func (r *Registry) Offers(w *relay.Webhook, eventType string) bool {
 	if w.Customer == "" || r.Types == nil {
 		return true
 	}
-	t, ok := r.Types.Find(w.Store, eventType)
+	t, ok := r.Types.Find(w.Tenant, eventType)
 	return ok && !t.Hidden
 }
 

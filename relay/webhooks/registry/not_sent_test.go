@@ -80,7 +80,7 @@ func TestEveryWebhookThatPublishingSkipsHasAReason(t *testing.T) {
 			w.Events = map[bool][]string{true: {"*"}, false: {"payment.*"}}[has(3)]
 			w.Filter = map[bool]string{true: "data.total > 100"}[has(4)]
 		})
-		e := &relay.Event{Store: 1, Type: "order.created", AcceptedAt: 25 * minute, Data: []byte(`{"total":5}`)}
+		e := &relay.Event{Tenant: 1, Type: "order.created", AcceptedAt: 25 * minute, Data: []byte(`{"total":5}`)}
 		e.Customer, e.Channels = map[bool]string{true: "green"}[has(5)], map[bool][]string{true: {"eu"}}[has(6)]
 		r := New()
 		r.Put(w)

@@ -72,7 +72,7 @@ func (r *Registry) PutPlugin(p *relay.Plugin) {
 }
 
 func (r *Registry) addPlugin(p *relay.Plugin) {
-	of := r.tenant(p.Store).plugin(p.Name)
+	of := r.tenant(p.Tenant).plugin(p.Name)
 	at, found := slices.BinarySearchFunc(of.versions, p.Version, byVersion)
 	if found {
 		of.versions[at] = p
@@ -99,7 +99,7 @@ func (r *Registry) DropCollected(versions []*relay.Plugin, firstKept []*relay.Ch
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range versions {
-		s := r.tenant(p.Store)
+		s := r.tenant(p.Tenant)
 		of := s.plugin(p.Name)
 		of.versions = slices.DeleteFunc(of.versions, func(v *relay.Plugin) bool { return v.Version == p.Version })
 		if len(of.versions) == 0 {

@@ -10,7 +10,7 @@ import (
 )
 
 func version(tenant uint32, name string, n int, begins, ends uint32) *relay.Plugin {
-	return &relay.Plugin{Store: tenant, Name: name, Version: n, FirstRevision: begins, EndRevision: ends, DeletedAt: int64(ends)}
+	return &relay.Plugin{Tenant: tenant, Name: name, Version: n, FirstRevision: begins, EndRevision: ends, DeletedAt: int64(ends)}
 }
 
 // chained returns a webhook with plugins, and its chain.
@@ -42,7 +42,7 @@ func refs(versions ...*relay.Plugin) string {
 		if p == nil {
 			out = append(out, "none")
 		} else {
-			out = append(out, fmt.Sprintf("%d/%s", p.Store, p.Ref()))
+			out = append(out, fmt.Sprintf("%d/%s", p.Tenant, p.Ref()))
 		}
 	}
 	return strings.Join(out, " ")
@@ -97,7 +97,7 @@ func TestPluginsAndTheirUsersAreFound(t *testing.T) {
 		}
 	}
 	inUse := r.ActiveVersions()
-	slices.SortFunc(inUse, func(a, b *relay.Plugin) int { return int(a.Store) - int(b.Store) })
+	slices.SortFunc(inUse, func(a, b *relay.Plugin) int { return int(a.Tenant) - int(b.Tenant) })
 	if got := refs(inUse...); got != "1/a@2 2/a@1" {
 		t.Errorf("in use: %s", got)
 	}
@@ -153,12 +153,12 @@ func BenchmarkChain(b *testing.B) {
 func TestReplacedFindsTheFirstChangeOfAChain(t *testing.T) {
 	r := New()
 	following, pinned := []relay.ChainEntry{{Name: "a"}}, []relay.ChainEntry{{Name: "a@1"}}
-	r.PutPlugin(&relay.Plugin{Store: 1, Name: "a", Version: 1, FirstRevision: 2, CreatedAt: 2})
+	r.PutPlugin(&relay.Plugin{Tenant: 1, Name: "a", Version: 1, FirstRevision: 2, CreatedAt: 2})
 	r.PutChain(&relay.Chain{Webhook: 1, Revision: 3, At: 3000, Plugins: following})
-	r.PutPlugin(&relay.Plugin{Store: 1, Name: "a", Version: 2, FirstRevision: 4, CreatedAt: 4})
+	r.PutPlugin(&relay.Plugin{Tenant: 1, Name: "a", Version: 2, FirstRevision: 4, CreatedAt: 4})
 	r.PutChain(&relay.Chain{Webhook: 1, Revision: 5, At: 5000, Plugins: pinned})
-	r.PutPlugin(&relay.Plugin{Store: 1, Name: "a", Version: 3, FirstRevision: 6, CreatedAt: 6})
-	r.Put(&relay.Webhook{Ordinal: 1, Store: 1, Revision: 5, Plugins: pinned})
+	r.PutPlugin(&relay.Plugin{Tenant: 1, Name: "a", Version: 3, FirstRevision: 6, CreatedAt: 6})
+	r.Put(&relay.Webhook{Ordinal: 1, Tenant: 1, Revision: 5, Plugins: pinned})
 
 	for revision, want := range map[uint32]int64{1: 3000, 3: 4000, 4: 5000, 5: 0, 6: 0} {
 		if at, replaced := r.Replaced(1, revision); at != want || replaced != (want != 0) {

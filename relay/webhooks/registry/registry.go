@@ -132,7 +132,7 @@ func (r *Registry) readTenant(ordinal uint32) *tenantData {
 }
 
 func (r *Registry) add(w *relay.Webhook) {
-	e := entry{tenant: w.Store, revision: max(w.Revision, w.MinRevision), ofCustomer: w.Customer != ""}
+	e := entry{tenant: w.Tenant, revision: max(w.Revision, w.MinRevision), ofCustomer: w.Customer != ""}
 	if len(w.Plugins) > 0 {
 		e.revision = followsNewest
 	}
@@ -141,7 +141,7 @@ func (r *Registry) add(w *relay.Webhook) {
 	if w.Filter != "" {
 		r.filters[w.Ordinal] = &lazyFilter{source: w.Filter}
 	}
-	s := r.tenant(w.Store)
+	s := r.tenant(w.Tenant)
 	s.updateUsers(w, insertSorted)
 	if w.ID == relay.CustomerRulesID { // no list and no event finds it
 		s.rules = w.Ordinal
@@ -170,7 +170,7 @@ func (r *Registry) remove(ordinal uint32) {
 	}
 	delete(r.all, ordinal)
 	delete(r.filters, ordinal)
-	s := r.tenants[w.Store]
+	s := r.tenants[w.Tenant]
 	if s.rules == ordinal {
 		s.rules = 0
 	}

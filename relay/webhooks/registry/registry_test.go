@@ -9,7 +9,7 @@ import (
 )
 
 func hook(ordinal, tenant uint32, events ...string) *relay.Webhook {
-	return &relay.Webhook{Ordinal: ordinal, Store: tenant, ID: fmt.Sprintf("id-%d", ordinal), Revision: 7, Events: events, Active: true}
+	return &relay.Webhook{Ordinal: ordinal, Tenant: tenant, ID: fmt.Sprintf("id-%d", ordinal), Revision: 7, Events: events, Active: true}
 }
 
 func resolve(r *Registry, tenant uint32, event string, channels ...string) []uint32 {

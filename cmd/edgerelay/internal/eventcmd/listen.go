@@ -100,7 +100,7 @@ func (l *Listen) forwarder() (*forwarder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.webhooks.Put(&relay.Webhook{Ordinal: 1, ID: f.id, Store: 1, Active: true, Events: l.Events, Channels: l.Channels})
+	f.webhooks.Put(&relay.Webhook{Ordinal: 1, ID: f.id, Tenant: 1, Active: true, Events: l.Events, Channels: l.Channels})
 	// Like deliveries of the gateway: HTTP/1.1, without redirects and compression.
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DisableCompression, transport.ForceAttemptHTTP2 = true, false

@@ -212,7 +212,7 @@ func (l *localPlugin) load(ctx context.Context, module []byte) error {
 	if err != nil {
 		return err
 	}
-	found, err := l.host.Inspect(ctx, l.plugin.Store, module, trial)
+	found, err := l.host.Inspect(ctx, l.plugin.Tenant, module, trial)
 	if err != nil {
 		return err
 	}

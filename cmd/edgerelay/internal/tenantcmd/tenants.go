@@ -63,7 +63,7 @@ type tenantDeleteCmd struct {
 func (c *tenantDeleteCmd) Run(ctx context.Context, s *cli.Session, parent *Tenants) error {
 	var losses []string
 	for _, name := range c.Names {
-		if name == relay.DefaultTenant.Name || !relay.ValidStore(name) {
+		if name == relay.DefaultTenant.Name || !relay.ValidTenantName(name) {
 			continue // the node refuses the deletion
 		}
 

@@ -25,7 +25,7 @@ type Handler struct {
 func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
 
 func readLogFilter(r *web.Request, w *relay.Webhook) (logFilter, error) {
-	f := logFilter{Tenant: w.Store, Webhook: w.Ordinal, HasPlugins: r.Node.Registry.HasPlugins(w)}
+	f := logFilter{Tenant: w.Tenant, Webhook: w.Ordinal, HasPlugins: r.Node.Registry.HasPlugins(w)}
 	f.ForCustomer = r.Principal.Customer != ""
 
 	p := web.Params{Request: r}

@@ -232,7 +232,7 @@ func (b *bodies) showRequest(x *Exchange, a *relay.Attempt, revision uint32, out
 	x.SetRequestBody(sent.Body)
 
 	if out.UsesAttemptAt && a.Batch.Shared() { // the attempt has the time that the plugins have read
-		x.omitTime(b.Node.KeyStore.SettingsOf(b.webhook.Store))
+		x.omitTime(b.Node.KeyStore.SettingsOf(b.webhook.Tenant))
 	}
 }
 

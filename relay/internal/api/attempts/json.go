@@ -81,8 +81,8 @@ func attemptStatus(s relay.State) string {
 // other attempts the caller rebuilds it from the event.
 func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *JSON {
 	s := &JSON{
-		ID:         relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex),
-		DeliveryID: relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
+		ID:         relay.AttemptID(w.Tenant, a.OrderingKey, a.EventID, w.Ordinal, a.LogIndex),
+		DeliveryID: relay.DeliveryID(w.Tenant, a.OrderingKey, a.EventID, w.Ordinal), EventID: a.EventID,
 		OrderingKey: a.OrderingKey, Event: a.EventType, Webhook: w.ID, Attempt: a.Attempt,
 		Status: attemptStatus(a.State), ResponseCode: web.OrNull(a.StatusCode), Error: web.OrNull(a.Error),
 		Rule: web.OrNull(a.Rule()), Batch: a.Batch,
@@ -101,7 +101,7 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 		s.WillResend = true
 	}
 	if a.Test { // a test gets its log index only when it is committed, but its event id is unique
-		s.ID = relay.AttemptID(w.Store, a.OrderingKey, a.EventID, w.Ordinal, 0)
+		s.ID = relay.AttemptID(w.Tenant, a.OrderingKey, a.EventID, w.Ordinal, 0)
 	}
 	if !unsent(a) {
 		s.Request = pastRequest(settings, w, a, v)
@@ -128,7 +128,7 @@ func NewJSON(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt, v *re
 
 // Shown returns the result of NewJSON as the request's key may see it, except for HideInternals.
 func Shown(r *web.Request, w *relay.Webhook, a *relay.Attempt, v *relay.AttemptDetails) *JSON {
-	s := NewJSON(r.Node.KeyStore.SettingsOf(w.Store), w, a, v)
+	s := NewJSON(r.Node.KeyStore.SettingsOf(w.Tenant), w, a, v)
 	if s.Request != nil && s.Request.URLMissing == "" {
 		s.Request.SetURL(r.ShownURL(s.Request.webhook))
 		if a.Test && v != nil {

@@ -122,7 +122,7 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 		"webhook-timestamp":  stamp,
 		"webhook-signature":  secrets.Mask,
 		prefix + "Event":     a.EventType,
-		prefix + "Delivery":  relay.DeliveryID(w.Store, a.OrderingKey, a.EventID, w.Ordinal),
+		prefix + "Delivery":  relay.DeliveryID(w.Tenant, a.OrderingKey, a.EventID, w.Ordinal),
 		prefix + "Attempt":   strconv.Itoa(a.Attempt),
 	}}
 	if kind.Requests {
@@ -142,7 +142,7 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 		x.SetURL(x.URL)
 		x.Headers["webhook-id"] = b.ID
 		x.Headers[prefix+"Event"] = relay.BatchEventType
-		x.Headers[prefix+"Delivery"] = relay.DeliveryID(w.Store, "", b.ID, w.Ordinal)
+		x.Headers[prefix+"Delivery"] = relay.DeliveryID(w.Tenant, "", b.ID, w.Ordinal)
 		if x.Headers[prefix+"Batch-Size"] = strconv.Itoa(b.Size); b.Shared() {
 			delete(x.Headers, prefix+"Attempt") // it was the highest of all events
 		}

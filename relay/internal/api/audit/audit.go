@@ -34,7 +34,7 @@ type auditJSON struct {
 	Actor     string         `json:"actor"`
 	ActorName *string        `json:"actor_name"`
 	Action    string         `json:"action"`
-	Store     string         `json:"store"`
+	Tenant    string         `json:"store"`
 	Target    *string        `json:"target"`
 	Name      *string        `json:"target_name"`
 	Changes   []relay.Change `json:"changes"`
@@ -92,7 +92,7 @@ func (h Handler) readFilter() (func(*relay.Audit) bool, error) {
 	}
 
 	return func(a *relay.Audit) bool {
-		inTenant := !h.TenantNamed || a.Store == h.Tenant
+		inTenant := !h.TenantNamed || a.Tenant == h.Tenant
 		inRange := since <= a.At && a.At <= until
 		byActor := strings.EqualFold(a.Actor, actor) || strings.Contains(strings.ToLower(h.actorName(a)), actor)
 		return inTenant && inRange && byActor
@@ -117,7 +117,7 @@ func (h Handler) newJSON(a *relay.Audit) auditJSON {
 		Actor:     a.Actor,
 		ActorName: web.OrNull(h.actorName(a)),
 		Action:    a.Action,
-		Store:     h.Node.KeyStore.TenantName(a.Store),
+		Tenant:    h.Node.KeyStore.TenantName(a.Tenant),
 		Target:    web.OrNull(a.Target),
 		Name:      web.OrNull(a.TargetName),
 		Changes:   web.OrEmpty(a.Changes),

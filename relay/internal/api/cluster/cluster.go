@@ -159,7 +159,7 @@ type clusterJSON struct {
 }
 
 type exceededShareJSON struct {
-	Store    string         `json:"store"`
+	Tenant   string         `json:"store"`
 	Customer *string        `json:"customer"`
 	Resource relay.Resource `json:"resource"`
 	At       any            `json:"at"`

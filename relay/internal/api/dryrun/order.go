@@ -43,7 +43,7 @@ func (h Runner) countIfNoneHasKey(ctx context.Context, w *relay.Webhook) (checke
 	defer cancel()
 
 	// As in readSelection, a search for only the webhook's channels or customer could take all the time.
-	recent := h.recentOf(&relay.Webhook{Store: w.Store, Events: w.Events}, w)
+	recent := h.recentOf(&relay.Webhook{Tenant: w.Tenant, Events: w.Events}, w)
 	_, err = recent.Each(ctx, h.Node.Partitions, func(e *relay.Event) error {
 		switch {
 		case !subscribes(w, e):

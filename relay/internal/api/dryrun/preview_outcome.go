@@ -38,7 +38,7 @@ func (h Runner) newVersion(w *relay.Webhook, uploads map[string]*relay.Plugin) (
 	}
 	for _, use := range w.Plugins {
 		name, version, _ := relay.SplitRef(use.Name)
-		plugin := cmp.Or(uploads[use.Name], h.Node.Registry.Plugin(w.Store, name, version))
+		plugin := cmp.Or(uploads[use.Name], h.Node.Registry.Plugin(w.Tenant, name, version))
 		v.chain = append(v.chain, relay.ResolvedPlugin{Use: use, Plugin: plugin})
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Headers)) {

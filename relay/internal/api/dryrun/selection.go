@@ -112,7 +112,7 @@ func (h Runner) readSelection(ctx context.Context, before, after *relay.Webhook)
 
 	// A new webhook is compared with the events of all channels and customers. Its own often have none yet, and a
 	// search for them would take all the time.
-	recent := h.recentOf(cmp.Or(before, &relay.Webhook{Store: after.Store, Events: after.Events}), after)
+	recent := h.recentOf(cmp.Or(before, &relay.Webhook{Tenant: after.Tenant, Events: after.Events}), after)
 	_, err = recent.Each(ctx, h.Node.Partitions, func(e *relay.Event) error {
 		switch {
 		case !subscribes(after, e):

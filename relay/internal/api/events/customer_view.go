@@ -82,7 +82,7 @@ func mayBeDropped(webhooks *registry.Registry, w *relay.Webhook, e *relay.Event,
 // passed no plugins.
 func (h Handler) customerEvent(e *relay.Event, deliveries []partitionstate.Delivery) *relay.Event {
 	shown := &relay.Event{
-		Store:      e.Store,
+		Tenant:     e.Tenant,
 		ID:         e.ID,
 		Type:       e.Type,
 		Customer:   e.Customer,

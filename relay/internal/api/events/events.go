@@ -179,7 +179,7 @@ func displayState(webhooks *registry.Registry, d partitionstate.Delivery) relay.
 
 func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s deliveryJSON, err error) {
 	s = deliveryJSON{
-		ID:            relay.DeliveryID(e.Store, e.OrderingKey, e.ID, d.Webhook),
+		ID:            relay.DeliveryID(e.Tenant, e.OrderingKey, e.ID, d.Webhook),
 		Status:        displayState(h.Node.Registry, d).String(),
 		SupersededBy:  d.SupersededBy,
 		Dismissed:     d.Dismissed,

@@ -114,7 +114,7 @@ func (e *storedEvent) loadLastAttempts(s query.Source) error {
 			last.Attempt.Proof, err = proofs.Load(last.Attempt.LogIndex)
 		}
 		if err == nil && last.Attempt == nil && d.State == relay.Dead {
-			id := relay.FailureID(e.Event.Store, e.Event.OrderingKey, e.Event.ID, d.Webhook)
+			id := relay.FailureID(e.Event.Tenant, e.Event.OrderingKey, e.Event.ID, d.Webhook)
 			last.Failure, err = partitionstate.LoadFailure(s, d.Webhook, id)
 		}
 		if err != nil {

@@ -27,7 +27,7 @@ const shownDeliveries = 100
 
 func readEventFilter(r *web.Request) (f eventFilter, err error) {
 	p := web.Params{Request: r}
-	f.Search = partitionstate.Search{Store: r.Tenant, Budget: eventBudget}
+	f.Search = partitionstate.Search{Tenant: r.Tenant, Budget: eventBudget}
 	f.Summary = p.Choice("summary", summaryDelivered, summaryWaiting, summaryFailed, summarySkipped)
 	f.Status = p.DeliveryStatus("pending", "retrying", "succeeded", "failed", "filtered", "cancelled", "superseded")
 	f.Open = slices.Contains([]string{"pending", "retrying", "dead"}, f.Status) // an index finds these deliveries

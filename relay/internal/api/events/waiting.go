@@ -111,7 +111,7 @@ func (w *waitingReasons) resendAhead(webhook *relay.Webhook, d partitionstate.De
 	}
 
 	leavesOut := func(out relay.LeftOut) bool { return slices.Contains(out.Webhooks, webhook.Ordinal) }
-	for _, scope := range []uint32{relay.TenantScope(webhook.Store), webhook.Ordinal} {
+	for _, scope := range []uint32{relay.TenantScope(webhook.Tenant), webhook.Ordinal} {
 		// If the jobs can't be read, the delivery gets a more general reason.
 		_ = w.jobs.Jobs.Jobs(scope, 0, func(j *relay.ReplayJob) bool {
 			if !j.Finished() && j.Kind != relay.JobSkip && !slices.ContainsFunc(j.LeftOut, leavesOut) {

@@ -202,7 +202,7 @@ func (h Handler) Put() error {
 
 	var refusals []relay.Warning
 	for try := 0; ; try++ {
-		t, was := &relay.EventType{Store: h.Tenant, Name: h.name()}, audit.Record{}
+		t, was := &relay.EventType{Tenant: h.Tenant, Name: h.name()}, audit.Record{}
 		in := Input{Type: t}
 		_, t.BuiltInName = catalogue.BuiltIn(h.name())
 		var tag web.ETag

@@ -93,7 +93,7 @@ func (t Visible) firstInbound(patterns []string) *catalogue.Type {
 
 	for _, pattern := range patterns {
 		if name := strings.Replace(pattern, "*", "test", 1); t.Expected(name) {
-			return t.withProviderSample(catalogue.TypeOf(&relay.EventType{Store: t.tenant, Name: name}))
+			return t.withProviderSample(catalogue.TypeOf(&relay.EventType{Tenant: t.tenant, Name: name}))
 		}
 	}
 	return nil

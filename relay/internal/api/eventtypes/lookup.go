@@ -63,7 +63,7 @@ func ErrHidden(field, name string) error {
 func (t Visible) Find(event string) (*catalogue.Type, error) {
 	found, ok := t.Types.Find(t.tenant, event)
 	if !ok && relay.ValidTypeName(event) && t.Expected(event) {
-		return catalogue.TypeOf(&relay.EventType{Store: t.tenant, Name: event}), nil
+		return catalogue.TypeOf(&relay.EventType{Tenant: t.tenant, Name: event}), nil
 	}
 	if !ok {
 		return nil, t.unknownType(event)

@@ -86,7 +86,7 @@ func (h Handler) readPreview() (*Input, error) {
 		return nil, err
 	}
 
-	in := &Input{Type: &relay.EventType{Store: h.Tenant, Name: name}}
+	in := &Input{Type: &relay.EventType{Tenant: h.Tenant, Name: name}}
 	if old, ok := h.Node.Types.Find(h.Tenant, name); ok {
 		in.Type.Sample = old.Sample
 		in.Type.Schema = old.Schema
@@ -98,7 +98,7 @@ func (h Handler) readPreview() (*Input, error) {
 func preview(ctx context.Context, r *web.Request, t *relay.EventType) (*previewJSON, []relay.Warning, error) {
 	p := &previewJSON{Reasons: []reasonJSON{}}
 	changed := catalogue.TypeOf(t)
-	recent := Recent{Tenant: t.Store, Types: []string{t.Name}}
+	recent := Recent{Tenant: t.Tenant, Types: []string{t.Name}}
 	unread, err := recent.Each(ctx, r.Node.Partitions, func(e *relay.Event) error {
 		if e.Data == nil {
 			p.Skipped++

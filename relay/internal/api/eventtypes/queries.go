@@ -53,7 +53,7 @@ func (r *Recent) selects(webhooks *registry.Registry, e *relay.Event) bool {
 		return !strings.HasPrefix(e.ID, relay.TestEventPrefix)
 	}
 	return slices.ContainsFunc(r.Subscribers, func(s Subscriber) bool {
-		w := &relay.Webhook{Store: r.Tenant, Events: s.Events, Channels: s.Channels, Customer: s.Customer}
+		w := &relay.Webhook{Tenant: r.Tenant, Events: s.Events, Channels: s.Channels, Customer: s.Customer}
 		return registry.Matches(w, e.Type, e.Channels, e.Customer) && !webhooks.Hides(w, e.Type)
 	})
 }

@@ -99,7 +99,7 @@ func (h Handler) List() error {
 // On returns the handler of a route for a method that gets the endpoint whose id or name is in the path.
 func (s *Service) On(method func(Handler, *inbound.Endpoint) error) func(*web.Request) error {
 	return func(r *web.Request) error {
-		if e := s.Endpoints.ByID(r.PathID); e != nil && e.Store == r.Tenant {
+		if e := s.Endpoints.ByID(r.PathID); e != nil && e.Tenant == r.Tenant {
 			return method(s.For(r), e)
 		}
 		if e := s.Endpoints.ByName(r.Tenant, r.PathID); e != nil {
@@ -135,7 +135,7 @@ func (h Handler) Create() error {
 		return err
 	}
 
-	if n := h.Node.Types.CountOwn(in.Store, in.Name+"."); n > 0 {
+	if n := h.Node.Types.CountOwn(in.Tenant, in.Name+"."); n > 0 {
 		warnings = append(warnings, relay.Warning{
 			Code:    "type_in_use",
 			Field:   "name",

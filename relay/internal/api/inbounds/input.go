@@ -81,7 +81,7 @@ func newInput(r *web.Request, old *relay.Inbound) *input {
 	now := r.Node.Now().Unix()
 	if old == nil {
 		random := web.RandomBytes(r.Random(), 16)
-		old = &relay.Inbound{Store: r.Tenant, ID: idPrefix + hex.EncodeToString(random), CreatedAt: now}
+		old = &relay.Inbound{Tenant: r.Tenant, ID: idPrefix + hex.EncodeToString(random), CreatedAt: now}
 	}
 
 	in := &input{Inbound: *old, node: r.Node}

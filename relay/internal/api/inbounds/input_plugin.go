@@ -29,7 +29,7 @@ func (in *input) readPlugin(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	p := in.node.Registry.Resolve(in.Store, given.Name)
+	p := in.node.Registry.Resolve(in.Tenant, given.Name)
 	if p == nil {
 		return errNoPlugin(fieldPluginName, given.Name)
 	}

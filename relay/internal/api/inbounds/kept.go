@@ -161,7 +161,7 @@ type keptPlace struct {
 }
 
 func ownerOf(e *inbound.Endpoint) partitionstate.KeptOwner {
-	return partitionstate.KeptOwner{Tenant: e.Store, Endpoint: e.ID}
+	return partitionstate.KeptOwner{Tenant: e.Tenant, Endpoint: e.ID}
 }
 
 // keptPages yields the requests that an endpoint keeps after a place, oldest first. An error is the last value.

@@ -55,14 +55,14 @@ func (r *received) answerWithPlugin(call *inbound.Call) *inbound.Refusal {
 
 // addUsualType adds the type that the request's event has without a plugin, if it is new.
 func (r *received) addUsualType(call *inbound.Call) {
-	if _, known := r.Node.Types.Find(call.Usual.Store, call.Usual.Type); call.IsEvent && !known {
+	if _, known := r.Node.Types.Find(call.Usual.Tenant, call.Usual.Type); call.IsEvent && !known {
 		r.checkType(call.Verified, new(*call.Usual), time.Now().Add(typeWait))
 	}
 }
 
 // translate runs the endpoint's plugin, and also returns the name of its version.
 func (r *received) translate(call *inbound.Call) (_ *inbound.Outcome, ref string, _ error) {
-	p := r.Node.Registry.Resolve(r.endpoint.Store, r.endpoint.Plugin.Name)
+	p := r.Node.Registry.Resolve(r.endpoint.Tenant, r.endpoint.Plugin.Name)
 	if p == nil {
 		return nil, r.endpoint.Plugin.Name, errPluginMissing
 	}
@@ -101,7 +101,7 @@ func (r *received) runPlugin(p *relay.Plugin, call *inbound.Call) (*inbound.Outc
 
 	var outcome *inbound.Outcome
 	ran := r.endpoint.PluginGate.Do(r.deadline, func() (crashed bool) {
-		turn := r.Cores.Take(r.endpoint.Store)
+		turn := r.Cores.Take(r.endpoint.Tenant)
 		defer turn.End()
 
 		input := inputs.Get().(*[]byte)
@@ -130,7 +130,7 @@ func (r *received) waitUntilLoaded(p *relay.Plugin) error {
 
 	load := func() (any, error) { return nil, r.Plugins.Prepare(context.Background(), p) }
 	select {
-	case loaded := <-r.loading.DoChan(fmt.Sprint(p.Store, " ", p.Ref()), load):
+	case loaded := <-r.loading.DoChan(fmt.Sprint(p.Tenant, " ", p.Ref()), load):
 		if loaded.Err != nil {
 			return errPluginLoad
 		}
@@ -147,7 +147,7 @@ func chainOf(p *relay.Plugin, config []byte) []relay.ResolvedPlugin {
 
 func chainInput(node *web.Node, e *inbound.Endpoint, call *inbound.Call, input []byte) *relay.ChainInput {
 	in := &relay.ChainInput{
-		StoreName:   node.KeyStore.TenantName(e.Store),
+		StoreName:   node.KeyStore.TenantName(e.Tenant),
 		WebhookID:   e.ID,
 		WebhookName: e.Name,
 		EventID:     call.Usual.ID,

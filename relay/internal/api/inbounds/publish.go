@@ -159,7 +159,7 @@ func isTemporary(e *relay.Error) bool {
 
 // checkType adds the type of an event if it is new, and warns if the data doesn't match its schema.
 func (r *received) checkType(v *inbound.Verified, e *relay.Event, until time.Time) {
-	if t, known := r.Node.Types.Find(e.Store, e.Type); known {
+	if t, known := r.Node.Types.Find(e.Tenant, e.Type); known {
 		r.completeReferences(t, until)
 		r.checkSchema(v, t, e)
 		return
@@ -174,14 +174,14 @@ func (r *received) checkType(v *inbound.Verified, e *relay.Event, until time.Tim
 	case <-ctx.Done():
 	}
 
-	if _, known := r.Node.Types.Find(e.Store, e.Type); !known && !r.hasRoomForType(e.Type) {
+	if _, known := r.Node.Types.Find(e.Tenant, e.Type); !known && !r.hasRoomForType(e.Type) {
 		v.Warn(fmt.Sprintf("there is no room for the event type %s, because an endpoint gets %d and a tenant %d; "+
 			"delete types that you don't need", e.Type, inbound.MaxTypes, relay.MaxEventTypes))
 		e.Type = r.endpoint.OtherType()
 	}
 
-	_, known := r.Node.Types.Find(e.Store, e.Type)
-	if !known && ctx.Err() == nil && r.Node.Types.CountOwn(e.Store, "") < relay.MaxEventTypes {
+	_, known := r.Node.Types.Find(e.Tenant, e.Type)
+	if !known && ctx.Err() == nil && r.Node.Types.CountOwn(e.Tenant, "") < relay.MaxEventTypes {
 		t := r.endpoint.NewType(e.Type, r.Meta.AllowsManyReferences())
 		_ = r.Meta.PutEventType(ctx, t) // see typeWait; or another node was faster
 	}
@@ -211,7 +211,7 @@ func (r *received) completeReferences(old *catalogue.Type, until time.Time) {
 // hasRoomForType reports whether an event may have a new type. One that a webhook names is always allowed, so that
 // other topics can't take its place.
 func (r *received) hasRoomForType(name string) bool {
-	tenant := r.endpoint.Store
+	tenant := r.endpoint.Tenant
 	withinLimits := r.Node.Types.CountOwn(tenant, r.endpoint.Name+".") < inbound.MaxTypes &&
 		r.Node.Types.CountOwn(tenant, "") < relay.MaxEventTypes
 	return withinLimits || r.Node.Registry.CountByEventType(tenant, name) > 0
@@ -222,7 +222,7 @@ func (r *received) checkSchema(v *inbound.Verified, t *catalogue.Type, e *relay.
 		return
 	}
 
-	turn := r.Cores.TakeIfLarge(e.Store, len(e.Data))
+	turn := r.Cores.TakeIfLarge(e.Tenant, len(e.Data))
 	defer turn.End()
 
 	if t.Check(e.Data, &schema.Budget{}) != nil {

@@ -66,7 +66,7 @@ func (h Handler) Receive() (verified bool) {
 	e, request := h.target(h.Header())
 	from := budget.Sender{Outside: true}
 	if e != nil {
-		from.Tenant = e.Store
+		from.Tenant = e.Tenant
 	}
 
 	readErr := h.ReadBody(h.bodyLimit(e, request), from)
@@ -279,7 +279,7 @@ func (s *Service) isTooLarge(e *relay.Event) bool { return s.Intake.DeliveredSiz
 
 // unpack waits until the node has the memory to process a body, and decompresses it.
 func (r *received) unpack(v *inbound.Verified) error {
-	tenant := r.endpoint.Store
+	tenant := r.endpoint.Tenant
 	codings := strings.ToLower(string(r.Header().ContentEncoding()))
 	if codings == "" && len(v.Body) <= budget.SmallBody {
 		return nil
@@ -309,7 +309,7 @@ func (r *received) unpack(v *inbound.Verified) error {
 }
 
 func (r *received) parse(v *inbound.Verified) *inbound.Call {
-	turn := r.Cores.TakeIfLarge(r.endpoint.Store, len(v.Body))
+	turn := r.Cores.TakeIfLarge(r.endpoint.Tenant, len(v.Body))
 	defer turn.End()
 	return v.NewCall()
 }

@@ -40,7 +40,7 @@ func (t Tester) run(
 	in.CaptureSteps = true
 
 	var out relay.ChainResult
-	if err := t.Plugins.DryRun(ctx, e.Store, chainOf(p, config), in, &out); err != nil {
+	if err := t.Plugins.DryRun(ctx, e.Tenant, chainOf(p, config), in, &out); err != nil {
 		return nil, err
 	}
 	run.step = out.Steps[0]
@@ -76,10 +76,10 @@ func samplesOf(e *inbound.Endpoint) []sample {
 func (t Tester) TryUnused(ctx context.Context, upload *relay.Plugin) (_ relay.Trial, ok bool) {
 	examples := inbound.NewEndpoints(t.Node.Keyring)
 	for _, provider := range inbound.Providers() {
-		examples.Put(&relay.Inbound{Store: upload.Store, ID: provider, Name: provider, Provider: provider})
+		examples.Put(&relay.Inbound{Tenant: upload.Tenant, ID: provider, Name: provider, Provider: provider})
 	}
 
-	for _, e := range examples.Of(upload.Store) {
+	for _, e := range examples.Of(upload.Tenant) {
 		samples := samplesOf(e)
 		if e.Provider == inbound.Custom {
 			samples = append(samples, sample{body: []byte("[]")}, sample{method: "GET"})

@@ -33,7 +33,7 @@ func (t Tester) Try(ctx context.Context, e *inbound.Endpoint, p *relay.Plugin, o
 		return relay.Trial{}, err
 	}
 
-	x := trial{t, e, t.Node.Inbound.ByName(e.Store, e.Name), p, config}
+	x := trial{t, e, t.Node.Inbound.ByName(e.Tenant, e.Name), p, config}
 	requests, err := x.requestsOfTopics(ctx, only)
 	if err != nil {
 		return relay.Trial{}, err
@@ -151,7 +151,7 @@ func (t *trial) isAcceptedNow(ctx context.Context, request trialRequest) (bool, 
 		return request.origin != guessed, nil
 	}
 
-	p := t.Node.Registry.Resolve(t.current.Store, t.current.Plugin.Name)
+	p := t.Node.Registry.Resolve(t.current.Tenant, t.current.Plugin.Name)
 	config, err := inbound.PluginConfig(t.current.Inbound, t.Node.Keyring)
 	if p == nil || err != nil {
 		return false, nil
@@ -167,7 +167,7 @@ func (h Handler) tryNewPlugin(old, in *relay.Inbound, onFailure string) ([]relay
 		return nil, nil
 	}
 
-	p := h.Node.Registry.Resolve(in.Store, in.Plugin.Name)
+	p := h.Node.Registry.Resolve(in.Tenant, in.Plugin.Name)
 	if p == nil {
 		return nil, errNoPlugin(fieldPluginName, in.Plugin.Name)
 	}

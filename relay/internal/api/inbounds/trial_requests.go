@@ -90,7 +90,7 @@ func (t *trial) requestsOfTopics(ctx context.Context, only string) (all []trialR
 
 // receivedTypes returns the event types of the endpoint. Its first request with a topic adds one.
 func (t *trial) receivedTypes() (types []string) {
-	for _, c := range t.Node.Types.List(t.endpoint.Store, "", math.MaxInt) {
+	for _, c := range t.Node.Types.List(t.endpoint.Tenant, "", math.MaxInt) {
 		if t.current != nil && strings.HasPrefix(c.Name, t.endpoint.Name+".") {
 			types = append(types, c.Name)
 		}
@@ -115,7 +115,7 @@ func (t *trial) recentEvents(ctx context.Context, types []string) (recent []*rel
 		return nil
 	}
 
-	results, _ := recentQuery.All(ctx, t.Node.Partitions, recentOfTypes{t.endpoint.Store, types})
+	results, _ := recentQuery.All(ctx, t.Node.Partitions, recentOfTypes{t.endpoint.Tenant, types})
 	all := slices.Concat(slices.Collect(results.Values)...)
 	slices.SortStableFunc(all, func(a, b *relay.Event) int { return cmp.Compare(b.AcceptedAt, a.AcceptedAt) })
 
@@ -140,7 +140,7 @@ var recentQuery = query.Define("inbound.recent", func(s query.Source, q recentOf
 
 	for _, eventType := range q.Types {
 		var headers []*relay.Event
-		search := partitionstate.Search{Store: q.Tenant, Type: eventType, Until: math.MaxInt64, Budget: rowsPerType}
+		search := partitionstate.Search{Tenant: q.Tenant, Type: eventType, Until: math.MaxInt64, Budget: rowsPerType}
 		_, err := search.Run(s, 0, func(e *relay.Event, _ []partitionstate.Delivery) bool {
 			if e.ErasedAt == 0 {
 				headers = append(headers, e)

@@ -138,7 +138,7 @@ func (h Handler) Cancel() error {
 // restoreOrder starts a result of resend.RestoringJob if a key may need it, and returns the warning that says so. It
 // is called for every cancellation of a job, because an earlier one may have failed halfway.
 func (h Handler) restoreOrder(j *relay.ReplayJob, cancelled *jobJSON) []relay.Warning {
-	if started, _ := h.Jobs.FindJob(j.Store, j.ID); started != nil || !h.Jobs.HasOrderedWebhooks(j) {
+	if started, _ := h.Jobs.FindJob(j.Tenant, j.ID); started != nil || !h.Jobs.HasOrderedWebhooks(j) {
 		return nil
 	}
 

@@ -92,7 +92,7 @@ func (h Handler) NewJob(f *Fields, w *relay.Webhook, selection *resend.Selection
 	selection.Customer = h.Principal.Customer
 
 	j := selection.Job(w)
-	j.Store = h.Tenant
+	j.Tenant = h.Tenant
 	j.AsAccepted = f.AsAccepted
 	j.PerSecond = f.PerSecond
 	j.StartedBy = h.userName()

@@ -48,7 +48,7 @@ type keyJSON struct {
 	ID         string     `json:"id"`
 	Name       string     `json:"name"`
 	Role       relay.Role `json:"role"`
-	Store      *string    `json:"store"` // null for an admin key
+	Tenant     *string    `json:"store"` // null for an admin key
 	Prefix     string     `json:"prefix"`
 	Key        string     `json:"key,omitempty"` // only in the response that creates it
 	CreatedAt  string     `json:"created_at"`
@@ -58,7 +58,7 @@ type keyJSON struct {
 
 func (h Handler) newJSON(k *relay.Key) keyJSON {
 	return keyJSON{
-		ID: k.ID, Name: k.Name, Role: k.Role, Store: web.OrNull(h.Node.KeyStore.TenantName(k.Store)), Prefix: k.Prefix,
+		ID: k.ID, Name: k.Name, Role: k.Role, Tenant: web.OrNull(h.Node.KeyStore.TenantName(k.Tenant)), Prefix: k.Prefix,
 		CreatedAt: relay.FormatTime(k.CreatedAt), LastUsedAt: web.TimeOrNull(k.LastUsedAt),
 		ExpiresAt: web.TimeOrNull(k.ExpiresAt),
 	}
@@ -89,7 +89,7 @@ func (h Handler) Create() error {
 	random := web.RandomBytes(h.Random(), 40)
 	text := access.KeyPrefix + base64.RawURLEncoding.EncodeToString(random[:32])
 	k.ID, k.Prefix, k.Hash = "key_"+hex.EncodeToString(random[32:]), text[:10], sha256.Sum256([]byte(text))
-	ctx := h.AuditedIn(k.Store, k.ID, audit.ChangesOf(audit.Record{}, audit.RecordOf(h.newJSON(&k))))
+	ctx := h.AuditedIn(k.Tenant, k.ID, audit.ChangesOf(audit.Record{}, audit.RecordOf(h.newJSON(&k))))
 	if err := h.Keys.CreateKey(ctx, k); err != nil {
 		return err
 	}
@@ -123,10 +123,10 @@ func (h Handler) readField(k *relay.Key, key string, raw []byte) error {
 		if !ok {
 			return relay.InvalidBecause(key, fmt.Sprintf("no tenant %q; GET /api/tenants lists the tenants, POST /api/tenants creates one", name))
 		}
-		if k.Store != 0 && k.Store != s.Ordinal {
+		if k.Tenant != 0 && k.Tenant != s.Ordinal {
 			return relay.InvalidBecause(key, "tenant and store name different tenants; leave store out")
 		}
-		k.Store = s.Ordinal
+		k.Tenant = s.Ordinal
 		return nil
 	case "expires_at":
 		return decode.Expiry(raw, h.Node.Now().Unix(), &k.ExpiresAt)
@@ -142,14 +142,14 @@ func (h Handler) check(k *relay.Key) error {
 		return relay.Invalid("name", "is required; say who uses the key")
 	case !relay.ValidRole(k.Role):
 		return relay.Invalid("role", "must be admin, manage, support, send, read or monitor")
-	case k.Role.OfCluster() && k.Store != 0:
+	case k.Role.OfCluster() && k.Tenant != 0:
 		return relay.InvalidBecause("store", "keys with the role "+string(k.Role)+" belong to no tenant; leave the tenant out")
 	case k.Role == relay.RoleAdmin:
 		return nil
 	case h.Principal.Actor == access.ActorOpen:
 		return relay.InvalidBecause("role", "the first key must have the role admin, because from then on only an admin can create keys")
-	case k.Store == 0 && !k.Role.OfCluster():
-		k.Store = h.Tenant
+	case k.Tenant == 0 && !k.Role.OfCluster():
+		k.Tenant = h.Tenant
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (h Handler) Delete() error {
 	if lastAdmin && !keepsAccess {
 		return relay.Conflict("this is the last admin key; create another one before you revoke it")
 	}
-	ctx := h.AuditedIn(k.Store, h.PathID, audit.ChangesOf(audit.RecordOf(h.newJSON(k)), audit.Record{}))
+	ctx := h.AuditedIn(k.Tenant, h.PathID, audit.ChangesOf(audit.RecordOf(h.newJSON(k)), audit.Record{}))
 	if err := h.Keys.DeleteKey(ctx, h.PathID); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func (se Encoder) Attempt(dst []byte, a *relay.Attempt, details []byte, e *relay
 		}
 		w = &relay.Webhook{Ordinal: a.Webhook, ID: id}
 		if e != nil {
-			w.Store = e.Store
+			w.Tenant = e.Tenant
 		}
 	}
 	v, err := attempts.StoredDetails(details).Decode()
@@ -49,7 +49,7 @@ func (se Encoder) Attempt(dst []byte, a *relay.Attempt, details []byte, e *relay
 	if w.URL != "" {
 		secrets.MaskStored(se.Keyring, w, v)
 	}
-	s := attempts.NewJSON(se.KeyStore.SettingsOf(w.Store), w, a, v)
+	s := attempts.NewJSON(se.KeyStore.SettingsOf(w.Tenant), w, a, v)
 	if e != nil && !a.Test {
 		s.References = se.Types.Summary(e)
 	}

@@ -87,7 +87,7 @@ func (h Handler) readRequest() (q relay.StreamRequest, err error) {
 	clock := h.Node.Now
 
 	lastReady := clock()
-	q = relay.StreamRequest{Store: h.Tenant, After: string(h.Header().Peek("Last-Event-ID")), Allowed: func() bool {
+	q = relay.StreamRequest{Tenant: h.Tenant, After: string(h.Header().Peek("Last-Event-ID")), Allowed: func() bool {
 		now := clock()
 		if service.Health.Ready() == nil {
 			lastReady = now
@@ -96,7 +96,7 @@ func (h Handler) readRequest() (q relay.StreamRequest, err error) {
 		}
 		auth.Now = now.Unix()
 		p, err := service.Authenticator.Authenticate(auth)
-		return err == nil && p.Role.Allows(relay.RoleRead) && p.Tenant.Ordinal == q.Store
+		return err == nil && p.Role.Allows(relay.RoleRead) && p.Tenant.Ordinal == q.Tenant
 	}}
 	if q.After == "" { // the header is newer, because a client that reconnects keeps the URL
 		q.After = string(args.Peek("last_event_id"))

@@ -49,7 +49,7 @@ const (
 
 // planJSON is the JSON of the changes that give a tenant a configuration.
 type planJSON struct {
-	Store    string                `json:"store"`
+	Tenant   string                `json:"store"`
 	Steps    []stepJSON            `json:"steps"`
 	Previews []*dryrun.PreviewJSON `json:"previews"`
 	LeftOut  int                   `json:"left_out"` // changed webhooks without a preview
@@ -147,7 +147,7 @@ func newPlanner(h Handler) *planner {
 		Handler: h, future: &future, stored: slices.Collect(h.AllWebhooks),
 		refs: map[string]string{}, types: map[string]string{}, plugins: map[string]bool{},
 		inbound: map[string]string{},
-		result:  planJSON{Store: h.Principal.Tenant.Name, Steps: []stepJSON{}, Previews: []*dryrun.PreviewJSON{}},
+		result:  planJSON{Tenant: h.Principal.Tenant.Name, Steps: []stepJSON{}, Previews: []*dryrun.PreviewJSON{}},
 	}
 }
 

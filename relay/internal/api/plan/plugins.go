@@ -37,13 +37,13 @@ func (p *planner) digestOf(module []byte) string {
 }
 
 func (p *planner) planPlugins(ctx context.Context, raw []byte) error {
-	for _, newest := range p.Node.Registry.Plugins(p.Tenant, "", relay.MaxStorePlugins) {
+	for _, newest := range p.Node.Registry.Plugins(p.Tenant, "", relay.MaxTenantPlugins) {
 		for _, v := range p.Node.Registry.Versions(p.Tenant, newest.Name) {
 			p.future.Node.Registry.PutPlugin(v)
 		}
 	}
 	files := map[string][]*pluginFile{}
-	err := eachItem(ctx, raw, "plugins", relay.MaxStorePlugins, func(item planItem) error {
+	err := eachItem(ctx, raw, "plugins", relay.MaxTenantPlugins, func(item planItem) error {
 		name, number, ok := relay.SplitRef(item.name)
 		if !ok {
 			return plugins.ErrPluginName()
@@ -51,9 +51,9 @@ func (p *planner) planPlugins(ctx context.Context, raw []byte) error {
 		if i := slices.IndexFunc(files[name], func(f *pluginFile) bool { return f.name == item.name }); i >= 0 {
 			return errNamedTwice(item.name, files[name][i].field)
 		}
-		f := &pluginFile{planItem: item, plugin: relay.Plugin{Store: p.Tenant, Name: name}}
+		f := &pluginFile{planItem: item, plugin: relay.Plugin{Tenant: p.Tenant, Name: name}}
 		files[name], p.plugins[name], p.refs[f.name] = append(files[name], f), true, f.name
-		p.future.Node.Registry.PutPlugin(&relay.Plugin{Store: p.Tenant, Name: name, Version: cmp.Or(number, math.MaxInt32)})
+		p.future.Node.Registry.PutPlugin(&relay.Plugin{Tenant: p.Tenant, Name: name, Version: cmp.Or(number, math.MaxInt32)})
 		return p.readPlugin(f)
 	})
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -226,7 +226,7 @@ func (p *planner) prunePlugins() {
 		users[name] = fmt.Sprintf("the %s %q", u.kind, u.name)
 	}
 
-	for _, v := range p.Node.Registry.Plugins(p.Tenant, "", relay.MaxStorePlugins) {
+	for _, v := range p.Node.Registry.Plugins(p.Tenant, "", relay.MaxTenantPlugins) {
 		switch {
 		case p.plugins[v.Name]:
 		case users[v.Name] != "":

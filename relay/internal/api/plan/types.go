@@ -44,7 +44,7 @@ func (p *planner) builtInType(name string) (*catalogue.Type, bool) {
 
 func (p *planner) planTypes(ctx context.Context, raw []byte) error {
 	for _, t := range ownTypes(p.Request) {
-		p.future.Node.Types.Put(&relay.EventType{Store: p.Tenant, Name: t.Name, Sample: t.Sample, Hidden: t.Hidden})
+		p.future.Node.Types.Put(&relay.EventType{Tenant: p.Tenant, Name: t.Name, Sample: t.Sample, Hidden: t.Hidden})
 	}
 
 	previews, cancel := context.WithTimeout(ctx, eventtypes.PreviewTime)
@@ -67,7 +67,7 @@ func (p *planner) planType(ctx context.Context, item planItem) error {
 	if err := eventtypes.CheckName(item.name); err != nil {
 		return err
 	}
-	t := &relay.EventType{Store: p.Tenant, Name: item.name}
+	t := &relay.EventType{Tenant: p.Tenant, Name: item.name}
 	if builtIn, ok := p.builtInType(t.Name); ok {
 		t.Description, t.Sample = builtIn.Description, builtIn.Sample
 	}

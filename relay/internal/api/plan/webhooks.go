@@ -143,7 +143,7 @@ func (p *planner) planWebhook(item planItem, stored *relay.Webhook) (w plannedWe
 // inherit returns a webhook with default settings that is switched on and paused like the old one. It has the old
 // values of the given fields that may refer to them, for example with a mask.
 func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
-	w := webhooks.New(old.Store, old.ID, 0)
+	w := webhooks.New(old.Tenant, old.ID, 0)
 	w.Ordinal = old.Ordinal
 	w.AddressByTenant = old.AddressByTenant
 	w.Local = old.Local

@@ -116,7 +116,7 @@ func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *plugin
 	}
 	s.UsedByInbound = h.inboundUsers(p)
 
-	users := h.Node.Registry.UsedBy(p.Store, p.Name, p.Version)
+	users := h.Node.Registry.UsedBy(p.Tenant, p.Name, p.Version)
 	s.Failing = len(users) > 0 && failsForAny(p.Ref(), users, facts())
 	for _, w := range users {
 		s.UsedBy = append(s.UsedBy, w.ID)
@@ -131,11 +131,11 @@ func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *plugin
 
 // inboundUsers returns the names of the inbound endpoints that run a version.
 func (h Handler) inboundUsers(p *relay.Plugin) []string {
-	newest := h.Node.Registry.Plugin(p.Store, p.Name, 0)
+	newest := h.Node.Registry.Plugin(p.Tenant, p.Name, 0)
 	isNewest := newest != nil && newest.Version == p.Version
 
 	names := []string{}
-	for _, e := range h.Node.Inbound.Of(p.Store) {
+	for _, e := range h.Node.Inbound.Of(p.Tenant) {
 		if e.Uses(p, isNewest) {
 			names = append(names, e.Name)
 		}

@@ -50,7 +50,7 @@ func (h Handler) Push() error {
 		return err
 	}
 	p := &relay.Plugin{
-		Store:     h.Tenant,
+		Tenant:    h.Tenant,
 		Name:      name,
 		Exports:   uploaded.Exports,
 		Trial:     tried,

@@ -59,7 +59,7 @@ func newPortalLinkJSON(k *relay.Key) portalLinkJSON {
 // CreateLink creates a link. Only this response contains it, because only the hash of its key is stored.
 func (h Handler) CreateLink() error {
 	now := h.Node.Now().Unix()
-	k := relay.Key{Role: relay.RoleCustomer, Store: h.Tenant, CreatedAt: now, ExpiresAt: now + portalLinkSeconds}
+	k := relay.Key{Role: relay.RoleCustomer, Tenant: h.Tenant, CreatedAt: now, ExpiresAt: now + portalLinkSeconds}
 	err := h.ReadFields(func(key string, raw []byte) error {
 		switch key {
 		case "customer":
@@ -135,7 +135,7 @@ func (h Handler) ListLinks() error {
 // DeleteLink serves DELETE /api/portal-links/{id}.
 func (h Handler) DeleteLink() error {
 	k := h.Node.KeyStore.Key(h.PathID)
-	if k == nil || k.Role != relay.RoleCustomer || k.Store != h.Tenant || k.Expired(h.Node.Now().Unix()) {
+	if k == nil || k.Role != relay.RoleCustomer || k.Tenant != h.Tenant || k.Expired(h.Node.Now().Unix()) {
 		return relay.NotFound("no such portal link; GET /api/portal-links lists them")
 	}
 

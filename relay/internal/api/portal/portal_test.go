@@ -15,7 +15,7 @@ func TestLinksAreDividedByTenantThenByCustomer(t *testing.T) {
 	keys := access.NewKeyStore()
 	var links []*relay.Key
 	for i := range linkLimit.Total / 4 {
-		links = append(links, &relay.Key{ID: fmt.Sprint(i), Role: relay.RoleCustomer, Store: 1, Customer: "a", CreatedAt: int64(i), ExpiresAt: int64(1e6 + i)})
+		links = append(links, &relay.Key{ID: fmt.Sprint(i), Role: relay.RoleCustomer, Tenant: 1, Customer: "a", CreatedAt: int64(i), ExpiresAt: int64(1e6 + i)})
 	}
 	keys.Reset(nil, links, true)
 	refusals := share.NewRefusals(time.Now)

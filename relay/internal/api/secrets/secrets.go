@@ -38,16 +38,16 @@ func MaskStored(keys *access.Keyring, w *relay.Webhook, v *relay.AttemptDetails)
 // NewMasker returns a masker for all secrets of a webhook.
 func NewMasker(keys *access.Keyring, w *relay.Webhook) destination.Masker {
 	return destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) {
-		return keys.Open(s, access.FieldAAD(w.Store, w.ID, field))
+		return keys.Open(s, access.FieldAAD(w.Tenant, w.ID, field))
 	})
 }
 
 // Seal encrypts a secret field of a webhook.
 func Seal(node *web.Node, w *relay.Webhook, field string, plain []byte) (relay.Sealed, error) {
-	return node.Keyring.Seal(node.Random, plain, access.FieldAAD(w.Store, w.ID, field))
+	return node.Keyring.Seal(node.Random, plain, access.FieldAAD(w.Tenant, w.ID, field))
 }
 
 // Open decrypts a secret field of a webhook.
 func Open(node *web.Node, w *relay.Webhook, field string, s relay.Sealed) ([]byte, error) {
-	return node.Keyring.Open(s, access.FieldAAD(w.Store, w.ID, field))
+	return node.Keyring.Open(s, access.FieldAAD(w.Tenant, w.ID, field))
 }

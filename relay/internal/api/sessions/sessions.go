@@ -50,7 +50,7 @@ func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
 type sessionJSON struct {
 	Open     bool         `json:"open"` // requests need no key
 	Role     relay.Role   `json:"role"`
-	Store    string       `json:"store"`
+	Tenant   string       `json:"store"`
 	Customer string       `json:"customer,omitempty"`
 	Portal   *portal.JSON `json:"portal,omitempty"` // for customers
 	// HeaderPrefix is for customers, who can't read the settings.
@@ -68,7 +68,7 @@ const maxOfferedTenants = 1000
 
 // Get serves GET /webhooks/session.
 func (h Handler) Get() error {
-	s := sessionJSON{Open: h.Authenticator.IsOpen(), Role: h.Principal.Role, Store: h.Principal.Tenant.Name}
+	s := sessionJSON{Open: h.Authenticator.IsOpen(), Role: h.Principal.Role, Tenant: h.Principal.Tenant.Name}
 	s.Customer = h.Principal.Customer
 	if s.Customer != "" {
 		settings := h.Node.KeyStore.SettingsOf(h.Tenant)

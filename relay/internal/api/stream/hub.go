@@ -142,7 +142,7 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 	if err != nil {
 		return nil, err
 	}
-	owner, limit := relay.Owner{Tenant: q.Store}, share.Limit{Total: h.opt.MaxStreams, Rule: share.Half}
+	owner, limit := relay.Owner{Tenant: q.Tenant}, share.Limit{Total: h.opt.MaxStreams, Rule: share.Half}
 	if h.opt.OneTenant() {
 		limit.Rule = share.Most // a new tenant finds room too
 	}
@@ -176,7 +176,7 @@ func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
 	if q.After == "" {
 		return end, nil
 	}
-	after, err := (idCodec{h.opt.CursorCodec, q.Store}).parse(q.After, len(end))
+	after, err := (idCodec{h.opt.CursorCodec, q.Tenant}).parse(q.After, len(end))
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
 }
 
 func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cursor) {
-	ring, pos, group, err := h.enter(conn, q.Store)
+	ring, pos, group, err := h.enter(conn, q.Tenant)
 	if err != nil {
 		h.opt.Logger.Error("failed to start a stream", "error", err)
 		return
@@ -195,7 +195,7 @@ func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cu
 	if ring == nil {
 		return // the hub is closed
 	}
-	defer h.leave(conn, q.Store, ring)
+	defer h.leave(conn, q.Tenant, ring)
 	if after == nil {
 		after, pos = ring.position()
 	}

@@ -65,10 +65,10 @@ func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, s *record) ([]by
 // tenantOf returns the tenant of a record. It is unknown for the test delivery of a webhook that has been deleted.
 func (h *Hub) tenantOf(s *record) (tenant uint32, known bool) {
 	if s.Event != nil {
-		return s.Event.Store, true
+		return s.Event.Tenant, true
 	}
 	if w := h.opt.Registry.Webhook(s.Attempt.Webhook); w != nil {
-		return w.Store, true
+		return w.Tenant, true
 	}
 	return 0, false
 }

@@ -34,14 +34,14 @@ type feedArgs struct {
 // filter lets the feed skip records that no stream wants.
 func (a *feedArgs) filter(webhooks *registry.Registry) partitionstate.FeedFilter {
 	return partitionstate.FeedFilter{
-		Parts: a.Parts,
-		Store: func(tenant uint32) bool { return a.Tenants[tenant] && a.Kind != relay.StreamAttempt },
+		Parts:  a.Parts,
+		Tenant: func(tenant uint32) bool { return a.Tenants[tenant] && a.Kind != relay.StreamAttempt },
 		Webhook: func(webhook uint32) bool {
 			if a.Kind == relay.StreamEvent || a.Webhook != 0 && a.Webhook != webhook {
 				return false
 			}
 			w := webhooks.Webhook(webhook)
-			return w == nil || a.Tenants[w.Store]
+			return w == nil || a.Tenants[w.Tenant]
 		},
 	}
 }

@@ -283,7 +283,7 @@ func (re *reader) read(at, to cursor) (messages []byte, err error) {
 		}
 	}
 	q := re.request
-	args := &feedArgs{at, to, len(behind), map[uint32]bool{q.Store: true}, q.Kind, q.Webhook}
+	args := &feedArgs{at, to, len(behind), map[uint32]bool{q.Tenant: true}, q.Kind, q.Webhook}
 	pages, err := feedQuery.In(h.ctx, h.opt.Partitions, args, query.Scope{Partitions: behind})
 	if err != nil {
 		return nil, err
@@ -309,7 +309,7 @@ func (re *reader) appendPage(messages []byte, at cursor, partition int, page *fe
 	for r := range page.all {
 		at[partition] = r.FeedPosition
 		key := filterKeyOf(&r.FeedRecord)
-		if tenant, known := h.tenantOf(r); !known || tenant != re.request.Store || !passes(re.request, &key) {
+		if tenant, known := h.tenantOf(r); !known || tenant != re.request.Tenant || !passes(re.request, &key) {
 			continue
 		}
 

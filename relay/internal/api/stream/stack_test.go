@@ -65,11 +65,11 @@ func (s *stack) close() {
 type plain struct{}
 
 func (plain) Event(dst []byte, e *relay.Event) ([]byte, error) {
-	return fmt.Appendf(dst, `{"store":%d,"what":%q,"type":%q,"data":%s}`, e.Store, e.ID, e.Type, e.Data), nil
+	return fmt.Appendf(dst, `{"store":%d,"what":%q,"type":%q,"data":%s}`, e.Tenant, e.ID, e.Type, e.Data), nil
 }
 
 func (plain) Attempt(dst []byte, a *relay.Attempt, _ []byte, e *relay.Event) ([]byte, error) {
-	return fmt.Appendf(dst, `{"store":%d,"what":"%s at %d","type":%q}`, e.Store, a.EventID, a.Webhook, a.EventType), nil
+	return fmt.Appendf(dst, `{"store":%d,"what":"%s at %d","type":%q}`, e.Tenant, a.EventID, a.Webhook, a.EventType), nil
 }
 
 // publish accepts one event per id for a tenant and sends them to the webhooks.
@@ -77,7 +77,7 @@ func (s *stack) publish(tenant uint32, eventType string, ids []string, webhooks 
 	s.t.Helper()
 	var events []partitionstate.NewEvent
 	for _, id := range ids {
-		e := &relay.Event{Store: tenant, ID: id, Type: eventType, CreatedAt: 1, Data: []byte(`{"pad":"` + strings.Repeat("x", 100) + `"}`)}
+		e := &relay.Event{Tenant: tenant, ID: id, Type: eventType, CreatedAt: 1, Data: []byte(`{"pad":"` + strings.Repeat("x", 100) + `"}`)}
 		for _, w := range webhooks {
 			e.Targets = append(e.Targets, relay.Target{Webhook: w, Revision: 1})
 		}

@@ -71,7 +71,7 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 	var readers []*wanderer
 	for tenant := uint32(1); tenant <= 2; tenant++ {
 		for i, q := range requests {
-			q.Store, q.Allowed, q.After = tenant, always, string((idCodec{names.codec, tenant}).append(nil, cursor{{}}))
+			q.Tenant, q.Allowed, q.After = tenant, always, string((idCodec{names.codec, tenant}).append(nil, cursor{{}}))
 			readers = append(readers, &wanderer{q: q, rng: rand.New(rand.NewPCG(seed, uint64(tenant)<<8|uint64(i)))})
 		}
 	}
@@ -112,8 +112,8 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 		var got []string
 		for _, m := range w.got {
 			got = append(got, m.What)
-			if m.Store != w.q.Store {
-				t.Fatalf("store %d sees %+v", w.q.Store, m)
+			if m.Store != w.q.Tenant {
+				t.Fatalf("store %d sees %+v", w.q.Tenant, m)
 			}
 		}
 		if !slices.Equal(got, want) {
@@ -129,7 +129,7 @@ func (s *stack) history(q *relay.StreamRequest) (out []string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	all := partitionstate.FeedFilter{Store: func(tenant uint32) bool { return tenant == q.Store }, Webhook: func(uint32) bool { return true }}
+	all := partitionstate.FeedFilter{Tenant: func(tenant uint32) bool { return tenant == q.Tenant }, Webhook: func(uint32) bool { return true }}
 	for at := (partitionstate.FeedPosition{}); at != status.FeedEnd(); {
 		var steps []partitionstate.FeedRecord
 		if steps, at, err = partitionstate.ReadFeed(r, at, status.FeedEnd(), 100, all); err != nil {
@@ -138,7 +138,7 @@ func (s *stack) history(q *relay.StreamRequest) (out []string) {
 		for i := range steps {
 			l := filterKeyOf(&steps[i])
 			switch a := steps[i].Attempt; {
-			case steps[i].Event.Store != q.Store || !passes(q, &l):
+			case steps[i].Event.Tenant != q.Tenant || !passes(q, &l):
 			case a != nil:
 				out = append(out, fmt.Sprintf("%s at %d", a.EventID, a.Webhook))
 			default:
@@ -167,7 +167,7 @@ func TestSlowClientIsDroppedAndResumes(t *testing.T) {
 func slowClientIsDroppedAndResumes(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.RingBytes = 16 << 10 })
 	defer s.close()
-	q := relay.StreamRequest{Store: 1, Kind: relay.StreamEvent, Allowed: always}
+	q := relay.StreamRequest{Tenant: 1, Kind: relay.StreamEvent, Allowed: always}
 	slow, quick := s.listen(q).begun(t), s.listen(q).begun(t)
 	const n = 300
 	var ids []string
@@ -220,7 +220,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Store: 1, Type: func(name string) bool { return name == "a" }, Allowed: allowed.Load}).begun(t)
+		l := s.listen(relay.StreamRequest{Tenant: 1, Type: func(name string) bool { return name == "a" }, Allowed: allowed.Load}).begun(t)
 		if _, err := l.next(); err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +232,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 				t.Errorf("after %v came %+v: %v", time.Since(before), m, err)
 			}
 		}
-		stuck := s.listen(relay.StreamRequest{Store: 1, Allowed: always})
+		stuck := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always})
 		before := time.Now()
 		<-stuck.done
 		if took := time.Since(before); took != writeTimeout || s.hub.Stats().Dropped != 1 {
@@ -248,7 +248,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 
 func TestCloseEndsAllStreams(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.MaxStreams = 2 })
-	q := relay.StreamRequest{Store: 1, Allowed: always}
+	q := relay.StreamRequest{Tenant: 1, Allowed: always}
 	gone, blocked := s.listen(q).begun(t), s.listen(q)
 	_, err := s.hub.Subscribe(q)
 	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeUnavailable || e.RetryAfter == 0 {
@@ -264,7 +264,7 @@ func TestCloseEndsAllStreams(t *testing.T) {
 	s.close()
 	<-idle.done
 	<-blocked.done
-	late := s.listen(relay.StreamRequest{Store: 1, Allowed: always})
+	late := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always})
 	if m, err := late.messages(1); len(m) > 0 || err != nil {
 		t.Errorf("after the end came %v: %v", m, err)
 	}
@@ -275,7 +275,7 @@ func TestIDAheadOfTheStateStartsAtItsEnd(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), unchanged)
 	defer s.close()
 	s.publish(1, "a", []string{"1", "2"})
-	l := s.listen(relay.StreamRequest{Store: 1, Allowed: always, After: string(names.append(nil, cursor{{Sequence: 900, Number: 5}}))}).begun(t)
+	l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always, After: string(names.append(nil, cursor{{Sequence: 900, Number: 5}}))}).begun(t)
 	defer l.close()
 	s.publish(1, "a", []string{"3"})
 	if m, err := l.messages(1); err != nil || len(m) != 1 || m[0].What != "3" {
@@ -288,7 +288,7 @@ func TestResumeBeforeTheFirstMessage(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), unchanged)
 	defer s.close()
 	s.publish(1, "a", []string{"1", "2"})
-	q := relay.StreamRequest{Store: 1, Allowed: always}
+	q := relay.StreamRequest{Tenant: 1, Allowed: always}
 	l := s.listen(q)
 	first, err := l.next()
 	if err != nil {
@@ -347,7 +347,7 @@ func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	}
 	late.frozen = true
 	s.publish(1, "a", []string{"hours ago"})
-	l := s.listen(relay.StreamRequest{Store: 1, Allowed: always}).begun(t)
+	l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
 	defer l.close()
 	late.mu.Lock()
 	late.frozen = false
@@ -372,10 +372,10 @@ func TestPartitionWithoutALeaderDoesNotBlockOthers(t *testing.T) {
 		})
 	})
 	defer s.close()
-	first := s.listen(relay.StreamRequest{Store: 1, Allowed: always}).begun(t)
+	first := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
 	defer first.close()
 	lost.Store(true)
-	second := s.listen(relay.StreamRequest{Store: 1, Allowed: always}).begun(t)
+	second := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
 	defer second.close()
 	s.publish(1, "a", []string{"now"})
 	for _, l := range []*listener{first, second} {
@@ -391,7 +391,7 @@ func TestStreamGetsNothingAfterKeyRevocation(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Store: 1, Allowed: allowed.Load}).begun(t)
+		l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: allowed.Load}).begun(t)
 		s.publish(1, "a", []string{"1"})
 		if m, err := l.messages(1); err != nil || len(m) != 1 {
 			t.Fatalf("%v: %v", m, err)
@@ -411,7 +411,7 @@ func TestIdleStreamEndsAfterKeyRevocation(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Store: 1, Allowed: allowed.Load}).begun(t)
+		l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: allowed.Load}).begun(t)
 		defer l.close()
 		if _, err := l.next(); err != nil {
 			t.Fatal(err)
@@ -428,7 +428,7 @@ func TestIdleStreamEndsAfterKeyRevocation(t *testing.T) {
 type sizes struct{ plain }
 
 func (sizes) Event(dst []byte, e *relay.Event) ([]byte, error) {
-	return fmt.Appendf(dst, `{"store":%d,"what":"%s %d"}`, e.Store, e.ID, len(e.Data)), nil
+	return fmt.Appendf(dst, `{"store":%d,"what":"%s %d"}`, e.Tenant, e.ID, len(e.Data)), nil
 }
 
 // The ring still has the data, but a resumed stream does not read it there.
@@ -439,7 +439,7 @@ func TestErasedDataIsNotStreamed(t *testing.T) {
 func erasedDataIsNotStreamed(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.Encoder = sizes{} })
 	defer s.close()
-	q := relay.StreamRequest{Store: 1, Kind: relay.StreamEvent, Allowed: always}
+	q := relay.StreamRequest{Tenant: 1, Kind: relay.StreamEvent, Allowed: always}
 	first := s.listen(q).begun(t)
 	defer first.close()
 	s.publish(1, "a", []string{"1"})

@@ -72,11 +72,11 @@ func (h Handler) Create() error {
 	if initial.NoBuiltInTypes {
 		t.Settings = &initial
 	}
-	if !relay.ValidStore(t.Name) {
+	if !relay.ValidTenantName(t.Name) {
 		return relay.Invalid("name", "must be 1 to 63 characters of a-z, 0-9, _ and -, and start with a letter or digit")
 	}
 	ctx := h.Audited(t.Name)
-	relay.AuditFromContext(ctx).OfNewStore = true
+	relay.AuditFromContext(ctx).OfNewTenant = true
 	stored, err := h.Meta.CreateTenant(ctx, t)
 	if err != nil {
 		return err

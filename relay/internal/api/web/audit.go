@@ -26,7 +26,7 @@ func (r *Request) AuditedIn(tenant uint32, target string, changes []relay.Change
 		Actor:      r.Principal.Actor,
 		ActorName:  r.Principal.Name,
 		Action:     r.Route.Action,
-		Store:      tenant,
+		Tenant:     tenant,
 		Target:     target,
 		TargetName: r.nameOf(tenant, target, changes),
 		Address:    r.ClientAddress().String(),

@@ -42,7 +42,7 @@ func (h Handler) Record(w *relay.Webhook, flatten func(any) map[string]string) a
 
 // creationChanges returns the settings of a new webhook that differ from the defaults.
 func (h Handler) creationChanges(w *relay.Webhook) []relay.Change {
-	changes := audit.ChangesOf(h.auditRecord(New(w.Store, w.ID, 0)), h.auditRecord(w))
+	changes := audit.ChangesOf(h.auditRecord(New(w.Tenant, w.ID, 0)), h.auditRecord(w))
 	for i := range changes {
 		changes[i].Old = nil
 	}
@@ -51,7 +51,7 @@ func (h Handler) creationChanges(w *relay.Webhook) []relay.Change {
 
 // deletionChanges returns the settings of a deleted webhook that differed from the defaults.
 func (h Handler) deletionChanges(w *relay.Webhook) []relay.Change {
-	changes := audit.ChangesOf(h.auditRecord(w), h.auditRecord(New(w.Store, w.ID, 0)))
+	changes := audit.ChangesOf(h.auditRecord(w), h.auditRecord(New(w.Tenant, w.ID, 0)))
 	for i := range changes {
 		changes[i].New = nil
 	}

@@ -74,7 +74,7 @@ func (in *Input) checkRole(a *authJSON) error {
 // no longer allowed can still be changed in other ways, for example paused.
 func (in *Input) checkRoleAllowed() error {
 	w := in.Webhook
-	tenant := in.Node.KeyStore.TenantName(w.Store)
+	tenant := in.Node.KeyStore.TenantName(w.Tenant)
 
 	switch {
 	case !in.Given["auth"], in.AWSRoles.Allows(w, tenant):

@@ -142,7 +142,7 @@ func (in *Input) othersOfOwner(yield func(*relay.Webhook) bool) {
 	const pageSize = 500 // the registry is locked while it reads a page
 
 	for before := uint32(0); ; {
-		page := in.Node.Registry.OfCustomer(in.Webhook.Store, in.Webhook.Customer, before, pageSize)
+		page := in.Node.Registry.OfCustomer(in.Webhook.Tenant, in.Webhook.Customer, before, pageSize)
 		for _, w := range page {
 			before = w.Ordinal
 			if w.ID != in.Webhook.ID && !yield(w) {
@@ -162,7 +162,7 @@ func fingerprint(w *relay.Webhook, token string) string {
 		provider = target.Addr
 	}
 
-	return hashOf(fmt.Sprintf("%d %q %q %q %q", w.Store, w.Customer, provider, w.Auth.User, token))
+	return hashOf(fmt.Sprintf("%d %q %q %q %q", w.Tenant, w.Customer, provider, w.Auth.User, token))
 }
 
 func hashOf(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

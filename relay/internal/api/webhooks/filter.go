@@ -55,7 +55,7 @@ func (in *Input) warnFilter() {
 	}
 
 	types := eventtypes.Of(in.Request).Of(in.Webhook)
-	if _, ended := types.Types.FindFirst(in.Webhook.Store, try); ended {
+	if _, ended := types.Types.FindFirst(in.Webhook.Tenant, try); ended {
 		return
 	}
 	// Only one of a provider's samples counts, because a shop may never send the other types that shop.* covers.

@@ -85,7 +85,7 @@ func (in *Input) Apply(body []byte) error {
 		return err
 	}
 	if in.Given["headers"] || in.Given["signature"] || in.Given["auth"] {
-		if err := CheckHeaderNames(in.Node.KeyStore.SettingsOf(w.Store), w); err != nil {
+		if err := CheckHeaderNames(in.Node.KeyStore.SettingsOf(w.Tenant), w); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ func newHandler(t testing.TB) Handler {
 	r := webtest.NewRequest(t)
 	for i, decision := range []string{relay.DecisionOutput, relay.DecisionError} {
 		trial := relay.Trial{Event: "order.created", Decision: decision, Reason: "wasm trap"}
-		r.Node.Registry.PutPlugin(&relay.Plugin{Store: 1, Name: "redact", Version: i + 1, Trial: trial})
+		r.Node.Registry.PutPlugin(&relay.Plugin{Tenant: 1, Name: "redact", Version: i + 1, Trial: trial})
 	}
 
 	s := &Service{Mail: true, Resolver: hosts{}, DefaultRetry: retry.Guide}

@@ -112,7 +112,7 @@ func (in *Input) use(raw []byte, at string) (u relay.ChainEntry, err error) {
 	if err != nil {
 		return u, err
 	}
-	if name, version, ok := relay.SplitRef(u.Name); !ok || in.Node.Registry.Plugin(in.Webhook.Store, name, version) == nil {
+	if name, version, ok := relay.SplitRef(u.Name); !ok || in.Node.Registry.Plugin(in.Webhook.Tenant, name, version) == nil {
 		return u, relay.InvalidBecause(at+".name",
 			fmt.Sprintf("no plugin %q; GET /api/plugins lists yours. Write redact for the newest version, "+
 				"redact@3 for version 3", decode.Shorten(u.Name)))
@@ -126,7 +126,7 @@ func (in *Input) warnPlugins() {
 	for i, u := range in.Webhook.Plugins {
 		field := fmt.Sprintf("plugins[%d].name", i)
 		name, version, _ := relay.SplitRef(u.Name)
-		p := in.Node.Registry.Plugin(in.Webhook.Store, name, version)
+		p := in.Node.Registry.Plugin(in.Webhook.Tenant, name, version)
 		if p == nil {
 			continue // it has just been deleted
 		}

@@ -27,7 +27,7 @@ func (h Handler) RemovedPlugins(was, w *relay.Webhook) []relay.Warning {
 
 	affected := attention.SetOf(was.Ordinal)
 	if was.ID == relay.CustomerRulesID {
-		affected = h.Node.Registry.OfTenant(was.Store)
+		affected = h.Node.Registry.OfTenant(was.Tenant)
 		affected.Ordinals = slices.DeleteFunc(affected.Ordinals, func(ordinal uint32) bool {
 			other := h.Node.Registry.Webhook(ordinal)
 			return other == nil || other.Customer == ""

@@ -84,7 +84,7 @@ func (h Handler) show(w *relay.Webhook, warnings ...relay.Warning) error {
 // New returns a webhook with default settings.
 func New(tenant uint32, id string, now int64) *relay.Webhook {
 	return &relay.Webhook{
-		Store: tenant, ID: id, Active: true, Signing: []string{"v1"}, TimeoutSeconds: relay.DefaultTimeoutSeconds,
+		Tenant: tenant, ID: id, Active: true, Signing: []string{"v1"}, TimeoutSeconds: relay.DefaultTimeoutSeconds,
 		MaxRetries: relay.DefaultMaxRetries, Retry: relay.DefaultRetry, MaxInFlight: relay.DefaultMaxInFlight,
 		Ordered: true, AutoReplay: true, CreatedAt: now, UpdatedAt: now,
 	}

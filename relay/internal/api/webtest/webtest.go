@@ -41,7 +41,7 @@ func NewRequest(t testing.TB) *web.Request {
 // NewWebhook returns a webhook of tenant 1 with default settings.
 func NewWebhook() *relay.Webhook {
 	return &relay.Webhook{
-		Store:          1,
+		Tenant:         1,
 		ID:             "id",
 		Active:         true,
 		Signing:        []string{"v1"},

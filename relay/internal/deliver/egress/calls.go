@@ -138,7 +138,7 @@ func (r *Router) respond(req request, body []byte) response {
 		limit = connectLimit
 	}
 	// A tenant's own webhook counts like a customer, so that a hanging receiver leaves room for the tenant's others.
-	owner := relay.Owner{Tenant: w.Store, Customer: cmp.Or(w.Customer, w.ID)}
+	owner := relay.Owner{Tenant: w.Tenant, Customer: cmp.Or(w.Customer, w.ID)}
 	if !gate.Enter(owner, limit) {
 		return response{Busy: true}
 	}

@@ -51,7 +51,7 @@ func inWorld(t *testing.T, fn func(t *testing.T, w *world)) {
 		for i, tenant := range []uint32{1, 1, 2} {
 			ordinal := uint32(i + 1)
 			w.webhooks[ordinal] = &relay.Webhook{
-				Ordinal: ordinal, ID: strconv.Itoa(i), Store: tenant, Active: true, TimeoutSeconds: 60,
+				Ordinal: ordinal, ID: strconv.Itoa(i), Tenant: tenant, Active: true, TimeoutSeconds: 60,
 			}
 		}
 		for _, name := range []string{"a", "b", "c"} {
@@ -143,7 +143,7 @@ func (s fakeSender) Connect(time.Duration) *relay.AttemptError {
 	defer s.mu.Unlock()
 
 	s.connects++
-	if s.webhook.Store != 1 {
+	if s.webhook.Tenant != 1 {
 		return nil
 	}
 	return s.faults[s.name]

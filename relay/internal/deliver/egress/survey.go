@@ -210,10 +210,10 @@ func (r *Router) survey(isUnfit bool) *survey {
 		return s
 	}
 
-	sample := r.receiversOf(suspect.Store, suspect)
+	sample := r.receiversOf(suspect.Tenant, suspect)
 	s.tenants = 1
 	for _, tenant := range shuffled(r.opt.Registry.Tenants()) {
-		if tenant == suspect.Store || s.tenants == surveyedTenants {
+		if tenant == suspect.Tenant || s.tenants == surveyedTenants {
 			continue
 		}
 		if receivers := r.receiversOf(tenant); len(receivers) > 0 {
@@ -240,10 +240,10 @@ func (r *Router) survey(isUnfit bool) *survey {
 			s.disputed = true
 			s.code = c.code
 		case c.verdict == missed, c.verdict == disputed:
-			s.balance[c.webhook.Store]++
+			s.balance[c.webhook.Tenant]++
 			s.code = c.code
 		case c.verdict == reached:
-			s.balance[c.webhook.Store]--
+			s.balance[c.webhook.Tenant]--
 		}
 	}
 	return s

@@ -46,7 +46,7 @@ func (p *Preparer) roleSource(h *httpSender, secret string) (*token.Source, erro
 
 	return p.Tokens.RoleSource(h.webhook, token.Role{
 		AWSRoles:  p.AWSRoles,
-		Tenant:    p.TenantName(h.webhook.Store),
+		Tenant:    p.TenantName(h.webhook.Tenant),
 		UserAgent: h.userAgent(),
 		Secret:    secret,
 		Sign: func(req wire.Request) (*wire.Request, error) {

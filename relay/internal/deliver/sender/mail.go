@@ -43,7 +43,7 @@ func (s *mailSender) Send(m Message, b *Buffers) Result {
 		*resp = wire.Response{}
 		return noResponse(errNoMailServer, 0)
 	}
-	id := relay.DeliveryID(w.Store, m.OrderingKey, m.EventID, w.Ordinal)
+	id := relay.DeliveryID(w.Tenant, m.OrderingKey, m.EventID, w.Ordinal)
 	message := &mail.Mail{Mailto: s.to, ID: id, Text: m.Body, Timeout: w.Timeout(), Test: m.Test, Lease: m.Lease}
 	class, setupFailed, err := s.server.Send(message, resp)
 

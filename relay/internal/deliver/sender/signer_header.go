@@ -25,7 +25,7 @@ func (s *signer) appendHeader(b []byte, m *Message) []byte {
 	b = s.appendStandardSignatures(b, m, secret, next)
 	b = headerLine(b, s.names.event, m.EventType)
 	b = append(append(b, s.names.delivery...), ": "...)
-	b = relay.AppendDeliveryID(b, s.webhook.Store, m.OrderingKey, m.EventID, s.webhook.Ordinal)
+	b = relay.AppendDeliveryID(b, s.webhook.Tenant, m.OrderingKey, m.EventID, s.webhook.Ordinal)
 	b = append(b, "\r\n"...)
 	b = numberHeader(b, s.names.attempt, int64(m.Attempt))
 	if m.BatchSize > 0 {

@@ -67,8 +67,8 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 		}
 	}
 
-	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Store), publicURL: p.PublicURL}
-	ready.settings = p.Settings(w.Store)
+	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Tenant), publicURL: p.PublicURL}
+	ready.settings = p.Settings(w.Tenant)
 	ready.Masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })
 
 	kind := destination.KindOf(w.URL)
@@ -106,11 +106,11 @@ func (w *Webhook) Request(event []byte, chain *relay.ChainResult) render.Request
 
 // Current reports whether w was prepared from the current version of the webhook and of its tenant's settings.
 func (p *Preparer) Current(w *Webhook, version uint64) bool {
-	return w.Version == version && w.settings.Version == p.Settings(w.Store).Version
+	return w.Version == version && w.settings.Version == p.Settings(w.Tenant).Version
 }
 
 func (p *Preparer) open(w *relay.Webhook, field string, sealed relay.Sealed) ([]byte, error) {
-	plain, err := p.Keys.Open(sealed, p.FieldAAD(w.Store, w.ID, field))
+	plain, err := p.Keys.Open(sealed, p.FieldAAD(w.Tenant, w.ID, field))
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", field, err)
 	}

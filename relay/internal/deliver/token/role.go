@@ -58,7 +58,7 @@ func (c *Cache) RoleSource(w *relay.Webhook, role Role) (*Source, error) {
 
 	key := settings{
 		Secrets:   Secrets{Client: role.Secret},
-		tenant:    w.Store,
+		tenant:    w.Tenant,
 		url:       address,
 		id:        w.Auth.User,
 		userAgent: role.UserAgent,

@@ -85,7 +85,7 @@ func (c *Cache) Source(
 
 	key := settings{
 		Secrets:      secrets,
-		tenant:       w.Store,
+		tenant:       w.Tenant,
 		scope:        destination.ScopeOf(w),
 		url:          w.Auth.TokenURL,
 		grant:        w.Auth.Grant,

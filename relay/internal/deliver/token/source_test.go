@@ -292,7 +292,7 @@ func TestWebhooksWithTheSameCredentialsShareTokens(t *testing.T) {
 	cache := token.NewCache(new(provider).send, 0, nil)
 	source := func(tenant uint32, secret string) token.Source {
 		a := &relay.Auth{TokenURL: "https://id.example/token", User: "shop", Parameters: map[string]string{"audience": "a"}}
-		s, err := cache.Source(&relay.Webhook{Store: tenant, Auth: a}, token.Secrets{Client: secret}, "", nil)
+		s, err := cache.Source(&relay.Webhook{Tenant: tenant, Auth: a}, token.Secrets{Client: secret}, "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

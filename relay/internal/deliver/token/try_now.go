@@ -12,7 +12,7 @@ func (c *Cache) TryNow(w *relay.Webhook) {
 	c.mu.Lock()
 	for key, s := range c.sources {
 		sameProvider := key.url == w.Auth.TokenURL || s.role != nil && key.role.arn == w.Auth.RoleARN
-		if key.tenant == w.Store && key.id == w.Auth.User && sameProvider {
+		if key.tenant == w.Tenant && key.id == w.Auth.User && sameProvider {
 			own = append(own, s)
 		}
 	}

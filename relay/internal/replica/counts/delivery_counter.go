@@ -169,10 +169,10 @@ func isCustomers(webhooks *registry.Registry, webhook uint32) bool {
 func ownerOf(webhooks *registry.Registry, e *relay.Event, t relay.Target) relay.Owner {
 	if e.Customer != "" {
 		if w := webhooks.Webhook(t.Webhook); w == nil || w.Customer != "" {
-			return relay.Owner{Tenant: e.Store, Customer: e.Customer}
+			return relay.Owner{Tenant: e.Tenant, Customer: e.Customer}
 		}
 	}
-	return relay.Owner{Tenant: e.Store}
+	return relay.Owner{Tenant: e.Tenant}
 }
 
 func (d *deliveryCounter) add(owner relay.Owner, webhook, n uint32, now time.Time) {

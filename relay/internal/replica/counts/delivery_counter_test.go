@@ -14,7 +14,7 @@ import (
 func twoWebhooks() *registry.Registry {
 	webhooks := registry.New()
 	for i := range uint32(2) {
-		webhooks.Put(&relay.Webhook{Ordinal: i + 1, ID: fmt.Sprint(i), Store: 1})
+		webhooks.Put(&relay.Webhook{Ordinal: i + 1, ID: fmt.Sprint(i), Tenant: 1})
 	}
 	return webhooks
 }
@@ -29,7 +29,7 @@ func TestEntriesDuringARecountAreCounted(t *testing.T) {
 	}
 
 	d.applied(&partitionstate.Result{
-		Events: []*relay.Event{{Store: 1, Targets: []relay.Target{{Webhook: 1}}}},
+		Events: []*relay.Event{{Tenant: 1, Targets: []relay.Target{{Webhook: 1}}}},
 		Outcomes: []*relay.Outcome{
 			{Webhook: 1, State: relay.Succeeded},
 			{Webhook: 1, State: relay.Succeeded},

@@ -51,7 +51,7 @@ func (c *Counts) ReserveEvents(r *Reservation, events []partitionstate.NewEvent)
 	d := &c.deliveries
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	tenant := relay.Owner{Tenant: events[0].Event.Store}
+	tenant := relay.Owner{Tenant: events[0].Event.Tenant}
 	before := d.pending.Usage(tenant)
 	var refused []string
 	all, own, heldKeys := 0, 0, map[string]bool{}
@@ -92,7 +92,7 @@ func (c *Counts) reserveForCustomer(
 	if held || n == 0 {
 		return 0, !held
 	}
-	owner := relay.Owner{Tenant: e.Store, Customer: e.Customer}
+	owner := relay.Owner{Tenant: e.Tenant, Customer: e.Customer}
 	used := c.deliveries.pending.Usage(owner)
 	if who, exceeds := limit.Exceeds(owner, used, n); exceeds && who == owner && used.All > 0 {
 		c.opt.Refusals.Note(owner, relay.ResourceBacklog)

@@ -14,7 +14,7 @@ import (
 func (c *Counts) IsUnsent(r state.Reader, w *relay.Webhook, e *relay.Event) (bool, error) {
 	webhooks := c.opt.Registry
 
-	lacks := e.Store == w.Store && e.ErasedAt == 0 && !e.HasTarget(w.Ordinal) && e.AcceptedAt > missedAfter(w)
+	lacks := e.Tenant == w.Tenant && e.ErasedAt == 0 && !e.HasTarget(w.Ordinal) && e.AcceptedAt > missedAfter(w)
 	wants := lacks && registry.Matches(w, e.Type, e.Channels, e.Customer) && webhooks.Offers(w, e.Type)
 	if !wants || !slices.ContainsFunc(timesOff(w), func(off period) bool { return off.contains(e.AcceptedAt) }) {
 		return false, nil

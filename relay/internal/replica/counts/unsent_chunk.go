@@ -63,7 +63,7 @@ func (c *Counts) readChunk(r state.Reader, chunk uint64, marked map[uint32]bool)
 	for webhook := range marked {
 		w := c.opt.Registry.Webhook(webhook)
 		if w != nil && (last == nil || last.AcceptedAt > missedAfter(w)) {
-			to := audience{w.Store, w.Customer}
+			to := audience{w.Tenant, w.Customer}
 			open[to] = append(open[to], w)
 		}
 	}
@@ -74,9 +74,9 @@ func (c *Counts) readChunk(r state.Reader, chunk uint64, marked map[uint32]bool)
 	}
 
 	return counts, partitionstate.EachHeader(r, chunk*chunkEvents, end, func(e *relay.Event) error {
-		webhooks := open[audience{tenant: e.Store}]
+		webhooks := open[audience{tenant: e.Tenant}]
 		if e.Customer != "" {
-			webhooks = slices.Concat(webhooks, open[audience{e.Store, e.Customer}])
+			webhooks = slices.Concat(webhooks, open[audience{e.Tenant, e.Customer}])
 		}
 		return c.countEvent(r, e, webhooks, counts)
 	})

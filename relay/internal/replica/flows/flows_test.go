@@ -69,7 +69,7 @@ func (n node) save(w relay.Webhook) relay.Webhook {
 }
 
 func webhook(pattern string, channels ...string) relay.Webhook {
-	return relay.Webhook{Store: 1, ID: rand.Text(), Events: []string{pattern}, Channels: channels, Active: true}
+	return relay.Webhook{Tenant: 1, ID: rand.Text(), Events: []string{pattern}, Channels: channels, Active: true}
 }
 
 func (n node) publish(count int, like relay.Event) {
@@ -217,7 +217,7 @@ func TestTypeThatMovesToAnotherWebhookIsNoSilence(t *testing.T) {
 
 func TestFlowsOfADeletedEndpointMayStop(t *testing.T) {
 	withNode(t, func(n node) {
-		shop := &relay.Inbound{Store: 1, ID: "in", Name: "shop", Provider: "shopify"}
+		shop := &relay.Inbound{Tenant: 1, ID: "in", Name: "shop", Provider: "shopify"}
 		n.must(n.Service.Changes.PutInbound(n.t.Context(), shop))
 		n.save(webhook("*"))
 		n.trade(25, "shop.order", "product")
@@ -316,7 +316,7 @@ func TestFiltersAndCustomersMayLeaveEventsOut(t *testing.T) {
 
 func TestEndpointWithoutWebhookIsUnconnected(t *testing.T) {
 	withNode(t, func(n node) {
-		shop := &relay.Inbound{Store: 1, ID: "in", Name: "shop", Provider: "shopify"}
+		shop := &relay.Inbound{Tenant: 1, ID: "in", Name: "shop", Provider: "shopify"}
 		n.must(n.Service.Changes.PutInbound(n.t.Context(), shop))
 		n.save(webhook("shop.orders.created"))
 

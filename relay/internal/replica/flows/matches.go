@@ -56,14 +56,14 @@ var matchesQuery = query.Define("flows.matches", func(s query.Source, args match
 
 		// An event that a filter has refused has no targets either, but that is the filter's job.
 		m := matches{LastMatched: e.AcceptedAt}
-		if len(e.Targets) == 0 && len(s.Registry().Match(nil, e.Store, e.Type, e.Channels, e.Customer)) == 0 {
+		if len(e.Targets) == 0 && len(s.Registry().Match(nil, e.Tenant, e.Type, e.Channels, e.Customer)) == 0 {
 			m = matches{Unmatched: 1, First: e.AcceptedAt, Last: e.AcceptedAt, Channels: e.Channels, Customer: e.Customer}
 		}
 
-		if part.ByTenant[e.Store] == nil {
-			part.ByTenant[e.Store] = map[string]matches{}
+		if part.ByTenant[e.Tenant] == nil {
+			part.ByTenant[e.Tenant] = map[string]matches{}
 		}
-		byType := part.ByTenant[e.Store]
+		byType := part.ByTenant[e.Tenant]
 		byType[e.Type] = byType[e.Type].plus(m)
 	}
 	return part, err

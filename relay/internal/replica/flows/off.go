@@ -43,7 +43,7 @@ func (f *offFinder) update(ctx context.Context, open *silences) error {
 
 	for _, w := range off {
 		if m := f.missed[w.Ordinal]; m.Unmatched > 0 {
-			count(open, relay.Silence{Kind: relay.SilenceOff, Tenant: w.Store, Webhook: w.Ordinal}, m.matches)
+			count(open, relay.Silence{Kind: relay.SilenceOff, Tenant: w.Tenant, Webhook: w.Ordinal}, m.matches)
 		}
 	}
 	return open.store(ctx)
@@ -124,7 +124,7 @@ var offQuery = query.Define("flows.off", func(s query.Source, args offArgs) (_ o
 	byTenant := map[uint32][]*relay.Webhook{}
 	for ordinal := range args.Since {
 		if w := s.Registry().Webhook(ordinal); w != nil {
-			byTenant[w.Store] = append(byTenant[w.Store], w)
+			byTenant[w.Tenant] = append(byTenant[w.Tenant], w)
 		}
 	}
 
@@ -132,7 +132,7 @@ var offQuery = query.Define("flows.off", func(s query.Source, args offArgs) (_ o
 	for e := range partitionstate.EventsAfter(s, part.Newest, matchBudget, &err) {
 		part.Newest = max(part.Newest, e.Sequence)
 
-		for _, w := range byTenant[e.Store] {
+		for _, w := range byTenant[e.Tenant] {
 			skipped := e.AcceptedAt >= args.Since[w.Ordinal] && !e.HasTarget(w.Ordinal)
 			if skipped && registry.Matches(w, e.Type, e.Channels, e.Customer) {
 				one := matches{Unmatched: 1, First: e.AcceptedAt, Last: e.AcceptedAt}

@@ -14,7 +14,7 @@ import (
 
 // LeaveOut sets the webhooks that a new job for all webhooks leaves out although they have failures that it selects.
 func (j *Jobs) LeaveOut(ctx context.Context, job *relay.ReplayJob) error {
-	byReason := j.unavailable(job.Store)
+	byReason := j.unavailable(job.Tenant)
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		results, err := failuresQuery.Complete(ctx, j.events, failuresArgs{job, byReason[reason]})
 		if err != nil {

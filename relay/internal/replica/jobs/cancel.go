@@ -23,7 +23,7 @@ func (j *Jobs) CancelJob(ctx context.Context, job *relay.ReplayJob, by string) (
 		return nil, err
 	}
 
-	c := &metastate.CancelJob{Stamp: j.stamp(), Tenant: job.Store, ID: job.ID}
+	c := &metastate.CancelJob{Stamp: j.stamp(), Tenant: job.Tenant, ID: job.ID}
 	c.StillWaiting = statuses[0].Results.Waiting > 0
 	if job, err = j.proposeJob(ctx, c); err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ func startPausedJob(t *testing.T, s *replicatest.Instance) *relay.ReplayJob {
 	}
 	replicatest.Eventually(t, func() bool { return len(s.RunningDispatchers()) == 0 })
 
-	resend := &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: w.Ordinal, Kind: relay.JobResend}
+	resend := &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: w.Ordinal, Kind: relay.JobResend}
 	job, err := s.Service.Jobs.StartJob(t.Context(), resend)
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 	longtest.Skip(t)
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
-	w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Store: 1, Name: "n", Events: []string{"*"}, Active: true})
+	w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Tenant: 1, Name: "n", Events: []string{"*"}, Active: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestLargeJobDoesNotDelayOthers(t *testing.T) {
 	runOnce := s.Service.Jobs.Rounds(p)
 	var jobs []*relay.ReplayJob
 	for i, kind := range []string{relay.JobResend, relay.JobReplay} {
-		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: fmt.Sprint("job_", i), Store: 1, Webhook: w.Ordinal, Kind: kind})
+		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: fmt.Sprint("job_", i), Tenant: 1, Webhook: w.Ordinal, Kind: kind})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +81,7 @@ func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
 		s := replicatest.OpenServiceWith(t, vfs.NewMem(), func(o *replica.Options, _ *replica.Consumers) { o.Partitions = 3 })
 		defer s.Close(t)
 		replicatest.Eventually(t, func() bool { return s.Service.Cluster.Ready() == nil })
-		w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Store: 1, Name: "n", Events: []string{"*"}, Active: true})
+		w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Tenant: 1, Name: "n", Events: []string{"*"}, Active: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func TestLastPartitionUsesTheWholeRateOfAJob(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: w.Ordinal, Kind: relay.JobResend, PerSecond: 20})
+		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: w.Ordinal, Kind: relay.JobResend, PerSecond: 20})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,7 +125,7 @@ func TestJobPartThatCannotStartIsFinished(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: "job_1", Store: 1, Webhook: w.Ordinal, Kind: relay.JobResend})
+		j, err := s.Service.Jobs.StartJob(t.Context(), &relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: w.Ordinal, Kind: relay.JobResend})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -65,7 +65,7 @@ func (j *Jobs) startAutomatic(ctx context.Context, w *relay.Webhook) error {
 
 	job := (&resend.Selection{Basis: resend.ByFailure, Statuses: resend.OpenFailures, Reason: resend.Outage}).Job(w)
 	job.ID = "job_" + hex.EncodeToString(id[:16])
-	job.Store = w.Store
+	job.Tenant = w.Tenant
 	job.PerSecond = relay.AutomaticPerSecond
 
 	_, err = j.StartJob(ctx, job)

@@ -25,7 +25,7 @@ func webhooksOf(r *registry.Registry, job *relay.ReplayJob) []uint32 {
 		return []uint32{job.Webhook}
 	}
 
-	return slices.DeleteFunc(r.OfTenant(job.Store).Ordinals, func(webhook uint32) bool {
+	return slices.DeleteFunc(r.OfTenant(job.Tenant).Ordinals, func(webhook uint32) bool {
 		return slices.ContainsFunc(job.LeftOut, func(out relay.LeftOut) bool {
 			_, found := slices.BinarySearch(out.Webhooks, webhook)
 			return found

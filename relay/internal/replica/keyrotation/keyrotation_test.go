@@ -29,7 +29,7 @@ func seal(r *replicatest.Cluster, n *replicatest.Node, id string) {
 	r.Helper()
 	w := replicatest.NewWebhook(id)
 	var err error
-	if w.Secret, err = n.SecretFile.Keyring.Seal(rand.Reader, []byte(id), access.FieldAAD(w.Store, id, "secret")); err != nil {
+	if w.Secret, err = n.SecretFile.Keyring.Seal(rand.Reader, []byte(id), access.FieldAAD(w.Tenant, id, "secret")); err != nil {
 		r.Fatal(err)
 	}
 	r.WaitFor("the webhook is created", func() bool {
@@ -49,7 +49,7 @@ func checkReadable(r *replicatest.Cluster, when string, ids []string) {
 				r.Errorf("%s: %s does not have the webhook %s", when, name, id)
 				continue
 			}
-			plain, err := n.SecretFile.Keyring.Open(w.Secret, access.FieldAAD(w.Store, id, "secret"))
+			plain, err := n.SecretFile.Keyring.Open(w.Secret, access.FieldAAD(w.Tenant, id, "secret"))
 			if err != nil || string(plain) != id {
 				r.Errorf("%s: %s reads the secret of %s as %q, %v", when, name, id, plain, err)
 			}
@@ -266,7 +266,7 @@ func TestOldKeyIsRemovedWhenNothingNeedsIt(t *testing.T) {
 		if err != nil {
 			r.Fatal(err)
 		}
-		record := metastate.IdempotencyRecord{Store: 1, Key: []byte("key"), Request: []byte("request"), Seed: seed}
+		record := metastate.IdempotencyRecord{Tenant: 1, Key: []byte("key"), Request: []byte("request"), Seed: seed}
 		if _, err := n.Service.Changes.ClaimIdempotencyKey(r.Context(), record); err != nil {
 			r.Fatal(err)
 		}

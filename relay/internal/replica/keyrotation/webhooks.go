@@ -85,7 +85,7 @@ type owner struct {
 func (r *Rotator) outdated() (all []owner, err error) {
 	err = metastate.LiveSecrets(r.Metadata.View(), r.Keyring.Has, func(w *relay.Webhook) {
 		if r.Metadata.Outdated(w) {
-			all = append(all, owner{w.Store, w.ID})
+			all = append(all, owner{w.Tenant, w.ID})
 		}
 	})
 	if err != nil {

@@ -60,7 +60,7 @@ func (m *machine) updateCaches(r *metastate.Result) {
 	switch e := r.Type; {
 	case e == nil:
 	case r.Deleted:
-		m.opt.Types.Delete(e.Store, e.Name)
+		m.opt.Types.Delete(e.Tenant, e.Name)
 	default:
 		m.opt.Types.Put(e)
 	}
@@ -107,9 +107,9 @@ func (m *machine) updateCaches(r *metastate.Result) {
 func (m *machine) updateJobs(r *metastate.Result) {
 	var tenant uint32
 	if r.Job != nil {
-		tenant = r.Job.Store
+		tenant = r.Job.Tenant
 	} else {
-		tenant = r.Webhook.Store
+		tenant = r.Webhook.Tenant
 	}
 
 	if err := (*Group)(m).loadJobs(tenant); err != nil {
@@ -143,7 +143,7 @@ func (m *machine) updatePlugins(r *metastate.Result) {
 func (g *Group) versionsOf(w *relay.Webhook) (all []*relay.Plugin) {
 	for _, use := range w.Plugins {
 		name, version, _ := relay.SplitRef(use.Name)
-		if p := g.opt.Registry.Plugin(w.Store, name, version); p != nil {
+		if p := g.opt.Registry.Plugin(w.Tenant, name, version); p != nil {
 			all = append(all, p)
 		}
 	}

@@ -71,7 +71,7 @@ func (c *Changes) webhookCommand(ctx context.Context, w *relay.Webhook) (*metast
 	if err != nil {
 		return nil, err
 	}
-	stored, err := metastate.FindWebhook(c.group.View(), w.Store, w.ID)
+	stored, err := metastate.FindWebhook(c.group.View(), w.Tenant, w.ID)
 	if err != nil {
 		return nil, fmt.Errorf("read a webhook: %w", err)
 	}

@@ -18,7 +18,7 @@ func TestWebhooksComeBackAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		s := replicatest.OpenService(t, fs)
-		w, err := s.Service.Changes.PutWebhook(context.Background(), &relay.Webhook{Store: 1, ID: "a", Name: "first", Events: []string{"*"}})
+		w, err := s.Service.Changes.PutWebhook(context.Background(), &relay.Webhook{Tenant: 1, ID: "a", Name: "first", Events: []string{"*"}})
 		if err != nil || s.Registry.Webhook(w.Ordinal).Name != "first" {
 			t.Fatalf("put: %+v %v", w, err)
 		}

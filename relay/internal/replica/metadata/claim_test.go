@@ -18,12 +18,12 @@ func TestClaimIsRepeatedAfterALostAnswer(t *testing.T) {
 		through := replicatest.NodeNames[(slices.Index(replicatest.NodeNames, leads)+1)%3]
 		r.Net.Cut(leads, through)
 		time.AfterFunc(4*time.Second, r.Net.Heal)
-		before, err := r.Nodes[through].Service.Changes.ClaimIdempotencyKey(r.Context(), metastate.IdempotencyRecord{Store: 1, Key: []byte("key"), Request: []byte("request"), Seed: relay.Sealed{Nonce: []byte("first")}})
+		before, err := r.Nodes[through].Service.Changes.ClaimIdempotencyKey(r.Context(), metastate.IdempotencyRecord{Tenant: 1, Key: []byte("key"), Request: []byte("request"), Seed: relay.Sealed{Nonce: []byte("first")}})
 		if err != nil || before != nil {
 			r.Errorf("%+v, %v", before, err)
 		}
 		r.WaitFor("the key can be claimed again", func() bool {
-			_, err := r.Nodes[through].Service.Changes.ClaimIdempotencyKey(r.Context(), metastate.IdempotencyRecord{Store: 1, Key: []byte("key"), Request: []byte("request"), Seed: relay.Sealed{Nonce: []byte("first")}})
+			_, err := r.Nodes[through].Service.Changes.ClaimIdempotencyKey(r.Context(), metastate.IdempotencyRecord{Tenant: 1, Key: []byte("key"), Request: []byte("request"), Seed: relay.Sealed{Nonce: []byte("first")}})
 			return err == nil
 		})
 	})

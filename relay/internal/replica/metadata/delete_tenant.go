@@ -77,7 +77,7 @@ func (c *Changes) deleteWebhooks(ctx context.Context, all []*relay.Webhook) erro
 	var wg sync.WaitGroup
 	errs := make([]error, len(all))
 	for i, w := range all {
-		wg.Go(func() { errs[i] = c.DeleteWebhook(ctx, w.Store, w.ID) })
+		wg.Go(func() { errs[i] = c.DeleteWebhook(ctx, w.Tenant, w.ID) })
 	}
 	wg.Wait()
 	for _, err := range errs {

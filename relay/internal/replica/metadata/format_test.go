@@ -71,7 +71,7 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 		for _, name := range replicatest.NodeNames {
 			n := r.Nodes[name].Service
 			job := func(id string, j relay.ReplayJob) error {
-				j.ID, j.Store, j.Webhook, j.Kind = "job_"+name+id, 1, w.Ordinal, relay.JobReplay
+				j.ID, j.Tenant, j.Webhook, j.Kind = "job_"+name+id, 1, w.Ordinal, relay.JobReplay
 				_, err := n.Jobs.StartJob(r.Context(), &j)
 				return err
 			}
@@ -91,7 +91,7 @@ func TestNewFieldWaitsForAllNodes(t *testing.T) {
 func TestCustomerKeysWaitForAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format6, func(r *replicatest.Cluster) {
-		link := relay.Key{ID: relay.NewLinkID(1<<40-1, [8]byte{}), Role: relay.RoleCustomer, Store: 1, Customer: "green"}
+		link := relay.Key{ID: relay.NewLinkID(1<<40-1, [8]byte{}), Role: relay.RoleCustomer, Tenant: 1, Customer: "green"}
 		first := r.Nodes[replicatest.NodeNames[0]].Service
 		for upgraded, next := range replicatest.NodeNames {
 			for _, name := range replicatest.NodeNames {
@@ -116,7 +116,7 @@ func TestTypeNamesThatAreNotPlainWaitForAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
 		for _, name := range []string{"orders/create", "repo:push", "Paid", "re-sent"} {
-			err := r.Nodes["n1"].Service.Changes.PutEventType(r.Context(), &relay.EventType{Store: 1, Name: name})
+			err := r.Nodes["n1"].Service.Changes.PutEventType(r.Context(), &relay.EventType{Tenant: 1, Name: name})
 			if e, _ := relay.AsError(err); e == nil || e.Code != relay.CodeUnavailable || e.Field != "name" {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -139,14 +139,14 @@ func TestModulesWithLaterImportsWaitForAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		n, module := r.Nodes["n1"].Service, replicatest.Module("raw", 9)
-		_, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Store: 1, Name: "raw", LaterImports: true}, module)
+		_, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Tenant: 1, Name: "raw", LaterImports: true}, module)
 		if peer.CodeOf(err) != relay.CodeUnavailable || !strings.Contains(err.Error(), "older nodes lack functions") {
 			t.Errorf("push: %v", err)
 		}
 		if _, err := n.Metadata.ReadModule(fmt.Sprintf("%x", sha256.Sum256(module))); err == nil {
 			t.Error("the module was sent to the nodes")
 		}
-		if _, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Store: 1, Name: "plain"}, module); err != nil {
+		if _, err := n.Changes.PutPlugin(r.Context(), &relay.Plugin{Tenant: 1, Name: "plain"}, module); err != nil {
 			t.Errorf("push without later imports: %v", err)
 		}
 	})
@@ -213,7 +213,7 @@ func TestCommandIsWholeIfItsFormatBecomesActiveDuringTheCheck(t *testing.T) {
 func TestLatestOnlyWaitsForAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format10, func(r *replicatest.Cluster) {
-		w := &relay.Webhook{Store: 1, ID: "w", Ordered: true, LatestOnly: &relay.LatestOnly{Events: []string{"*"}}}
+		w := &relay.Webhook{Tenant: 1, ID: "w", Ordered: true, LatestOnly: &relay.LatestOnly{Events: []string{"*"}}}
 		_, err := r.Nodes["n1"].Service.Metadata.Propose(r.Context(), &metastate.PutWebhook{Webhook: w})
 		if e, _ := relay.AsError(err); e == nil || e.Code != relay.CodeUnavailable || e.Field != "latest_only" {
 			t.Errorf("got %v", err)

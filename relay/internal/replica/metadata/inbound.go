@@ -24,7 +24,7 @@ func (c *Changes) PutInbound(ctx context.Context, in *relay.Inbound) error {
 // DeleteInbound deletes an inbound endpoint.
 func (c *Changes) DeleteInbound(ctx context.Context, in *relay.Inbound) error {
 	_, err := c.group.Propose(ctx, &metastate.DeleteInbound{
-		Tenant: in.Store, Name: in.Name, ID: in.ID, IfVersion: metastate.IfVersion(ctx), Stamp: c.group.stamp(),
+		Tenant: in.Tenant, Name: in.Name, ID: in.ID, IfVersion: metastate.IfVersion(ctx), Stamp: c.group.stamp(),
 	})
 	return err
 }
@@ -43,7 +43,7 @@ func (g *Group) versionsOfInbound(in *relay.Inbound) []*relay.Plugin {
 	if in.Plugin == nil {
 		return nil
 	}
-	if p := g.opt.Registry.Resolve(in.Store, in.Plugin.Name); p != nil {
+	if p := g.opt.Registry.Resolve(in.Tenant, in.Plugin.Name); p != nil {
 		return []*relay.Plugin{p}
 	}
 	return nil

@@ -55,7 +55,7 @@ func newPluginLoader(g *Group) *PluginLoader {
 
 // PluginRef returns the reference of a plugin version.
 func PluginRef(p *relay.Plugin) metastate.PluginRef {
-	return metastate.PluginRef{Tenant: p.Store, Name: p.Name, Version: p.Version}
+	return metastate.PluginRef{Tenant: p.Tenant, Name: p.Name, Version: p.Version}
 }
 
 // load is also called before a change is proposed, so that applying it takes no time. (A new version has no name before
@@ -70,7 +70,7 @@ func (l *PluginLoader) load(p *relay.Plugin) {
 	if err := l.plugins.Prepare(l.group.ctx, p); err != nil && l.group.ctx.Err() == nil {
 		opt := &l.group.opt
 		opt.Logger.Error("failed to prepare a plugin: deliveries that need it fail",
-			"store", opt.KeyStore.TenantName(p.Store), "plugin", p.Ref(), "error", err)
+			"store", opt.KeyStore.TenantName(p.Tenant), "plugin", p.Ref(), "error", err)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestNodeIsReadyOnceItsInboundPluginsAreLoadedOrHaveFailed(t *testing.T) {
 		s := replicatest.OpenService(t, fs)
 		for _, name := range []string{"bad", "good"} {
 			s.PushPlugin(t, name, replicatest.Module(name, 10))
-			in := &relay.Inbound{Store: 1, ID: name, Name: name, Provider: "custom"}
+			in := &relay.Inbound{Tenant: 1, ID: name, Name: name, Provider: "custom"}
 			in.Plugin = &relay.InboundPlugin{Name: name}
 			if err := s.Service.Changes.PutInbound(t.Context(), in); err != nil {
 				t.Fatal(err)

@@ -25,11 +25,11 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	sum := sha256.Sum256(module)
 	named := *p
 	named.SHA256 = hex.EncodeToString(sum[:])
-	if newest := c.group.opt.Registry.Plugin(p.Store, p.Name, 0); newest == nil || newest.SHA256 != named.SHA256 {
+	if newest := c.group.opt.Registry.Plugin(p.Tenant, p.Name, 0); newest == nil || newest.SHA256 != named.SHA256 {
 		if err := c.stageModule(ctx, sum, module); err != nil {
 			return nil, err
 		}
-		c.group.Loader.prefetchOnPeers(ctx, pendingModule{p.Store, named.SHA256})
+		c.group.Loader.prefetchOnPeers(ctx, pendingModule{p.Tenant, named.SHA256})
 	}
 	result, err := c.group.Propose(ctx, &metastate.PutPlugin{Plugin: &named, IfVersion: metastate.IfVersion(ctx)})
 	if err != nil {

@@ -54,7 +54,7 @@ func TestPluginsComeBackAfterARestart(t *testing.T) {
 			t.Errorf("a deleted module again is %s", p.Ref())
 		}
 		for _, size := range []int{0, metastate.MaxModule + 1} {
-			if _, err := s.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Store: 1, Name: "a"}, make([]byte, size)); peer.CodeOf(err) != relay.CodeInvalid {
+			if _, err := s.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Tenant: 1, Name: "a"}, make([]byte, size)); peer.CodeOf(err) != relay.CodeInvalid {
 				t.Errorf("a module of %d bytes: %v", size, err)
 			}
 		}
@@ -72,7 +72,7 @@ func TestScriptsNeedAStoredEngine(t *testing.T) {
 		defer s.Close(t)
 		engine := replicatest.Module("engine", metastate.ModuleChunk+1)
 		sum := sha256.Sum256(engine)
-		script := &relay.Plugin{Store: 1, Name: "a", Engine: hex.EncodeToString(sum[:])}
+		script := &relay.Plugin{Tenant: 1, Name: "a", Engine: hex.EncodeToString(sum[:])}
 		if _, err := s.Service.Changes.PutPlugin(t.Context(), script, replicatest.Module("script", 9)); peer.CodeOf(err) != relay.CodeUnavailable {
 			t.Errorf("without the engine: %v", err)
 		}
@@ -97,7 +97,7 @@ func TestUploadHasOneAuditRecord(t *testing.T) {
 		s := replicatest.OpenService(t, vfs.NewMem())
 		defer s.Close(t)
 		ctx := relay.WithAudit(t.Context(), &relay.Audit{Action: "plugin.create"})
-		if _, err := s.Service.Changes.PutPlugin(ctx, &relay.Plugin{Store: 1, Name: "a"}, replicatest.Module("a", 3*metastate.ModuleChunk)); err != nil {
+		if _, err := s.Service.Changes.PutPlugin(ctx, &relay.Plugin{Tenant: 1, Name: "a"}, replicatest.Module("a", 3*metastate.ModuleChunk)); err != nil {
 			t.Fatal(err)
 		}
 		n := 0

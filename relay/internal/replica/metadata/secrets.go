@@ -68,7 +68,7 @@ func (g *Group) openChain(w *relay.Webhook, stored *relay.Chain) *relay.Chain {
 
 // secretsOf returns a webhook whose only secrets are those of one of its chains.
 func secretsOf(w *relay.Webhook, c *relay.Chain) *relay.Webhook {
-	return &relay.Webhook{Store: w.Store, ID: w.ID, Plugins: c.Plugins}
+	return &relay.Webhook{Tenant: w.Tenant, ID: w.ID, Plugins: c.Plugins}
 }
 
 // ErrUnreadable means that a stored secret cannot be decrypted with the keys of this node.
@@ -103,7 +103,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 		if secrets, err = c.group.opt.Keyring.SealMasked(rand.Reader, secrets); err != nil {
 			return err
 		}
-		command := metastate.ResealChain{Tenant: w.Store, Webhook: w.Ordinal, Revision: chain.Revision, Plugins: secrets.Plugins}
+		command := metastate.ResealChain{Tenant: w.Tenant, Webhook: w.Ordinal, Revision: chain.Revision, Plugins: secrets.Plugins}
 		if _, err := c.group.Propose(ctx, &command); err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 func (c *Changes) reseal(w *relay.Webhook) (*relay.Webhook, error) {
 	keyring := c.group.opt.Keyring
 	return w.Reseal(func(field string, s relay.Sealed) (relay.Sealed, error) {
-		aad := access.FieldAAD(w.Store, w.ID, field)
+		aad := access.FieldAAD(w.Tenant, w.ID, field)
 		plain, err := keyring.Open(s, aad)
 		if err != nil {
 			return s, fmt.Errorf("%w: %w", ErrUnreadable, err)

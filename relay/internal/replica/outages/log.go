@@ -155,11 +155,11 @@ func (l *outageLog) end(w *relay.Webhook, since int64) {
 
 // replay returns the attributes that say how to replay a webhook's failures since a time.
 func (l *outageLog) replay(w *relay.Webhook, since int64) []any {
-	return []any{"auto_replay", w.AutoReplay, "replay", remedy.Replay(w.ID, l.KeyStore.TenantName(w.Store), since)}
+	return []any{"auto_replay", w.AutoReplay, "replay", remedy.Replay(w.ID, l.KeyStore.TenantName(w.Tenant), since)}
 }
 
 func (l *outageLog) write(w *relay.Webhook, message string, since int64, more ...any) {
-	attrs := []any{"webhook", w.ID, "name", w.Name, "store", l.KeyStore.TenantName(w.Store)}
+	attrs := []any{"webhook", w.ID, "name", w.Name, "store", l.KeyStore.TenantName(w.Tenant)}
 	if w.Customer != "" {
 		attrs = append(attrs, "customer", w.Customer)
 	}

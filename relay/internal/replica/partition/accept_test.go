@@ -161,7 +161,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 		webhooks := map[uint32]uint32{}
 		for tenant := uint32(1); tenant <= 2; tenant++ {
 			w := replicatest.NewWebhook(fmt.Sprint(tenant))
-			w.Store = tenant
+			w.Tenant = tenant
 			w, err := s.Service.Changes.PutWebhook(t.Context(), w)
 			if err != nil {
 				t.Fatal(err)
@@ -170,7 +170,7 @@ func TestPendingLimitRejectsOnlyItsTenant(t *testing.T) {
 		}
 		publish := func(tenant uint32, kind, id string) error {
 			e := replicatest.Event(id)
-			e.Event.Store, e.Event.Type = tenant, kind
+			e.Event.Tenant, e.Event.Type = tenant, kind
 			_, err := s.Service.Publisher.Accept(context.Background(), []partitionstate.NewEvent{e})
 			return err
 		}
@@ -233,7 +233,7 @@ func TestFloodRejectsOnlyItsTenant(t *testing.T) {
 		publish := func(tenant uint32, id string) {
 			answered.Go(func() {
 				e := replicatest.Event(id)
-				e.Event.Store = tenant
+				e.Event.Tenant = tenant
 				switch _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{e}); {
 				case err == nil:
 					accepted.Add(1)
@@ -335,7 +335,7 @@ func BenchmarkLoadDeliveryCounts(b *testing.B) {
 	const batch, fanout, rows = 500, 10, 1_000_000
 	var webhooks []uint32
 	for i := range fanout {
-		w, err := s.Service.Changes.PutWebhook(b.Context(), &relay.Webhook{ID: fmt.Sprint(i), Store: 1, Name: "n", Events: []string{"*"}})
+		w, err := s.Service.Changes.PutWebhook(b.Context(), &relay.Webhook{ID: fmt.Sprint(i), Tenant: 1, Name: "n", Events: []string{"*"}})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -57,7 +57,7 @@ func (p *Partition) admit(ctx context.Context, events []partitionstate.NewEvent)
 		return nil, err
 	}
 	p.partitions.setReferences(events)
-	accepted, err := p.Enqueue(ctx, first.Store, events)
+	accepted, err := p.Enqueue(ctx, first.Tenant, events)
 	if err != nil {
 		return nil, err
 	}

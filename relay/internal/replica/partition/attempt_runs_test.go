@@ -18,7 +18,7 @@ func TestAttemptsShareRowsFromFormat7(t *testing.T) {
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
 			node := r.Nodes["n1"].Service
 			r.WaitFor("all nodes have reported their format", func() bool { return node.Metadata.FormatActive(format) })
-			w := &relay.Webhook{ID: "w", Store: 1, Name: "n", Active: true, Events: []string{"*"}}
+			w := &relay.Webhook{ID: "w", Tenant: 1, Name: "n", Active: true, Events: []string{"*"}}
 			if _, err := node.Changes.PutWebhook(r.Context(), w); err != nil {
 				r.Fatal(err)
 			}

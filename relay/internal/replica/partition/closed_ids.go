@@ -41,7 +41,7 @@ func (p *Partition) currentIDs() *closedIDs {
 // was built.
 func (p *Partition) mayHold(e *relay.Event) bool {
 	ids := p.currentIDs()
-	return ids == nil || relay.Reserved(e.Type) || ids.Filter.MayContain(e.Store, e.ID)
+	return ids == nil || relay.Reserved(e.Type) || ids.Filter.MayContain(e.Tenant, e.ID)
 }
 
 // keepIDFilters gets the filters that are missing, until the node stops.

@@ -109,7 +109,7 @@ func isConflict(a partitionstate.Accepted) bool { return a.Conflict }
 func onlyIDs(events []partitionstate.NewEvent) []partitionstate.NewEvent {
 	ids := make([]partitionstate.NewEvent, len(events))
 	for i, n := range events {
-		ids[i].Event = &relay.Event{Store: n.Event.Store, ID: n.Event.ID, OrderingKey: n.Event.OrderingKey}
+		ids[i].Event = &relay.Event{Tenant: n.Event.Tenant, ID: n.Event.ID, OrderingKey: n.Event.OrderingKey}
 		ids[i].Digest = n.Digest
 	}
 	return ids

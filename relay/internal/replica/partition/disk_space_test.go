@@ -39,7 +39,7 @@ func TestPendingLimitShrinksAsTheDiskFills(t *testing.T) {
 		if got := d.pendingLimit(1000); got != c.want || d.low.Load() != c.low {
 			t.Errorf("with %d GB free the limit is %d, want %d", free/gb, got, c.want)
 		}
-		_, err := p.admit(context.Background(), []partitionstate.NewEvent{{Event: &relay.Event{Store: 1, ID: "evt_1"}}})
+		_, err := p.admit(context.Background(), []partitionstate.NewEvent{{Event: &relay.Event{Tenant: 1, ID: "evt_1"}}})
 		// An admitted event reaches Enqueue, which finds that this node does not lead.
 		if refused := err == error(errDiskFull); refused != (free < 5*gb) || !refused && err != error(peer.ErrNoLeader) {
 			t.Errorf("with %d GB free: %v", free/gb, err)

@@ -178,7 +178,7 @@ func (e *Events) findToErase(
 
 	tenant := q.Tenants[at.tenant]
 	wanted := &partitionstate.Reference{Value: q.Value, Fields: q.Fields(tenant), Field: q.Field, Pass: at.pass}
-	search := partitionstate.Search{Store: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
+	search := partitionstate.Search{Tenant: tenant, Until: math.MaxInt64, Reference: wanted, Budget: remoteBudget}
 	results, err := erasureQuery.In(ctx, e, erasureSearch{search, at.before}, scope)
 	if len(results.Warnings) > 0 {
 		return query.ErrIncomplete

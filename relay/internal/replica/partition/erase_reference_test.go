@@ -65,7 +65,7 @@ func lookUp(r *replicatest.Cluster, n *replicatest.Node, value string) (events i
 	}
 
 	wanted := &partitionstate.Reference{Value: value, Fields: catalogue.New().References(1)}
-	q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Reference: wanted, Budget: math.MaxInt32}
+	q := partitionstate.Search{Tenant: 1, Until: math.MaxInt64, Reference: wanted, Budget: math.MaxInt32}
 	for _, reader := range readers {
 		if _, err := q.Run(reader, 0, func(*relay.Event, []partitionstate.Delivery) bool { events++; return true }); err != nil {
 			r.Fatal(err)

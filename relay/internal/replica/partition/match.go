@@ -49,7 +49,7 @@ func applyFilters(
 ) (cost uint64) {
 	e := n.Event
 	if len(e.Data) > cputurn.LargeEventBytes && webhooks.HasFilter(all) {
-		turn := cores.TakeIfLarge(e.Store, len(e.Data))
+		turn := cores.TakeIfLarge(e.Tenant, len(e.Data))
 		defer turn.End()
 	}
 
@@ -75,12 +75,12 @@ func turnFor(cores *cputurn.Cores, events []partitionstate.NewEvent) *cputurn.Tu
 	if !isBatch(events) {
 		return nil
 	}
-	return cores.Take(events[0].Event.Store)
+	return cores.Take(events[0].Event.Tenant)
 }
 
 // subscribers returns the webhooks of an event before their filters are applied.
 func subscribers(webhooks *registry.Registry, e *relay.Event) []relay.Target {
-	return webhooks.Match(nil, e.Store, e.Type, e.Channels, e.Customer)
+	return webhooks.Match(nil, e.Tenant, e.Type, e.Channels, e.Customer)
 }
 
 // subscribersByType caches the subscribers of events without channels and customer. So the events of a batch share one

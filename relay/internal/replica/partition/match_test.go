@@ -15,7 +15,7 @@ import (
 func orders(n int, data string) []partitionstate.NewEvent {
 	events := make([]partitionstate.NewEvent, n)
 	for i := range events {
-		events[i].Event = &relay.Event{Store: 1, Type: "order.created", Data: []byte(data)}
+		events[i].Event = &relay.Event{Tenant: 1, Type: "order.created", Data: []byte(data)}
 	}
 	return events
 }
@@ -24,9 +24,9 @@ func orders(n int, data string) []partitionstate.NewEvent {
 // one by one.
 func TestBatchSharesTargetsOfAType(t *testing.T) {
 	webhooks := registry.New()
-	webhooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Store: 1, Active: true, Events: []string{"*"}})
+	webhooks.Put(&relay.Webhook{Ordinal: 1, ID: "all", Tenant: 1, Active: true, Events: []string{"*"}})
 	webhooks.Put(&relay.Webhook{
-		Ordinal: 2, ID: "eu", Store: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"},
+		Ordinal: 2, ID: "eu", Tenant: 1, Active: true, Events: []string{"order.*"}, Channels: []string{"eu"},
 	})
 	events := orders(51, `{}`)
 	inEU := events[50].Event
@@ -46,7 +46,7 @@ func TestBatchWithExpensiveFiltersIsRejected(t *testing.T) {
 	webhooks, expensive := registry.New(), strings.Repeat(`data.s.contains("ab") || `, 12)+"true"
 	for i := range uint32(60) {
 		webhooks.Put(&relay.Webhook{
-			Ordinal: i + 1, ID: fmt.Sprint(i), Store: 1, Active: true, Events: []string{"*"}, Filter: expensive,
+			Ordinal: i + 1, ID: fmt.Sprint(i), Tenant: 1, Active: true, Events: []string{"*"}, Filter: expensive,
 		})
 	}
 	data := `{"s":"` + strings.Repeat("a", 30_000) + `"}`

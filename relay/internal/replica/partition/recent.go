@@ -38,7 +38,7 @@ func newRecentIDs() *recentIDs {
 // find returns the slot of an event's id, and the hashes of its id and ordering key.
 func (r *recentIDs) find(e *relay.Event) (slot *recentID, id, orderingKey uint64) {
 	// Equal ids of different tenants get different hashes.
-	id = maphash.String(r.seed, e.ID) + uint64(e.Store)*0x9e3779b97f4a7c15
+	id = maphash.String(r.seed, e.ID) + uint64(e.Tenant)*0x9e3779b97f4a7c15
 	return &r.all[id%recentSlots], id, maphash.String(r.seed, e.OrderingKey)
 }
 

@@ -15,7 +15,7 @@ import (
 
 // keyed returns an event of a tenant with a chosen id.
 func keyed(tenant uint32, id, orderingKey string) partitionstate.NewEvent {
-	return partitionstate.NewEvent{Event: &relay.Event{Store: tenant, ID: id, OrderingKey: orderingKey}}
+	return partitionstate.NewEvent{Event: &relay.Event{Tenant: tenant, ID: id, OrderingKey: orderingKey}}
 }
 
 // publisherAt returns a publisher whose clock shows the given time, or that of the machine.

@@ -15,7 +15,7 @@ import (
 func TestManyPendingDeliveriesAreCountedInTheBackground(t *testing.T) {
 	s := replicatest.OpenService(t, vfs.NewMem())
 	defer s.Close(t)
-	w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Store: 1, Events: []string{"*"}})
+	w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{ID: "w", Tenant: 1, Events: []string{"*"}})
 	if err != nil {
 		t.Fatal(err)
 	}

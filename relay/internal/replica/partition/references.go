@@ -16,9 +16,9 @@ func (p *Partitions) setReferences(events []partitionstate.NewEvent) {
 		turn.Yield()
 		e := events[i].Event
 		if i == 0 || e.Type != events[i-1].Event.Type {
-			fields, fingerprint = p.opt.Types.ReferencesOf(e.Store, e.Type)
+			fields, fingerprint = p.opt.Types.ReferencesOf(e.Tenant, e.Type)
 		}
 		e.IndexedFields = fingerprint
-		e.References = reference.Hashes(e.Store, fields, events[i].Data())
+		e.References = reference.Hashes(e.Tenant, fields, events[i].Data())
 	}
 }

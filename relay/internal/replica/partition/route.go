@@ -48,7 +48,7 @@ func (p *Publisher) route(ctx context.Context, events []partitionstate.NewEvent)
 func needsNextSet(a partitionstate.Accepted) bool { return !a.Known() }
 
 func partitionIndex(n *partitionstate.NewEvent, of int) int {
-	return relay.Partition(n.Event.Store, n.Event.OrderingKey, n.Event.ID, of)
+	return relay.Partition(n.Event.Tenant, n.Event.OrderingKey, n.Event.ID, of)
 }
 
 // PrefersID reports whether id is a good choice for an event without an ordering key, because this node leads its

@@ -55,7 +55,7 @@ func BenchmarkSearch(b *testing.B) {
 		{"dead", partitionstate.Search{Open: true}, relay.Dead}, {"dead of webhook", partitionstate.Search{Open: true, Webhook: 3}, relay.Dead}, {"cancelled", partitionstate.Search{}, relay.Cancelled},
 		{"until the middle", partitionstate.Search{Until: middle.AcceptedAt}, relay.Pending},
 	} {
-		c.search.Store, c.search.Budget = 1, 10_000
+		c.search.Tenant, c.search.Budget = 1, 10_000
 		if c.search.Until == 0 {
 			c.search.Until = math.MaxInt64
 		}

@@ -76,7 +76,7 @@ func (s *sharedCalls) call(ctx context.Context, events []partitionstate.NewEvent
 		return s.send(ctx, events)
 	}
 	call, position, wait := s.join(events[0])
-	defer s.leave(events[0].Event.Store)
+	defer s.leave(events[0].Event.Tenant)
 	if position == 0 {
 		s.run(ctx, call, wait)
 	} else {
@@ -99,7 +99,7 @@ func (s *sharedCalls) call(ctx context.Context, events []partitionstate.NewEvent
 func (s *sharedCalls) join(n partitionstate.NewEvent) (call *sharedCall, position int, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	tenant := n.Event.Store
+	tenant := n.Event.Tenant
 	s.inFlight[tenant]++
 	call = s.open[tenant]
 	if call == nil || len(call.events) == maxSharedEvents {
@@ -139,7 +139,7 @@ func (s *sharedCalls) run(ctx context.Context, call *sharedCall, wait time.Durat
 	if wait > 0 {
 		time.Sleep(wait)
 		s.mu.Lock()
-		if tenant := call.events[0].Event.Store; s.open[tenant] == call {
+		if tenant := call.events[0].Event.Tenant; s.open[tenant] == call {
 			delete(s.open, tenant)
 		}
 		s.mu.Unlock()

@@ -27,7 +27,7 @@ func (l *slowLeader) accept(_ context.Context, events []partitionstate.NewEvent)
 	l.mu.Unlock()
 	time.Sleep(20 * time.Millisecond)
 	for _, n := range events {
-		if n.Event.Store != events[0].Event.Store {
+		if n.Event.Tenant != events[0].Event.Tenant {
 			return nil, peer.ErrOutcomeUnknown()
 		}
 		if l.refuse != nil && l.refuse(n.Event) != nil {
@@ -51,7 +51,7 @@ func (l *slowLeader) forwardAll(t *testing.T, fastest time.Duration, tenants ...
 		var wg sync.WaitGroup
 		for i, tenant := range tenants {
 			wg.Go(func() {
-				e := &relay.Event{Store: tenant, CreatedAt: int64(i)}
+				e := &relay.Event{Tenant: tenant, CreatedAt: int64(i)}
 				accepted, err := calls.call(t.Context(), []partitionstate.NewEvent{{Event: e}})
 				if codes[i] = peer.CodeOf(err); err == nil && (len(accepted) != 1 || accepted[0].Sequence != uint64(i)) {
 					t.Errorf("event %d got the result %+v", i, accepted)

@@ -18,7 +18,7 @@ func (p *Partition) newEvent(e *relay.Event) partitionstate.NewEvent {
 		var b [16]byte
 		rand.Read(b[:]) // never fails: see crypto/rand
 		e.ID = "evt_" + hex.EncodeToString(b[:])
-		if relay.Partition(e.Store, "", e.ID, p.setSize) == p.setIndex {
+		if relay.Partition(e.Tenant, "", e.ID, p.setSize) == p.setIndex {
 			return partitionstate.NewEvent{Event: e, Digest: partitionstate.SHA256Digest(e)}
 		}
 	}

@@ -58,7 +58,7 @@ func BenchmarkTextSearch(b *testing.B) {
 						continue
 					}
 					read++
-					q := partitionstate.Search{Store: 1, Until: math.MaxInt64, Text: text, Budget: 1}
+					q := partitionstate.Search{Tenant: 1, Until: math.MaxInt64, Text: text, Budget: 1}
 					if _, err := q.Find(reader, uint64(block+1)*blockEvents); err != nil {
 						b.Fatal(err)
 					}

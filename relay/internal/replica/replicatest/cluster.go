@@ -280,7 +280,7 @@ func (c *Cluster) MetaLeader() (name string) {
 
 // NewWebhook returns a webhook that gets all events of a tenant.
 func NewWebhook(id string) *relay.Webhook {
-	return &relay.Webhook{Store: 1, ID: id, Events: []string{"*"}, Active: true}
+	return &relay.Webhook{Tenant: 1, ID: id, Events: []string{"*"}, Active: true}
 }
 
 // Put creates a webhook through a node, and retries until that succeeds.

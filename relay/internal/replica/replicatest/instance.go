@@ -106,8 +106,8 @@ func (i *Instance) Enqueue(ctx context.Context, events []partitionstate.NewEvent
 	if len(active) == 0 {
 		return nil, peer.ErrNoLeader
 	}
-	p := active[relay.Partition(first.Store, first.OrderingKey, first.ID, len(active))]
-	return p.Enqueue(ctx, first.Store, events)
+	p := active[relay.Partition(first.Tenant, first.OrderingKey, first.ID, len(active))]
+	return p.Enqueue(ctx, first.Tenant, events)
 }
 
 // Accept calls Enqueue. Like a client, it tries again if the node accepted nothing because the machine had stalled.
@@ -212,7 +212,7 @@ func Eventually(t testing.TB, done func() bool) {
 // the webhooks that subscribe to the event.
 func Event(id string, targets ...uint32) partitionstate.NewEvent {
 	n := partitionstate.NewEvent{
-		Event:  &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)},
+		Event:  &relay.Event{Tenant: 1, ID: id, Type: "order.created", CreatedAt: 1, Data: []byte(`{"n":1}`)},
 		Digest: [16]byte(sha256.New().Sum(nil)[:16]),
 	}
 	for _, w := range targets {

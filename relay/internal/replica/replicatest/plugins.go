@@ -112,7 +112,7 @@ func Module(name string, size int) []byte {
 // PushPlugin uploads a module as a new version of a plugin.
 func (i *Instance) PushPlugin(t testing.TB, name string, module []byte) *relay.Plugin {
 	t.Helper()
-	p, err := i.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Store: 1, Name: name}, module)
+	p, err := i.Service.Changes.PutPlugin(t.Context(), &relay.Plugin{Tenant: 1, Name: name}, module)
 	testcheck.NoError(t, err)
 	return p
 }

@@ -14,7 +14,7 @@ func TestGarbageCollectionNeedsAllPartitions(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		leader := r.Nodes[r.MetaLeader()]
-		past := []registry.GCCandidate{{Plugin: &relay.Plugin{Store: 1, Name: "a", Version: 1}}}
+		past := []registry.GCCandidate{{Plugin: &relay.Plugin{Tenant: 1, Name: "a", Version: 1}}}
 		k := keeperOf(t, leader.Instance)
 		unreferenced, err := k.FindUnreferenced(r.Context(), past)
 		if err != nil || len(unreferenced) != 1 {

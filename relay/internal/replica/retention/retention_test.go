@@ -44,7 +44,7 @@ func TestExpiredDeliveriesRaiseSystemEvents(t *testing.T) {
 		s, round := open(t, func(opt *replica.Options) { opt.Partitions = 4 })
 		defer s.Close(t)
 		put := func(id, events string) *relay.Webhook {
-			w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{Store: 1, ID: id, URL: "https://a.example/?secret", Active: true, Events: []string{events}})
+			w, err := s.Service.Changes.PutWebhook(t.Context(), &relay.Webhook{Tenant: 1, ID: id, URL: "https://a.example/?secret", Active: true, Events: []string{events}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -94,8 +94,8 @@ func TestUnusedPluginsAreDeleted(t *testing.T) {
 		s.PushPlugin(t, "unused", b)
 		w := s.SetChain(t, "w", "a@1")
 		revision := s.Registry.Revision(w.Ordinal)
-		held := partitionstate.NewEvent{Event: &relay.Event{Store: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}}
-		sent := partitionstate.NewEvent{Event: &relay.Event{Store: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`)}}
+		held := partitionstate.NewEvent{Event: &relay.Event{Tenant: 1, ID: "held", Type: "order.held", Data: []byte(`{}`)}}
+		sent := partitionstate.NewEvent{Event: &relay.Event{Tenant: 1, ID: "sent", Type: "order.created", Data: []byte(`{}`)}}
 		if _, err := s.Service.Publisher.Accept(t.Context(), []partitionstate.NewEvent{held, sent}); err != nil {
 			t.Fatal(err)
 		}

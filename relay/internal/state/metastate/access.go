@@ -88,7 +88,7 @@ func putKey(w state.Batch, c *PutKey) (*Result, error) {
 	if stored != nil { // the command was repeated
 		return &Result{Keys: []*relay.Key{stored}}, nil
 	}
-	if err := checkNotDeleted(w, c.Key.Store); err != nil {
+	if err := checkNotDeleted(w, c.Key.Tenant); err != nil {
 		return nil, err
 	}
 	result := &Result{Keys: []*relay.Key{&c.Key}}
@@ -193,8 +193,8 @@ func (f FSM) applyAudited(w state.Batch, index uint64, body []byte) (*Result, er
 		return nil, err
 	}
 	a.Number = uint64(n)
-	if a.OfNewStore && result.Tenant != nil {
-		a.Store, a.OfNewStore = result.Tenant.Ordinal, false
+	if a.OfNewTenant && result.Tenant != nil {
+		a.Tenant, a.OfNewTenant = result.Tenant.Ordinal, false
 	}
 	if err := makeRoomForAudit(w, n, a.Portal); err != nil {
 		return nil, err

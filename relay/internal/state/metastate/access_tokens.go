@@ -98,7 +98,7 @@ func deleteAccessToken(w state.Batch, owner *relay.Webhook) error {
 	if id == nil {
 		return err
 	}
-	return cmp.Or(w.Delete(keyAccessToken(owner.Store, *id)), w.Delete(keyTokenOwner(owner.Ordinal)))
+	return cmp.Or(w.Delete(keyAccessToken(owner.Tenant, *id)), w.Delete(keyTokenOwner(owner.Ordinal)))
 }
 
 func deleteAllAccessTokens(w state.Batch) error {

@@ -60,7 +60,7 @@ func SameChainEntry(a, b relay.ChainEntry) bool {
 // deleted, so a chain that was accepted stays valid.
 func checkChain(r state.Reader, w *relay.Webhook) error {
 	for _, use := range w.Plugins {
-		p, err := resolvePlugin(r, w.Store, use.Name)
+		p, err := resolvePlugin(r, w.Tenant, use.Name)
 		if err != nil {
 			return err
 		}
@@ -104,12 +104,12 @@ func putChain(w state.Batch, was, webhook *relay.Webhook, stamp int64) (*relay.C
 func eachUseKey(w *relay.Webhook, fn func(key []byte) error) error {
 	for _, use := range w.Plugins {
 		name, version, _ := relay.SplitRef(use.Name)
-		if err := fn(keyUse(useNamed, w.Store, name, version, w.Ordinal)); err != nil {
+		if err := fn(keyUse(useNamed, w.Tenant, name, version, w.Ordinal)); err != nil {
 			return err
 		}
 	}
 	for _, q := range w.Quarantined {
-		if err := fn(keyUse(useQuarantined, w.Store, q.Name, q.Version, w.Ordinal)); err != nil {
+		if err := fn(keyUse(useQuarantined, w.Tenant, q.Name, q.Version, w.Ordinal)); err != nil {
 			return err
 		}
 	}
@@ -122,9 +122,9 @@ const maxListed = 5
 // usersOf returns the ids of webhooks whose chain uses a version, because it names the version or because it names none
 // and this is the newest.
 func usersOf(r state.Reader, p *relay.Plugin, newest bool) (ids []string, err error) {
-	prefixes := [][]byte{keyUse(useNamed, p.Store, p.Name, p.Version, 0)}
+	prefixes := [][]byte{keyUse(useNamed, p.Tenant, p.Name, p.Version, 0)}
 	if newest {
-		prefixes = append(prefixes, keyUse(useNamed, p.Store, p.Name, 0, 0))
+		prefixes = append(prefixes, keyUse(useNamed, p.Tenant, p.Name, 0, 0))
 	}
 	var webhooks []uint32
 	for _, from := range prefixes {
@@ -135,7 +135,7 @@ func usersOf(r state.Reader, p *relay.Plugin, newest bool) (ids []string, err er
 		}
 	}
 	for i, webhook := range webhooks {
-		w, e := getJSON[relay.Webhook](r, keyWebhook(p.Store, webhook))
+		w, e := getJSON[relay.Webhook](r, keyWebhook(p.Tenant, webhook))
 		if err = cmp.Or(err, e); err != nil {
 			return nil, err
 		}
@@ -160,14 +160,14 @@ func putQuarantine(w state.Batch, index uint64, c *PutQuarantine) (*Result, erro
 		return nil, err
 	}
 	for _, use := range plugins {
-		p, err := resolvePlugin(w, webhook.Store, use.Name)
+		p, err := resolvePlugin(w, webhook.Tenant, use.Name)
 		if err != nil {
 			return nil, err
 		}
 		if p != nil && p.Name == c.Name && p.Version == c.Version {
 			webhook.Quarantined, webhook.Version = append(webhook.Quarantined, c.Quarantine), index
 			return &Result{Webhook: webhook}, cmp.Or(
-				setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook),
+				setJSON(w, keyWebhook(webhook.Tenant, webhook.Ordinal), webhook),
 				eachUseKey(webhook, func(key []byte) error { return w.Set(key, nil) }),
 			)
 		}
@@ -196,12 +196,12 @@ func endQuarantine(w state.Batch, index uint64, webhook *relay.Webhook, of func(
 	webhook.Quarantined = slices.DeleteFunc(webhook.Quarantined, func(q relay.Quarantine) bool {
 		ends := of(q)
 		if ends {
-			err = cmp.Or(err, w.Delete(keyUse(useQuarantined, webhook.Store, q.Name, q.Version, webhook.Ordinal)))
+			err = cmp.Or(err, w.Delete(keyUse(useQuarantined, webhook.Tenant, q.Name, q.Version, webhook.Ordinal)))
 		}
 		return ends
 	})
 	webhook.Version = index
-	return cmp.Or(err, setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook))
+	return cmp.Or(err, setJSON(w, keyWebhook(webhook.Tenant, webhook.Ordinal), webhook))
 }
 
 // endQuarantines ends quarantines after a new version of a plugin was added. Chains that name the version in quarantine

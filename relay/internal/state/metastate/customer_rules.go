@@ -15,7 +15,7 @@ func putCustomerRules(w state.Batch, index uint64, c *PutWebhook) (*Result, erro
 	if c.Webhook == nil || c.Webhook.ID != relay.CustomerRulesID {
 		return nil, codec.ErrMalformed
 	}
-	was, err := FindWebhook(w, c.Webhook.Store, relay.CustomerRulesID)
+	was, err := FindWebhook(w, c.Webhook.Tenant, relay.CustomerRulesID)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func putCustomerRules(w state.Batch, index uint64, c *PutWebhook) (*Result, erro
 
 	for _, use := range was.Plugins {
 		name, _, _ := relay.SplitRef(use.Name)
-		released, err := releaseCustomers(w, index, was.Store, name)
+		released, err := releaseCustomers(w, index, was.Tenant, name)
 		if err != nil {
 			return nil, err
 		}
@@ -70,7 +70,7 @@ func allPluginsOf(r state.Reader, webhook *relay.Webhook) ([]relay.ChainEntry, e
 		return webhook.Plugins, nil
 	}
 
-	rules, err := FindWebhook(r, webhook.Store, relay.CustomerRulesID)
+	rules, err := FindWebhook(r, webhook.Tenant, relay.CustomerRulesID)
 	if rules == nil {
 		return webhook.Plugins, err
 	}

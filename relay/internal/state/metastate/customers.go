@@ -10,7 +10,7 @@ import (
 
 // keyCustomerWebhooks returns the key of the number of a customer's webhooks. A customer without webhooks has no row.
 func keyCustomerWebhooks(w *relay.Webhook) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{tableMeta, 'c'}, w.Store), w.Customer...)
+	return append(binary.BigEndian.AppendUint32([]byte{tableMeta, 'c'}, w.Tenant), w.Customer...)
 }
 
 // addCustomerWebhook counts a new webhook for its customer, if it has one. It returns an error for the user if the

@@ -14,7 +14,7 @@ func (b *metaBench) createAndDelete(w relay.Webhook, at int64) {
 	b.Helper()
 	stored := b.apply((&PutWebhook{Webhook: &w}).Encode()).Webhook
 	remains := stored.Remains(at*1000, strings.Clone)
-	b.apply((&DeleteWebhook{Stamp: at * 1000, Tenant: w.Store, ID: w.ID, Remains: remains}).Encode())
+	b.apply((&DeleteWebhook{Stamp: at * 1000, Tenant: w.Tenant, ID: w.ID, Remains: remains}).Encode())
 }
 
 func (b *metaBench) hasRemains(tenant uint32, id string) bool {
@@ -37,7 +37,7 @@ func (b *metaBench) rowsOfRemains() (n int) {
 
 func remainsFormats(t testing.TB) map[string][]byte {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "w", Customer: "c", Name: "n", URL: "http://a/"}, 7)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "w", Customer: "c", Name: "n", URL: "http://a/"}, 7)
 	expire, err := (&ExpireRemains{Before: 7}).Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -53,11 +53,11 @@ func remainsFormats(t testing.TB) map[string][]byte {
 
 func TestTrialsDisplaceOnlyEachOther(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "partner", Customer: "a", CreatedAt: 1}, 1000)
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "neighbour", Customer: "ab", CreatedAt: 1000}, 1000)
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "own", CreatedAt: 1000}, 1000)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "partner", Customer: "a", CreatedAt: 1}, 1000)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "neighbour", Customer: "ab", CreatedAt: 1000}, 1000)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "own", CreatedAt: 1000}, 1000)
 	for i := range 2 * maxRemainsOfCustomer {
-		b.createAndDelete(relay.Webhook{Store: 1, ID: fmt.Sprint(i), Customer: "a", CreatedAt: 2000}, 2001)
+		b.createAndDelete(relay.Webhook{Tenant: 1, ID: fmt.Sprint(i), Customer: "a", CreatedAt: 2000}, 2001)
 	}
 
 	for _, id := range []string{"partner", "neighbour", "own", fmt.Sprint(2*maxRemainsOfCustomer - 1)} {
@@ -73,9 +73,9 @@ func TestTrialsDisplaceOnlyEachOther(t *testing.T) {
 func TestRemainsGoWithTimeAndWithTheirTenant(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
 	shop := b.apply((&PutTenant{relay.Tenant{Name: "shop"}}).Encode()).Tenant.Ordinal
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "old"}, 1)
-	b.createAndDelete(relay.Webhook{Store: 1, ID: "new"}, 2)
-	b.createAndDelete(relay.Webhook{Store: shop, ID: "of shop", Customer: "a"}, 2)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "old"}, 1)
+	b.createAndDelete(relay.Webhook{Tenant: 1, ID: "new"}, 2)
+	b.createAndDelete(relay.Webhook{Tenant: shop, ID: "of shop", Customer: "a"}, 2)
 
 	b.apply((&ExpireRemains{Before: 2000}).Encode())
 	b.apply((&DeleteTenant{Stamp: 3000, Tenant: shop}).Encode())

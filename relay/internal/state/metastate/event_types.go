@@ -37,7 +37,7 @@ func putEventType(w state.Batch, index uint64, c *PutEventType) (*Result, error)
 		return nil, codec.ErrMalformed
 	}
 
-	key := keyEventType(e.Store, e.Name)
+	key := keyEventType(e.Tenant, e.Name)
 	stored, err := getJSON[relay.EventType](w, key)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func putEventType(w state.Batch, index uint64, c *PutEventType) (*Result, error)
 	version := uint64(0)
 	if stored != nil {
 		version = stored.Version
-	} else if n, err := countRows(w, keyEventType(e.Store, "")); err != nil {
+	} else if n, err := countRows(w, keyEventType(e.Tenant, "")); err != nil {
 		return nil, err
 	} else if n >= relay.MaxEventTypes {
 		return nil, relay.FieldConflict("name",

@@ -26,11 +26,11 @@ func TestEventTypesAreCreatedChangedAndDeleted(t *testing.T) {
 	w := statetest.NewMemory(nil)
 	put := func(index, version uint64, tenant uint32, name, description string) *Result {
 		t.Helper()
-		return applyMeta(t, w, index, &PutEventType{Type: &relay.EventType{Store: tenant, Version: version, Name: name, Description: description, Sample: []byte(`{"a":"<"}`)}})
+		return applyMeta(t, w, index, &PutEventType{Type: &relay.EventType{Tenant: tenant, Version: version, Name: name, Description: description, Sample: []byte(`{"a":"<"}`)}})
 	}
 	list := func() (all []string) {
 		if err := EventTypes(w, func(e *relay.EventType) {
-			all = append(all, fmt.Sprint(e.Store, e.Name, e.Description, e.Version, string(e.Sample)))
+			all = append(all, fmt.Sprint(e.Tenant, e.Name, e.Description, e.Version, string(e.Sample)))
 		}); err != nil {
 			t.Fatal(err)
 		}

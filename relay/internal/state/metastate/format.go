@@ -72,7 +72,7 @@ func adoptDefaultsOfFormat12(w state.Batch, index uint64) (changed []*relay.Webh
 
 	for _, webhook := range changed {
 		webhook.Version = index // a change that was made from the earlier version must not undo this one
-		if err := setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook); err != nil {
+		if err := setJSON(w, keyWebhook(webhook.Tenant, webhook.Ordinal), webhook); err != nil {
 			return nil, err
 		}
 	}

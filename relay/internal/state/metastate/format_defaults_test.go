@@ -19,9 +19,9 @@ func TestFormat12ChangesTheDefaultsOfStoredWebhooksOnce(t *testing.T) {
 		return w
 	}
 
-	put(&relay.Webhook{Store: 1, ID: "guide", MaxRetries: 3, Retry: relay.DefaultRetry})
-	put(&relay.Webhook{Store: 1, ID: "once", MaxRetries: 1, Retry: relay.DefaultRetry})
-	put(&relay.Webhook{Store: 1, ID: "latest", MaxRetries: 3, Ordered: true, LatestOnly: &relay.LatestOnly{}})
+	put(&relay.Webhook{Tenant: 1, ID: "guide", MaxRetries: 3, Retry: relay.DefaultRetry})
+	put(&relay.Webhook{Tenant: 1, ID: "once", MaxRetries: 1, Retry: relay.DefaultRetry})
+	put(&relay.Webhook{Tenant: 1, ID: "latest", MaxRetries: 3, Ordered: true, LatestOnly: &relay.LatestOnly{}})
 	outdated := stored("guide")
 
 	if r := b.apply((&RaiseFormat{Format: state.Format11}).Encode()); len(r.Refreshed) != 0 {

@@ -12,7 +12,7 @@ import (
 
 // formats returns a sample of everything that is written to a disk or a log.
 func formats(t testing.TB) map[string][]byte {
-	put, err := (&PutWebhook{Stamp: 7, Webhook: &relay.Webhook{ID: "w", Store: 1, Name: "n", URL: "http://a/", Events: []string{"*"}}}).Encode()
+	put, err := (&PutWebhook{Stamp: 7, Webhook: &relay.Webhook{ID: "w", Tenant: 1, Name: "n", URL: "http://a/", Events: []string{"*"}}}).Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func formats(t testing.TB) map[string][]byte {
 	}
 	access := commandFormats(t, meta)
 	dropped := meta.Rows[string(keyDeletedWebhook(1))]
-	putType, err := (&PutEventType{Stamp: 7, Type: &relay.EventType{Store: 1, Name: "invoice.paid", Description: "d", Sample: []byte(`{"a":"<"}`), Schema: []byte(`{"type":"object"}`)}}).Encode()
+	putType, err := (&PutEventType{Stamp: 7, Type: &relay.EventType{Tenant: 1, Name: "invoice.paid", Description: "d", Sample: []byte(`{"a":"<"}`), Schema: []byte(`{"type":"object"}`)}}).Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func formats(t testing.TB) map[string][]byte {
 func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 	all := map[string][]byte{}
 	sealed := relay.Sealed{KeyID: "k", Nonce: []byte{1}, Ciphertext: []byte{2}}
-	a := IdempotencyRecord{Store: 1, Key: []byte{3}, Request: []byte{4}, Seed: sealed}
+	a := IdempotencyRecord{Tenant: 1, Key: []byte{3}, Request: []byte{4}, Seed: sealed}
 	if err := setJSON(meta, keyWebhook(1, 1), &relay.Webhook{ID: "w"}); err != nil { // for jobs
 		t.Fatal(err)
 	}
@@ -77,12 +77,12 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 		command   interface{ Encode() ([]byte, error) }
 	}{
 		{"put store", "store", keyTenant(2), &PutTenant{Tenant: relay.Tenant{Name: "blue", CreatedAt: 7}}},
-		{"put key", "key", keyKey("key_1"), &PutKey{Key: relay.Key{ID: "key_1", Name: "n", Role: relay.RoleRead, Store: 2, Prefix: "erk_1", Hash: [32]byte{5}, CreatedAt: 7, ExpiresAt: 8}}},
+		{"put key", "key", keyKey("key_1"), &PutKey{Key: relay.Key{ID: "key_1", Name: "n", Role: relay.RoleRead, Tenant: 2, Prefix: "erk_1", Hash: [32]byte{5}, CreatedAt: 7, ExpiresAt: 8}}},
 		{"touch keys", "used key", keyKey("key_1"), &TouchKeys{Used: map[string]int64{"key_1": 9}}},
 		{"reserve", "reserved", keyIdempotency(1, a.Key), &ClaimIdempotencyKey{IdempotencyRecord: a, Stamp: 7}},
-		{"answer", "answer", keyIdempotency(1, a.Key), &IdempotencyRecord{Store: 1, Key: a.Key, Request: a.Request, Status: 201, Body: sealed}},
+		{"answer", "answer", keyIdempotency(1, a.Key), &IdempotencyRecord{Tenant: 1, Key: a.Key, Request: a.Request, Status: 201, Body: sealed}},
 		{"delete key", "", nil, &DeleteKey{ID: "key_1"}},
-		{"put job", "job", state.KeyByWebhook(tableJob, 1, 9), &PutJob{&relay.ReplayJob{ID: "job_1", Store: 1, Webhook: 1, Kind: relay.JobReplay, Since: 5, Until: 6, Failures: []string{"fail_1"}, AsAccepted: true, PerSecond: 50, CreatedAt: 7}}},
+		{"put job", "job", state.KeyByWebhook(tableJob, 1, 9), &PutJob{&relay.ReplayJob{ID: "job_1", Tenant: 1, Webhook: 1, Kind: relay.JobReplay, Since: 5, Until: 6, Failures: []string{"fail_1"}, AsAccepted: true, PerSecond: 50, CreatedAt: 7}}},
 		{"cancel job", "job cancelled", state.KeyByWebhook(tableJob, 1, 9), &CancelJob{Stamp: 8, Tenant: 1, ID: "job_1"}},
 		{"report job", "job reported", state.KeyByWebhook(tableJob, 1, 9), &CompleteJobPartition{Stamp: 9, Number: 9, Progress: relay.JobPartition{Partition: 1, JobProgress: relay.JobProgress{Count: 3, Done: 2, Replayed: 1}}, Of: 2}},
 		{"put node that leaves", "node that leaves", keyNode("n-2"), &PutNode{Node: &relay.Node{ID: "n-2", Address: "10.0.0.2:7070", RaftServerID: "n-2/01234567", Leaving: true}}},
@@ -106,7 +106,7 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 			Claim: sampleClaim, Tokens: &relay.Sealed{KeyID: "k"}, Rotated: true, RefusedAt: 5,
 		}},
 		{"put inbound", "inbound", keyInbound(1, "shop"), &PutInbound{relay.Inbound{
-			Store: 1, ID: "in_1", Name: "shop", Provider: "custom", Secret: sealed, PreviousSecret: &sealed,
+			Tenant: 1, ID: "in_1", Name: "shop", Provider: "custom", Secret: sealed, PreviousSecret: &sealed,
 			PreviousUntil: 3, Signature: &relay.Signature{Preset: "github"}, TokenHeader: "T", Topic: "body.a",
 			EventID: "body.b", OrderingKey: "body.c", CreatedAt: 1, UpdatedAt: 2,
 		}}},
@@ -134,7 +134,7 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 			t.Fatal(err)
 		}
 		if i == 0 {
-			if b, err = EncodeAudited(&relay.Audit{At: 7, Actor: "open", Action: "store.create", Store: 1, Target: "blue", Address: "::1"}, b); err != nil {
+			if b, err = EncodeAudited(&relay.Audit{At: 7, Actor: "open", Action: "store.create", Tenant: 1, Target: "blue", Address: "::1"}, b); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -202,7 +202,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 		return nil, err
 	}
 
-	stored, err := FindWebhook(w, webhook.Store, webhook.ID)
+	stored, err := FindWebhook(w, webhook.Tenant, webhook.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -210,7 +210,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 	case webhook.Ordinal == 0 && stored != nil: // the command was repeated; ids are random, so it is the same webhook
 		return &Result{Webhook: stored}, nil
 	case webhook.Ordinal == 0:
-		if err := checkNotDeleted(w, webhook.Store); err != nil {
+		if err := checkNotDeleted(w, webhook.Tenant); err != nil {
 			return nil, err
 		}
 		stored = &relay.Webhook{Revision: firstRevision}
@@ -232,7 +232,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 		if webhook.Ordinal, err = nextNumber(w, []byte{tableMeta}); err != nil {
 			return nil, err
 		}
-		if err := w.Set(keyUUID(webhook.Store, webhook.ID), binary.BigEndian.AppendUint32(nil, webhook.Ordinal)); err != nil {
+		if err := w.Set(keyUUID(webhook.Tenant, webhook.ID), binary.BigEndian.AppendUint32(nil, webhook.Ordinal)); err != nil {
 			return nil, err
 		}
 	}
@@ -265,7 +265,7 @@ func putWebhook(w state.Batch, index uint64, c *PutWebhook) (*Result, error) {
 			return nil, err
 		}
 	}
-	if err := setJSON(w, keyWebhook(webhook.Store, webhook.Ordinal), webhook); err != nil || c.Since == nil {
+	if err := setJSON(w, keyWebhook(webhook.Tenant, webhook.Ordinal), webhook); err != nil || c.Since == nil {
 		return result, err
 	}
 

@@ -110,10 +110,10 @@ func TestIdempotencyKeyKeepsItsResponseForADay(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
 	const hour = 3600 * 1000
 	ask := func(at int64, key, request byte, seed string) *Result {
-		return b.apply((&ClaimIdempotencyKey{Stamp: at, IdempotencyRecord: IdempotencyRecord{Store: 1, Key: []byte{key}, Request: []byte{request}, Seed: relay.Sealed{KeyID: seed}}}).Encode())
+		return b.apply((&ClaimIdempotencyKey{Stamp: at, IdempotencyRecord: IdempotencyRecord{Tenant: 1, Key: []byte{key}, Request: []byte{request}, Seed: relay.Sealed{KeyID: seed}}}).Encode())
 	}
 	end := func(key, request byte, status int) {
-		b.apply((&IdempotencyRecord{Store: 1, Key: []byte{key}, Request: []byte{request}, Status: status}).Encode())
+		b.apply((&IdempotencyRecord{Tenant: 1, Key: []byte{key}, Request: []byte{request}, Status: status}).Encode())
 	}
 	if r := ask(0, 1, 1, "first"); r.EarlierClaim != nil || r.Err != nil {
 		t.Fatalf("new: %+v", r)
@@ -151,10 +151,10 @@ func TestDeletedTenantGetsNoKeysOrWebhooks(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
 	blue := b.apply((&PutTenant{Tenant: relay.Tenant{Name: "blue"}}).Encode()).Tenant.Ordinal
 	b.apply((&DeleteTenant{Stamp: 7000, Tenant: blue}).Encode())
-	if got := b.code((&PutKey{Key: relay.Key{ID: "key_1", Store: blue}}).Encode()); got != relay.CodeNotFound {
+	if got := b.code((&PutKey{Key: relay.Key{ID: "key_1", Tenant: blue}}).Encode()); got != relay.CodeNotFound {
 		t.Errorf("a new key: %q", got)
 	}
-	if got := b.code((&PutWebhook{Webhook: &relay.Webhook{ID: "w", Store: blue}}).Encode()); got != relay.CodeNotFound {
+	if got := b.code((&PutWebhook{Webhook: &relay.Webhook{ID: "w", Tenant: blue}}).Encode()); got != relay.CodeNotFound {
 		t.Errorf("a new webhook: %q", got)
 	}
 }
@@ -164,7 +164,7 @@ func TestWebhooksOfACustomerAreLimited(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
 	create := func(id, customer string, limit int, want string) {
 		t.Helper()
-		c := &PutWebhook{Webhook: &relay.Webhook{Store: 1, ID: id, Customer: customer}, CustomerLimit: limit}
+		c := &PutWebhook{Webhook: &relay.Webhook{Tenant: 1, ID: id, Customer: customer}, CustomerLimit: limit}
 		if got := b.code(c.Encode()); got != want {
 			t.Errorf("webhook %s of %s: %q, want %q", id, customer, got, want)
 		}

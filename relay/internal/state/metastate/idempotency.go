@@ -12,7 +12,7 @@ import (
 // IdempotencyRecord belongs to an Idempotency-Key: first to a request in progress, then to its response. As a command
 // it records the response. With Status 0 it releases the key, because the request changed nothing.
 type IdempotencyRecord struct {
-	Store      uint32       `json:"store"`
+	Tenant     uint32       `json:"store"`
 	Key        []byte       `json:"key"`     // a digest of the header
 	Request    []byte       `json:"request"` // a digest of method, path and body
 	Seed       relay.Sealed `json:"seed"`    // of the request's randomness, so that a repeated request does the same
@@ -64,7 +64,7 @@ func claimIdempotencyKey(w state.Batch, c *ClaimIdempotencyKey) (*Result, error)
 	case err != nil:
 		return nil, err
 	case row == nil:
-		key, row := keyIdempotency(c.Store, c.Key), c.IdempotencyRecord
+		key, row := keyIdempotency(c.Tenant, c.Key), c.IdempotencyRecord
 		row.ReservedAt, row.TakenAt, row.Status, row.OtherKey = c.Stamp, c.Stamp, 0, nil
 		return &Result{}, cmp.Or(setJSON(w, key, &row), w.Set(keyClaimTime(c.Stamp, key), nil))
 	case !bytes.Equal(row.Request, c.Request) && (len(c.Content) == 0 || !bytes.Equal(row.Content, c.Content)):
@@ -83,13 +83,13 @@ func claimIdempotencyKey(w state.Batch, c *ClaimIdempotencyKey) (*Result, error)
 		}
 	}
 	row.TakenAt = c.Stamp
-	return &Result{EarlierClaim: row}, setJSON(w, keyIdempotency(row.Store, row.Key), row)
+	return &Result{EarlierClaim: row}, setJSON(w, keyIdempotency(row.Tenant, row.Key), row)
 }
 
 // findRecord returns the record of either form of a claimed key, or nil if there is none or it has expired.
 func findRecord(r state.Reader, c *ClaimIdempotencyKey) (*IdempotencyRecord, error) {
 	for _, key := range [][]byte{c.Key, c.OtherKey} {
-		row, err := getJSON[IdempotencyRecord](r, keyIdempotency(c.Store, key))
+		row, err := getJSON[IdempotencyRecord](r, keyIdempotency(c.Tenant, key))
 		if err != nil || row != nil && row.ReservedAt > c.Stamp-idempotencyRetention {
 			return row, err
 		}
@@ -99,7 +99,7 @@ func findRecord(r state.Reader, c *ClaimIdempotencyKey) (*IdempotencyRecord, err
 
 // recordResponse stores the response of a request, or releases its key.
 func recordResponse(w state.Batch, c *IdempotencyRecord) (*Result, error) {
-	key := keyIdempotency(c.Store, c.Key)
+	key := keyIdempotency(c.Tenant, c.Key)
 	row, err := getJSON[IdempotencyRecord](w, key)
 	if err != nil || row == nil || row.Status != 0 || !bytes.Equal(row.Request, c.Request) {
 		return &Result{}, err

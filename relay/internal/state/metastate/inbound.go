@@ -38,7 +38,7 @@ const inboundDeleted = "no such inbound endpoint; it was deleted"
 
 func putInbound(w state.Batch, index uint64, c *PutInbound) (*Result, error) {
 	in := &c.Inbound
-	key := keyInbound(in.Store, in.Name)
+	key := keyInbound(in.Tenant, in.Name)
 	stored, err := getJSON[relay.Inbound](w, key)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func putInbound(w state.Batch, index uint64, c *PutInbound) (*Result, error) {
 	isNew := in.Version == 0
 	switch {
 	case isNew && stored == nil:
-		err = checkRoomForInbound(w, in.Store)
+		err = checkRoomForInbound(w, in.Tenant)
 	case isNew && stored.ID == in.ID: // the command was repeated
 		return &Result{Inbound: stored}, nil
 	case isNew:
@@ -77,7 +77,7 @@ func checkInboundPlugin(r state.Reader, in *relay.Inbound) error {
 		return nil
 	}
 
-	p, err := resolvePlugin(r, in.Store, in.Plugin.Name)
+	p, err := resolvePlugin(r, in.Tenant, in.Plugin.Name)
 	if err == nil && p == nil {
 		return relay.InvalidBecause("plugin.name", "no plugin "+in.Plugin.Name+"; GET /api/plugins lists yours")
 	}
@@ -86,7 +86,7 @@ func checkInboundPlugin(r state.Reader, in *relay.Inbound) error {
 
 // checkNoInboundUses returns an error if an inbound endpoint runs a plugin version that is being deleted.
 func checkNoInboundUses(r state.Reader, p *relay.Plugin, newest bool) (err error) {
-	prefix := keyInbound(p.Store, "")
+	prefix := keyInbound(p.Tenant, "")
 	for _, in := range state.Rows(r, prefix, prefixEnd(prefix), false, rowJSON[relay.Inbound], &err) {
 		if in.Uses(p, newest) {
 			message := fmt.Sprintf("%s is in use by the inbound endpoint %s; change its plugin first", p.Ref(), in.Name)

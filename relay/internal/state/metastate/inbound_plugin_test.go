@@ -9,7 +9,7 @@ import (
 
 // An older node would ignore the plugin, and store what it removes.
 func TestInboundPluginNeedsFormat10(t *testing.T) {
-	in := relay.Inbound{Store: 1, ID: "in_1", Name: "shop", Provider: "custom", Plugin: &relay.InboundPlugin{Name: "mask"}}
+	in := relay.Inbound{Tenant: 1, ID: "in_1", Name: "shop", Provider: "custom", Plugin: &relay.InboundPlugin{Name: "mask"}}
 	command, err := (&PutInbound{in}).Encode()
 	if err != nil {
 		t.Fatal(err)

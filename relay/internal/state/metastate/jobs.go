@@ -51,7 +51,7 @@ func putJob(w state.Batch, index uint64, c *PutJob) (*Result, error) {
 		return nil, codec.ErrMalformed
 	}
 
-	stored, err := FindJob(w, j.Store, j.ID)
+	stored, err := FindJob(w, j.Tenant, j.ID)
 	if err != nil || stored != nil {
 		return &Result{Job: stored}, err
 	}
@@ -77,9 +77,9 @@ func putJob(w state.Batch, index uint64, c *PutJob) (*Result, error) {
 // checkScopeExists returns an error for the user if the webhook or the tenant of a job was deleted.
 func checkScopeExists(r state.Reader, j *relay.ReplayJob) error {
 	if j.AllWebhooks {
-		return checkNotDeleted(r, j.Store)
+		return checkNotDeleted(r, j.Tenant)
 	}
-	webhook, err := getJSON[relay.Webhook](r, keyWebhook(j.Store, j.Webhook))
+	webhook, err := getJSON[relay.Webhook](r, keyWebhook(j.Tenant, j.Webhook))
 	return orNotFound(webhook, err, "no such webhook; it was deleted")
 }
 
@@ -92,7 +92,7 @@ func checkCustomerJobs(r state.Reader, next *relay.ReplayJob) error {
 	all, _, err := UnfinishedJobs(r)
 	open := 0
 	for _, j := range all {
-		if j.Store == next.Store && j.Customer == next.Customer && !j.Finished() {
+		if j.Tenant == next.Tenant && j.Customer == next.Customer && !j.Finished() {
 			open++
 		}
 	}
@@ -208,7 +208,7 @@ func FindJob(r state.Reader, tenant uint32, id string) (*relay.ReplayJob, error)
 		return nil, err
 	}
 	j, err := LoadJob(r, binary.BigEndian.Uint32(v), binary.BigEndian.Uint64(v[4:]))
-	if j != nil && j.Store != tenant {
+	if j != nil && j.Tenant != tenant {
 		j = nil
 	}
 	return j, err

@@ -11,12 +11,12 @@ import (
 
 func (b *metaBench) hook(id string) uint32 {
 	b.Helper()
-	return b.apply((&PutWebhook{Webhook: &relay.Webhook{ID: id, Store: 1}}).Encode()).Webhook.Ordinal
+	return b.apply((&PutWebhook{Webhook: &relay.Webhook{ID: id, Tenant: 1}}).Encode()).Webhook.Ordinal
 }
 
 func (b *metaBench) job(id string, webhook uint32) *Result {
 	b.Helper()
-	return b.apply((&PutJob{&relay.ReplayJob{ID: id, Store: 1, Webhook: webhook, Kind: relay.JobReplay, Failures: []string{"fail_1"}, CreatedAt: 7}}).Encode())
+	return b.apply((&PutJob{&relay.ReplayJob{ID: id, Tenant: 1, Webhook: webhook, Kind: relay.JobReplay, Failures: []string{"fail_1"}, CreatedAt: 7}}).Encode())
 }
 
 func (b *metaBench) report(number uint64, partition, replayed, of int) *Result {

@@ -145,7 +145,7 @@ func changeLogin(w state.Batch, index uint64, stored, webhook *relay.Webhook) ([
 	if row == nil {
 		return nil, err
 	}
-	return copyLogin(w, index, webhook.Auth.Login, webhook.Store, row.without(webhook))
+	return copyLogin(w, index, webhook.Auth.Login, webhook.Tenant, row.without(webhook))
 }
 
 // joinLogin adds a webhook to its login, if it has one. The webhook gets the tokens that the others have.
@@ -155,7 +155,7 @@ func joinLogin(w state.Batch, webhook *relay.Webhook) error {
 		return nil
 	}
 
-	row, shared, err := loadLogin(w, webhook.Store, id)
+	row, shared, err := loadLogin(w, webhook.Tenant, id)
 	switch {
 	case err != nil:
 		return err

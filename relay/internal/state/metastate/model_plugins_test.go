@@ -236,7 +236,7 @@ func (c *chains) collectSome() {
 	other := &CollectGarbage{}
 	for _, past := range c.pastByLot() {
 		if past.Plugin != nil {
-			other.Plugins = append(other.Plugins, PluginRef{past.Plugin.Store, past.Plugin.Name, past.Plugin.Version})
+			other.Plugins = append(other.Plugins, PluginRef{past.Plugin.Tenant, past.Plugin.Name, past.Plugin.Version})
 		} else {
 			other.OldestChains = append(other.OldestChains, ChainRef{past.FirstKeptChain.Webhook, past.FirstKeptChain.Revision})
 			c.floors[past.FirstKeptChain.Webhook] = max(c.floors[past.FirstKeptChain.Webhook], past.FirstKeptChain.Revision)

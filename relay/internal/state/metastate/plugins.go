@@ -95,7 +95,7 @@ func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
 	if !relay.ValidPluginName(p.Name) {
 		return nil, relay.Invalid("name", "must be 1 to 64 characters of a-z, 0-9, _ and -, and start with a letter or digit")
 	}
-	versions, err := usableVersions(w, p.Store, p.Name)
+	versions, err := usableVersions(w, p.Tenant, p.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +105,9 @@ func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
 	if err := checkNewestVersion(c.IfVersion, versions); err != nil {
 		return nil, err
 	}
-	if n, err := countRows(w, keyName(tablePlugin, p.Store, "")[:5]); err != nil {
+	if n, err := countRows(w, keyName(tablePlugin, p.Tenant, "")[:5]); err != nil {
 		return nil, err
-	} else if n >= relay.MaxStorePlugins {
+	} else if n >= relay.MaxTenantPlugins {
 		return nil, relay.FieldConflict("name",
 			fmt.Sprintf("the tenant has reached its limit of %d plugin versions; delete some. "+
 				"Deleted versions count until the events that used them have expired", n))
@@ -152,7 +152,7 @@ func modulesOf(r state.Reader, p *relay.Plugin) (used []usedModule, err error) {
 
 // addPluginVersion stores p as the next version of its plugin.
 func addPluginVersion(w state.Batch, index uint64, p *relay.Plugin, modules []usedModule) (*Result, error) {
-	version, err := nextNumber(w, keyName(tableLast, p.Store, p.Name))
+	version, err := nextNumber(w, keyName(tableLast, p.Tenant, p.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -164,10 +164,10 @@ func addPluginVersion(w state.Batch, index uint64, p *relay.Plugin, modules []us
 		m.Referenced++
 		err = cmp.Or(err, setJSON(w, keyModule(m.sum), m.Module))
 	}
-	if err := cmp.Or(err, setJSON(w, keyPlugin(p.Store, p.Name, p.Version), p)); err != nil {
+	if err := cmp.Or(err, setJSON(w, keyPlugin(p.Tenant, p.Name, p.Version), p)); err != nil {
 		return nil, err
 	}
-	released, err := endQuarantines(w, index, p.Store, p.Name)
+	released, err := endQuarantines(w, index, p.Tenant, p.Name)
 	return &Result{Plugins: []*relay.Plugin{p}, Released: released}, err
 }
 
@@ -216,7 +216,7 @@ func deletePlugin(w state.Batch, c *DeletePlugin) (*Result, error) {
 	revision, err := nextRevision(w)
 	for _, p := range deleted {
 		p.EndRevision, p.DeletedAt = revision, c.Stamp
-		err = cmp.Or(err, setJSON(w, keyPlugin(p.Store, p.Name, p.Version), p))
+		err = cmp.Or(err, setJSON(w, keyPlugin(p.Tenant, p.Name, p.Version), p))
 	}
 	return &Result{Plugins: deleted}, err
 }

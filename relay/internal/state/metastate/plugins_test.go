@@ -31,7 +31,7 @@ func (b *metaBench) stage(module []byte, stamp int64, numbers ...int) (last *Res
 func (b *metaBench) push(tenant uint32, name, content string) *Result {
 	b.Helper()
 	b.stage([]byte(content), 1)
-	return b.apply((&PutPlugin{Plugin: &relay.Plugin{Store: tenant, Name: name, SHA256: digest([]byte(content))}}).Encode())
+	return b.apply((&PutPlugin{Plugin: &relay.Plugin{Tenant: tenant, Name: name, SHA256: digest([]byte(content))}}).Encode())
 }
 
 func (b *metaBench) delete(tenant uint32, name string, version int) *Result {
@@ -47,7 +47,7 @@ func (b *metaBench) chain(tenant uint32, id string, refs ...string) *Result {
 		b.Fatal(err)
 	}
 	if w == nil {
-		w = &relay.Webhook{Store: tenant, ID: id}
+		w = &relay.Webhook{Tenant: tenant, ID: id}
 	}
 	w.Plugins = nil
 	for _, ref := range refs {
@@ -78,7 +78,7 @@ func TestModuleIsUploadedInChunks(t *testing.T) {
 	module := bytes.Repeat([]byte("0123456789"), ModuleChunk/4) // 2.5 chunks
 	sum := sha256.Sum256(module)
 	name := func() string {
-		return b.refs(b.apply((&PutPlugin{Plugin: &relay.Plugin{Store: 1, Name: "a", SHA256: digest(module)}}).Encode()))
+		return b.refs(b.apply((&PutPlugin{Plugin: &relay.Plugin{Tenant: 1, Name: "a", SHA256: digest(module)}}).Encode()))
 	}
 	b.stage(module, 7, 2, 2)
 	if got, err := ReadModule(b.rows, sum[:]); got != nil || err != nil || name() != relay.CodeUnavailable {
@@ -194,7 +194,7 @@ func TestScriptsKeepTheirEngine(t *testing.T) {
 	sum := sha256.Sum256([]byte("engine"))
 	script := func(name, engine string) *Result {
 		b.stage([]byte(name), 1)
-		return b.apply((&PutPlugin{Plugin: &relay.Plugin{Store: 1, Name: name, SHA256: digest([]byte(name)), Engine: digest([]byte(engine))}}).Encode())
+		return b.apply((&PutPlugin{Plugin: &relay.Plugin{Tenant: 1, Name: name, SHA256: digest([]byte(name)), Engine: digest([]byte(engine))}}).Encode())
 	}
 	if got := b.refs(script("a", "engine")) + " " + b.refs(script("b", "engine")); got != "a@1 b@1" {
 		t.Fatal(got)
@@ -216,7 +216,7 @@ func TestScriptsKeepTheirEngine(t *testing.T) {
 
 func TestPluginVersionsPerTenantAreLimited(t *testing.T) {
 	b := &metaBench{t, statetest.NewMemory(nil), 0}
-	for i := range relay.MaxStorePlugins {
+	for i := range relay.MaxTenantPlugins {
 		b.push(1, fmt.Sprint("p", i), "x")
 	}
 	b.push(2, "p", "x")

@@ -60,7 +60,7 @@ func checkSecretKeys(r state.Reader, w *relay.Webhook) error {
 		if slices.Contains(known.IDs, id) {
 			continue
 		}
-		stored, err := FindWebhook(r, w.Store, w.ID)
+		stored, err := FindWebhook(r, w.Tenant, w.ID)
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func NeededKeys(r state.Reader, available []string) (needed []string, unreadable
 		}
 		if missing != "" {
 			unreadable = append(unreadable, UnreadableWebhook{ID: w.ID, KeyID: missing})
-			tenants = append(tenants, w.Store)
+			tenants = append(tenants, w.Tenant)
 		}
 	})
 	if err != nil {

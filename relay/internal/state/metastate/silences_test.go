@@ -28,7 +28,7 @@ func TestSilencesFollowDismissalsAndDeletions(t *testing.T) {
 	end := &NoteSilences{End: rows{ofTenant}}
 	deleteWebhook := &DeleteWebhook{Tenant: tenant, ID: "w"}
 	setup := []command{
-		&PutTenant{relay.Tenant{Name: "shop"}}, &PutWebhook{Webhook: &relay.Webhook{Store: tenant, ID: "w"}}, put,
+		&PutTenant{relay.Tenant{Name: "shop"}}, &PutWebhook{Webhook: &relay.Webhook{Tenant: tenant, ID: "w"}}, put,
 	}
 
 	for name, c := range map[string]struct {

@@ -17,7 +17,7 @@ func TestURLOfABrokerNeedsItsFormat(t *testing.T) {
 		"amqp://rabbit/%2F/orders/erp":  {Format: state.Format12, Field: "url"},
 		"amqp://rabbit/%2F/amq.default": {Format: state.Format12, Field: "url"},
 	} {
-		command, err := (&PutWebhook{Webhook: &relay.Webhook{Store: 1, ID: "w1", URL: url}}).Encode()
+		command, err := (&PutWebhook{Webhook: &relay.Webhook{Tenant: 1, ID: "w1", URL: url}}).Encode()
 		if err != nil {
 			t.Fatal(err)
 		}

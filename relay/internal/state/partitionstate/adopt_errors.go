@@ -87,7 +87,7 @@ func (a *applier) adoptError(stamp int64, old OldError, ends *finalOutcomes) {
 
 	// A delivery that has failed before keeps its failure.
 	var row DeliveryRow
-	earlier, err := LoadFailure(a, old.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, old.Webhook))
+	earlier, err := LoadFailure(a, old.Webhook, relay.FailureID(e.Tenant, e.OrderingKey, e.ID, old.Webhook))
 	a.setErr(err)
 	if earlier != nil {
 		row.Failure = earlier.QueueIndex

@@ -50,7 +50,7 @@ func TestAttemptsInRunsAreReadLikeSingleOnes(t *testing.T) {
 			got = append(got, *a)
 			return true
 		}
-		all := FeedFilter{Store: func(uint32) bool { return true }, Webhook: func(uint32) bool { return true }}
+		all := FeedFilter{Tenant: func(uint32) bool { return true }, Webhook: func(uint32) bool { return true }}
 		records, reached, err := ReadFeed(r, FeedPosition{400, at}, FeedPosition{400, 1200}, 50, all)
 		got = append(got, records, reached)
 		for webhook := uint32(1); webhook <= 3; webhook++ {

@@ -81,7 +81,7 @@ func (a *applier) repeatResend(stamp int64, webhook, revision uint32, sequence u
 		return
 	}
 
-	f, err := LoadFailure(a, webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, webhook))
+	f, err := LoadFailure(a, webhook, relay.FailureID(e.Tenant, e.OrderingKey, e.ID, webhook))
 	a.setErr(err)
 	if f != nil && f.ResentAutomatically() {
 		a.resendOne(stamp, &Resend{Webhook: webhook, Revision: revision}, sequence)

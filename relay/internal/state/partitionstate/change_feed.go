@@ -84,7 +84,7 @@ type FeedRecord struct {
 // FeedFilter selects records by tenant and webhook. Webhook must also return true if the tenant of the webhook is
 // unknown.
 type FeedFilter struct {
-	Store   func(tenant uint32) bool
+	Tenant  func(tenant uint32) bool
 	Webhook func(webhook uint32) bool
 	// Parts is the number of calls that share the limit of bytes; 0 means 1.
 	Parts int
@@ -132,7 +132,7 @@ type feedReader struct {
 	left    int // records that may still be read
 	bytes   int
 	want    FeedFilter
-	pending []*relay.Event // events after at, without data, ascending; excluded ones have Sequence and Store only
+	pending []*relay.Event // events after at, without data, ascending; excluded ones have Sequence and Tenant only
 	events  map[uint64]*relay.Event
 	steps   []FeedRecord
 }
@@ -180,8 +180,8 @@ func (f *feedReader) headers(last uint64) (err error) {
 	for k, v := range state.Scan(f.r, state.KeyByNumber(tableEvent, f.at.Sequence+1), state.KeyByNumber(tableEvent, last+1), false, &err) {
 		d := codec.NewReader(v)
 		_, tenant := readHeaderStart(&d)
-		e := &relay.Event{Sequence: be64(k[1:]), Store: tenant}
-		if d.Malformed() || f.want.Store(tenant) {
+		e := &relay.Event{Sequence: be64(k[1:]), Tenant: tenant}
+		if d.Malformed() || f.want.Tenant(tenant) {
 			if e, err = decodeEvent(e.Sequence, v); err != nil {
 				return err
 			}
@@ -199,7 +199,7 @@ func (f *feedReader) eventsUpTo(sequence uint64) error {
 		e := f.pending[0]
 		f.pending = f.pending[1:]
 		f.at.Sequence, f.left = e.Sequence, f.left-1
-		if !f.want.Store(e.Store) {
+		if !f.want.Tenant(e.Tenant) {
 			continue
 		}
 		if err := f.load(e); err != nil {

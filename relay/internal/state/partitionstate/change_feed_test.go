@@ -10,7 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
-var everyone = FeedFilter{Store: func(uint32) bool { return true }, Webhook: func(uint32) bool { return true }}
+var everyone = FeedFilter{Tenant: func(uint32) bool { return true }, Webhook: func(uint32) bool { return true }}
 
 // readFeed reads the change feed from a position to its end, in pages.
 func (r *rig) readFeed(after FeedPosition, limit func() int, want FeedFilter) (steps []FeedRecord, end FeedPosition) {
@@ -48,7 +48,7 @@ func TestChangeFeedHasEventsAndAttemptsInCommitOrder(t *testing.T) {
 	r.record(0, r.outcome(1, 3, relay.Succeeded, 1), r.outcome(1, 9, relay.Backlog, 0), r.outcome(2, 3, relay.Retrying, 1))
 	r.record(2, r.outcome(1, 9, relay.Cancelled, 0)) // logs nothing
 	other := r.event("c", 4)
-	other.Event.Store = 2
+	other.Event.Tenant = 2
 	r.accept(other)
 	test := &relay.Outcome{Webhook: 9, Test: true, EventID: "evt_test_1", EventType: "order.created", StatusCode: 204, State: relay.Succeeded, Attempt: 1, StartedAt: r.stamp}
 	r.record(2, withRow(r.outcome(2, 3, relay.Succeeded, 2)), test)
@@ -64,7 +64,7 @@ func TestChangeFeedHasEventsAndAttemptsInCommitOrder(t *testing.T) {
 			}
 		}
 	}
-	one := FeedFilter{Store: func(s uint32) bool { return s == 2 }, Webhook: func(w uint32) bool { return w == 9 }}
+	one := FeedFilter{Tenant: func(s uint32) bool { return s == 2 }, Webhook: func(w uint32) bool { return w == 9 }}
 	steps, end := r.readFeed(FeedPosition{}, fixed(2), one)
 	if got := describeFeed(steps); !slices.Equal(got, []string{`c {"of":"c"}`, "evt_test_1 at 9: 204"}) || end != (FeedPosition{3, r.status().LastAttempt}) {
 		t.Errorf("of one store and webhook: %q up to %v", got, end)

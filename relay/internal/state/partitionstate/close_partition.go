@@ -70,7 +70,7 @@ func LookupDuplicates(r state.Reader, events []NewEvent) ([]Accepted, error) {
 	for i := range events {
 		var err error
 		e := events[i].Event
-		all[i], err = findDuplicate(r, keyID(e.Store, e.OrderingKey, e.ID), &events[i])
+		all[i], err = findDuplicate(r, keyID(e.Tenant, e.OrderingKey, e.ID), &events[i])
 		if err == nil && !all[i].Known() {
 			all[i], err = findErasedID(r, &events[i])
 		}

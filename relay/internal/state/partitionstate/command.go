@@ -113,7 +113,7 @@ func appendHeader(b []byte, e *relay.Event) []byte {
 		flags |= headerUntimed
 	}
 
-	b = binary.AppendUvarint(append(b, flags), uint64(e.Store))
+	b = binary.AppendUvarint(append(b, flags), uint64(e.Tenant))
 	b = codec.AppendBytes(b, e.ID)
 	b = codec.AppendBytes(b, e.Type)
 	b = binary.AppendVarint(binary.AppendVarint(b, e.CreatedAt), e.AcceptedAt)
@@ -177,7 +177,7 @@ func readHeaderTenant(d *codec.Reader, flags byte) uint32 {
 // readHeaderRest reads a header after its flags. It keeps only the target of one webhook, or all if webhook is 0.
 func readHeaderRest(d *codec.Reader, flags byte, webhook uint32) *relay.Event {
 	tenant := readHeaderTenant(d, flags)
-	e := &relay.Event{Store: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
+	e := &relay.Event{Tenant: tenant, ID: d.String(), Type: d.String(), CreatedAt: d.Sint(), AcceptedAt: d.Sint(), OrderingKey: d.String()}
 	e.Untimed = flags&headerUntimed != 0
 	if n := d.Count(); n > 0 {
 		e.Channels = make([]string, n)

@@ -60,7 +60,7 @@ func (a *applier) deleteEvents(events []*relay.Event) []*relay.Event {
 	}
 
 	for _, e := range events {
-		keys = append(keys, keyID(e.Store, e.OrderingKey, e.ID))
+		keys = append(keys, keyID(e.Tenant, e.OrderingKey, e.ID))
 	}
 	slices.SortFunc(keys, bytes.Compare) // the database inserts sorted keys faster
 	for _, k := range keys {
@@ -117,7 +117,7 @@ func (a *applier) deleteReplayedFailures(from, to uint64, events []*relay.Event)
 			continue
 		}
 		e := events[i]
-		id := keyFailure(relay.FailureID(e.Store, e.OrderingKey, e.ID, d.webhook))
+		id := keyFailure(relay.FailureID(e.Tenant, e.OrderingKey, e.ID, d.webhook))
 		if v, ok := a.get(id); ok && len(v) == 12 {
 			key := state.KeyByWebhook(tableDead, d.webhook, be64(v[4:]))
 			a.delete(id)

@@ -72,7 +72,7 @@ func TestErasedEventKeepsOnlyItsIDAndTargets(t *testing.T) {
 	// Readers of the change feed pass the event, whether its tenant is selected or not.
 	for _, wanted := range []bool{true, false} {
 		s := r.status()
-		steps, reached, err := ReadFeed(r.rows, FeedPosition{}, s.FeedEnd(), 100, FeedFilter{Store: func(uint32) bool { return wanted }, Webhook: func(uint32) bool { return wanted }})
+		steps, reached, err := ReadFeed(r.rows, FeedPosition{}, s.FeedEnd(), 100, FeedFilter{Tenant: func(uint32) bool { return wanted }, Webhook: func(uint32) bool { return wanted }})
 		if err != nil || reached != s.FeedEnd() || wanted && (len(steps) == 0 || steps[0].Event == nil || steps[0].Event.Data != nil || steps[0].Event.ErasedAt == 0) {
 			t.Errorf("followed to %v: %+v, %v", reached, steps, err)
 		}

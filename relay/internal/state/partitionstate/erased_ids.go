@@ -22,7 +22,7 @@ func keyErasedID(tenant uint32, id string) []byte {
 // moveID moves the row of an event's id to erasedOrderingKey. It deletes a range and writes the range's other rows
 // again, because deleting the single row would write the ordering key to disk once more. It returns the range.
 func (a *applier) moveID(e *relay.Event) [2][]byte {
-	lower := keyID(e.Store, "", e.ID)
+	lower := keyID(e.Tenant, "", e.ID)
 	upper := bytes.Clone(lower)
 	upper[len(upper)-1]++
 
@@ -37,19 +37,19 @@ func (a *applier) moveID(e *relay.Event) [2][]byte {
 			a.set(row[0], row[1])
 			continue
 		}
-		a.set(keyID(e.Store, erasedOrderingKey(e.Sequence), e.ID), row[1])
-		a.set(keyErasedID(e.Store, e.ID), nil)
-		a.fsm.erasedIDs.add(e.Store, e.ID)
+		a.set(keyID(e.Tenant, erasedOrderingKey(e.Sequence), e.ID), row[1])
+		a.set(keyErasedID(e.Tenant, e.ID), nil)
+		a.fsm.erasedIDs.add(e.Tenant, e.ID)
 	}
 	return [2][]byte{lower, upper}
 }
 
 // movedIDs returns the keys to which moveID has moved the rows of an event's id.
 func movedIDs(r state.Reader, e *relay.Event) (keys [][]byte, err error) {
-	lower := keyID(e.Store, erasedPrefix, e.ID)
-	upper := keyID(e.Store, erasedPrefix+"\xff", e.ID)
+	lower := keyID(e.Tenant, erasedPrefix, e.ID)
+	upper := keyID(e.Tenant, erasedPrefix+"\xff", e.ID)
 	for key, row := range state.Rows(r, lower, upper, false, decodeIDRow, &err) {
-		if bytes.Equal(key, keyID(e.Store, erasedOrderingKey(row.sequence), e.ID)) {
+		if bytes.Equal(key, keyID(e.Tenant, erasedOrderingKey(row.sequence), e.ID)) {
 			keys = append(keys, bytes.Clone(key))
 		}
 	}
@@ -62,7 +62,7 @@ func findErasedID(r state.Reader, n *NewEvent) (found Accepted, err error) {
 	if n.Event.OrderingKey == "" {
 		return Accepted{}, nil
 	}
-	if _, ok, err := r.Get(keyErasedID(n.Event.Store, n.Event.ID)); err != nil || !ok {
+	if _, ok, err := r.Get(keyErasedID(n.Event.Tenant, n.Event.ID)); err != nil || !ok {
 		return Accepted{}, err
 	}
 
@@ -84,7 +84,7 @@ func (a *applier) forgetErasedID(e *relay.Event) {
 	others, err := movedIDs(a, e)
 	a.setErr(err)
 	if len(others) == 0 {
-		a.delete(keyErasedID(e.Store, e.ID))
+		a.delete(keyErasedID(e.Tenant, e.ID))
 	}
 }
 

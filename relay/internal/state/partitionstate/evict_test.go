@@ -68,7 +68,7 @@ func TestReadersContinueAfterEvictedEvents(t *testing.T) {
 
 	status := r.status()
 	all := func(uint32) bool { return true }
-	records, _, err := ReadFeed(r.rows, FeedPosition{}, status.FeedEnd(), 100, FeedFilter{Store: all, Webhook: all})
+	records, _, err := ReadFeed(r.rows, FeedPosition{}, status.FeedEnd(), 100, FeedFilter{Tenant: all, Webhook: all})
 	var ids []string
 	for _, record := range records {
 		ids = append(ids, record.Event.ID)

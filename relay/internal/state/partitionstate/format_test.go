@@ -12,7 +12,7 @@ import (
 )
 
 func sampleEvent() *relay.Event {
-	return &relay.Event{Store: 1, ID: "evt_1", Type: "order.created", CreatedAt: 1_736_000_000, AcceptedAt: 1_736_000_000_123, OrderingKey: "cart", Channels: []string{"eu"},
+	return &relay.Event{Tenant: 1, ID: "evt_1", Type: "order.created", CreatedAt: 1_736_000_000, AcceptedAt: 1_736_000_000_123, OrderingKey: "cart", Channels: []string{"eu"},
 		Targets: []relay.Target{{Webhook: 3, Revision: 2}, {Webhook: 9, Revision: 1}}, Data: []byte(`{"a":1}`)}
 }
 
@@ -87,7 +87,7 @@ func formats(t testing.TB) map[string][]byte {
 		"row status ended":        (&Status{Sequence: 1, EndedThrough: 300}).encode(),
 		"command shed":            (&Shed{Stamp: 7, Webhook: 3, Sequences: []uint64{3, 300}}).Encode(),
 		"command release kept":    (&ReleaseKept{Stamp: 7, Sequences: []uint64{3, 300}}).Encode(),
-		"command accept kept":     (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e"}, Kept: []byte("k")}}}).Encode(),
+		"command accept kept":     (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "e"}, Kept: []byte("k")}}}).Encode(),
 		"command adopt errors":    (&AdoptErrors{Stamp: 7, Errors: []OldError{{300, 3, 2, true}}, Complete: true}).Encode(),
 		"command skip filter":     (&Resend{Stamp: 7, Webhook: 3, Sequences: []uint64{5}, SkipFilter: true}).Encode(),
 		"command supersede":       (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Superseded, SupersededBy: "e"}}}).Encode(),
@@ -95,8 +95,8 @@ func formats(t testing.TB) map[string][]byte {
 		"command newest state":    (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Succeeded, NewestState: true}}}).Encode(),
 		"key newest state":        keyNewestState(3, SubjectOf("key", "a.b", "cus_1")),
 		"row newest state":        (&SentState{ID: "e", Sequence: 5, Time: 300}).encode(),
-		"command accept micros":   (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e", CreatedMicros: 300}}}}).Encode(),
-		"command accept untimed":  (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Store: 1, ID: "e", Untimed: true}}}}).Encode(),
+		"command accept micros":   (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "e", CreatedMicros: 300}}}}).Encode(),
+		"command accept untimed":  (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "e", Untimed: true}}}}).Encode(),
 		"command end wait":        (&EndWait{Stamp: 7, Sequence: 300, Webhook: 3, GiveUp: true}).Encode(),
 		"command correct time":    (&CorrectTime{Stamp: 7, Events: 5, Attempts: 300, Most: 4000, Last: true}).Encode(),
 		"command let go":          (&DeleteReplayed{Stamp: 7, Sequences: []uint64{5, 300}}).Encode(),

@@ -192,9 +192,9 @@ func (a *applier) accept(c *Accept) {
 
 func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
-	key := keyID(e.Store, e.OrderingKey, e.ID)
+	key := keyID(e.Tenant, e.OrderingKey, e.ID)
 	duplicate, err := findDuplicate(a, key, n)
-	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.MayContain(e.Store, e.ID) {
+	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.MayContain(e.Tenant, e.ID) {
 		duplicate, err = findErasedID(a, n)
 	}
 	a.setErr(err)
@@ -210,7 +210,7 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	a.keep(e, n.Kept)
 	a.index(e)
 	a.indexReferences(e)
-	a.countTotal(e.Store, stamp, Counter{Kind: CountEvents, Type: e.Type}, 1)
+	a.countTotal(e.Tenant, stamp, Counter{Kind: CountEvents, Type: e.Type}, 1)
 	a.countCreated(e, e.Targets...)
 	for _, webhook := range e.FilterErrors {
 		a.count(webhook, stamp, Counter{Kind: CountFilterErrors}, 1)

@@ -24,7 +24,7 @@ func TestEventIDIsAcceptedOnce(t *testing.T) {
 		t.Errorf("the id under an ordering key: %+v", got)
 	}
 	foreign := r.event("a", 9)
-	foreign.Event.Store = 2
+	foreign.Event.Tenant = 2
 	if got := r.accept(foreign).Accepted[0]; got.Duplicate || got.Conflict {
 		t.Errorf("the id in another store: %+v", got)
 	}

@@ -24,10 +24,10 @@ func TestIDFilterHasAllIDsAndFewOthers(t *testing.T) {
 	others := 0
 	for _, n := range events {
 		e := n.Event
-		if !filter.MayContain(e.Store, e.ID) {
+		if !filter.MayContain(e.Tenant, e.ID) {
 			t.Fatalf("%s is missing", e.ID)
 		}
-		if filter.MayContain(e.Store+1, e.ID) || filter.MayContain(e.Store, e.ID+"x") {
+		if filter.MayContain(e.Tenant+1, e.ID) || filter.MayContain(e.Tenant, e.ID+"x") {
 			others++
 		}
 	}

@@ -45,8 +45,8 @@ func (i indexTerm) key(block uint64) []byte {
 
 // eachIndexTerm calls fn for each term by which the event can be found.
 func eachIndexTerm(e *relay.Event, fn func(indexTerm)) {
-	fn(indexTerm{indexTenant, e.Store, ""})
-	fn(indexTerm{indexType, e.Store, e.Type})
+	fn(indexTerm{indexTenant, e.Tenant, ""})
+	fn(indexTerm{indexType, e.Tenant, e.Type})
 	for _, t := range e.Targets {
 		fn(indexTerm{indexWebhook, t.Webhook, ""})
 	}

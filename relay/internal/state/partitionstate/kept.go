@@ -40,7 +40,7 @@ func (o KeptOwner) keyOf(sequence uint64) []byte {
 }
 
 // KeptOwnerOf returns the endpoint of an event with a kept request.
-func KeptOwnerOf(e *relay.Event) KeptOwner { return KeptOwner{e.Store, e.OrderingKey} }
+func KeptOwnerOf(e *relay.Event) KeptOwner { return KeptOwner{e.Tenant, e.OrderingKey} }
 
 func keyKept(e *relay.Event) []byte { return KeptOwnerOf(e).keyOf(e.Sequence) }
 

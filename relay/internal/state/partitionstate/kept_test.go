@@ -78,7 +78,7 @@ func TestEachEndpointKeepsUpToItsLimit(t *testing.T) {
 	r := newRig(t)
 	owner := r.keep("a")
 	fits := func(endpoint string, size int) bool {
-		return CheckRoomToKeep(r.rows, &relay.Event{Store: owner.Tenant, OrderingKey: endpoint}, size) == nil
+		return CheckRoomToKeep(r.rows, &relay.Event{Tenant: owner.Tenant, OrderingKey: endpoint}, size) == nil
 	}
 
 	room := maxKeptBytes - len("sealed a")

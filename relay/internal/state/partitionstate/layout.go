@@ -26,7 +26,7 @@ func AppendIDKeys(keys [][]byte, command []byte) [][]byte {
 func IDKeys(events []NewEvent) [][]byte {
 	keys := make([][]byte, 0, len(events))
 	for _, n := range events {
-		keys = append(keys, keyID(n.Event.Store, n.Event.OrderingKey, n.Event.ID))
+		keys = append(keys, keyID(n.Event.Tenant, n.Event.OrderingKey, n.Event.ID))
 	}
 	return keys
 }

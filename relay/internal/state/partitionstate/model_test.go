@@ -405,7 +405,7 @@ func (r *rig) check() {
 			}
 		case tableEvent:
 			e, err := decodeEvent(be64(key[1:]), v)
-			if err != nil || !has(keyID(e.Store, e.OrderingKey, e.ID)) {
+			if err != nil || !has(keyID(e.Tenant, e.OrderingKey, e.ID)) {
 				r.t.Fatalf("event %x without its id", key)
 			}
 			eachIndexTerm(e, func(x indexTerm) { index[string(x.key(BlockOf(e.Sequence)))] = true })

@@ -24,7 +24,7 @@ func NewestEvents(ctx context.Context, r state.Reader, tenant uint32, types []st
 	return func(yield func(*relay.Event) bool) {
 		var sources []*eventSource
 		for _, eventType := range types {
-			search := &Search{Store: tenant, Type: eventType, Until: math.MaxInt64, Budget: 256}
+			search := &Search{Tenant: tenant, Type: eventType, Until: math.MaxInt64, Budget: 256}
 			sources = append(sources, &eventSource{searchCursor: searchCursor{Search: search, r: r}})
 		}
 		for {

@@ -23,7 +23,7 @@ func CommandSpans(message []byte, start int) (spans compression.Spans) {
 	d.Sint() // Stamp
 	for range d.Count() {
 		e := readNewEvent(&d).Event
-		spans.Add(len(message)-len(d.Rest()), ownerOfEvent(e.Store, e.Type))
+		spans.Add(len(message)-len(d.Rest()), ownerOfEvent(e.Tenant, e.Type))
 	}
 
 	if d.End() != nil {

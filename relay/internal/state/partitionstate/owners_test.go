@@ -17,7 +17,7 @@ func eventsOfTenants(r *rig, n int) (events []NewEvent) {
 	for i := range n {
 		tenant := 1 + random.Uint32N(3)
 		e := r.event(fmt.Sprintf("tenant%d-%d", tenant, i), tenant)
-		e.Event.Store = tenant
+		e.Event.Tenant = tenant
 		e.Event.Data = fmt.Appendf(nil, `{"of":"tenant%d"}`, tenant)
 		events = append(events, e)
 	}
@@ -31,7 +31,7 @@ func TestEachEventOfACommandBelongsToItsTenant(t *testing.T) {
 	var message []byte
 	for i, e := range events {
 		message = append([]byte("head"), (&Accept{Events: events[:i+1]}).Encode()...)
-		want.Add(len(message), compression.Owner(e.Event.Store))
+		want.Add(len(message), compression.Owner(e.Event.Tenant))
 	}
 
 	if got := CommandSpans(message, len("head")); !slices.Equal(got, want) {
@@ -44,7 +44,7 @@ func TestEventRowsBelongToTheirTenantAndAnswersToNobody(t *testing.T) {
 	events := eventsOfTenants(r, 2*headersAhead+10)
 	r.accept(events...)
 
-	failed := r.outcome(1, events[0].Event.Store, relay.Dead, 1)
+	failed := r.outcome(1, events[0].Event.Tenant, relay.Dead, 1)
 	failed.Details = []byte("secret")
 	failed.Error = "secret"
 	r.record(0, failed)
@@ -76,7 +76,7 @@ func TestEventRowsBelongToTheirTenantAndAnswersToNobody(t *testing.T) {
 }
 
 func TestSystemEventsHaveNoOwner(t *testing.T) {
-	e := &relay.Event{Store: 1, ID: "a", Type: "webhook.failing", Data: make([]byte, 1000)}
+	e := &relay.Event{Tenant: 1, ID: "a", Type: "webhook.failing", Data: make([]byte, 1000)}
 	command := (&Accept{Events: []NewEvent{{Event: e}}}).Encode()
 
 	if block := compression.Append(nil, command, CommandSpans(command, 0)); !bytes.Contains(block, command) {
@@ -88,8 +88,8 @@ func TestSystemEventsHaveNoOwner(t *testing.T) {
 }
 
 func FuzzCommandSurvivesCompression(f *testing.F) {
-	event := &relay.Event{Store: 1, ID: "a", Data: make([]byte, 100)}
-	command := (&Accept{Events: []NewEvent{{Event: event}, {Event: &relay.Event{Store: 2}}}}).Encode()
+	event := &relay.Event{Tenant: 1, ID: "a", Data: make([]byte, 100)}
+	command := (&Accept{Events: []NewEvent{{Event: event}, {Event: &relay.Event{Tenant: 2}}}}).Encode()
 	f.Add(command)
 	f.Add(command[:50])
 	f.Fuzz(func(t *testing.T, command []byte) {

@@ -247,7 +247,7 @@ func (a *applier) deadLetter(stamp int64, o *relay.Outcome, was DeliveryRow) {
 			return
 		}
 		f := relay.Failure{
-			ID:        relay.FailureID(e.Store, e.OrderingKey, e.ID, o.Webhook),
+			ID:        relay.FailureID(e.Tenant, e.OrderingKey, e.ID, o.Webhook),
 			Sequence:  o.Sequence,
 			EventID:   e.ID,
 			EventType: e.Type,

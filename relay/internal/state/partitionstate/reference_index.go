@@ -70,7 +70,7 @@ func (a *applier) indexReferences(e *relay.Event) {
 	}
 
 	cache := a.fsm.indexedFields
-	term := indexTerm{indexType, e.Store, e.Type}
+	term := indexTerm{indexType, e.Tenant, e.Type}
 	if fields, ok := cache[term]; ok && fields == e.IndexedFields {
 		return
 	}
@@ -79,7 +79,7 @@ func (a *applier) indexReferences(e *relay.Event) {
 	}
 	cache[term] = e.IndexedFields
 
-	key := keyIndexedType(e.Store, e.Type)
+	key := keyIndexedType(e.Tenant, e.Type)
 	row, _, err := state.Load(a, key, decodeIndexedType)
 	a.setErr(err)
 	switch e.IndexedFields {

@@ -21,14 +21,14 @@ func withReferences(n NewEvent, data string, fields ...string) NewEvent {
 	e := n.Event
 	e.Data = []byte(data)
 	e.IndexedFields = reference.Fingerprint(fields)
-	e.References = reference.Hashes(e.Store, fields, canonical.Outline(e.Data))
+	e.References = reference.Hashes(e.Tenant, fields, canonical.Outline(e.Data))
 	return n
 }
 
 // byReference returns a search among orders, with the smallest budget.
 func byReference(value string, fields ...string) *Search {
 	wanted := &Reference{Value: value, Fields: map[string][]string{"order.created": fields}}
-	return &Search{Store: 1, Until: math.MaxInt64, Reference: wanted, Budget: 1}
+	return &Search{Tenant: 1, Until: math.MaxInt64, Reference: wanted, Budget: 1}
 }
 
 // listed returns all that a search finds, newest first.
@@ -82,7 +82,7 @@ func TestReferencesAgreeWithReadingEveryEvent(t *testing.T) {
 		for i := range 700 {
 			n := r.event(fmt.Sprint("e", i))
 			e := n.Event
-			e.Store = 1 + uint32(rng.IntN(5)/4)
+			e.Tenant = 1 + uint32(rng.IntN(5)/4)
 			e.Type = []string{"order.created", "order.updated"}[rng.IntN(2)]
 			if rng.IntN(50) == 0 {
 				fields[e.Type] = [][]string{nil, {"a"}, {"a"}, {"a"}, {"b"}}[rng.IntN(5)]
@@ -93,7 +93,7 @@ func TestReferencesAgreeWithReadingEveryEvent(t *testing.T) {
 			data := fmt.Sprintf(`{"a":%d,"b":%d,"c":1}`, values["a"], values["b"])
 			r.stamp++
 			sequence := r.accept(withReferences(n, data, fields[e.Type]...)).Accepted[0].Sequence
-			if e.Store != 1 {
+			if e.Tenant != 1 {
 				continue
 			}
 
@@ -131,7 +131,7 @@ func TestEqualHashAloneFindsNothing(t *testing.T) {
 	otherValue := withReferences(r.event("b"), `{"id":8,"quantity":7}`, "id")
 	otherValue.Event.References = wanted.Event.References
 	otherTenant := withReferences(r.event("c"), `{"id":7}`, "id")
-	otherTenant.Event.Store = 2
+	otherTenant.Event.Tenant = 2
 	r.accept(wanted, otherValue, otherTenant)
 
 	q := byReference("7", "id")

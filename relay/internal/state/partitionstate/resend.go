@@ -110,7 +110,7 @@ func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
 		a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(nil, e))
 	}
 
-	f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Store, e.OrderingKey, e.ID, c.Webhook))
+	f, err := LoadFailure(a, c.Webhook, relay.FailureID(e.Tenant, e.OrderingKey, e.ID, c.Webhook))
 	a.setErr(err)
 	if f != nil {
 		p.Failure = f.QueueIndex

@@ -40,7 +40,7 @@ func (r *rig) apply(data []byte) *Result {
 }
 
 func (r *rig) event(id string, webhooks ...uint32) NewEvent {
-	e := &relay.Event{Store: 1, ID: id, Type: "order.created", CreatedAt: r.stamp / 1000, Data: []byte(`{"of":"` + id + `"}`)}
+	e := &relay.Event{Tenant: 1, ID: id, Type: "order.created", CreatedAt: r.stamp / 1000, Data: []byte(`{"of":"` + id + `"}`)}
 	for _, h := range webhooks {
 		e.Targets = append(e.Targets, relay.Target{Webhook: h, Revision: 1})
 	}

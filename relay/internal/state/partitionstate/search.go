@@ -11,7 +11,7 @@ import (
 
 // Search finds a tenant's events, newest first.
 type Search struct {
-	Store   uint32
+	Tenant  uint32 `json:"Store"`
 	Type    string // "": every type
 	Webhook uint32 // 0: every webhook
 	// AnyWebhook selects the events that went to one of these webhooks. nil: every event
@@ -117,7 +117,7 @@ func (c *searchCursor) bounds(before uint64) error {
 	c.top = end - 1 // not negative, because sequences begin at 1
 
 	if c.ID != "" {
-		sequences, err := FindEvents(c.r, c.Store, c.ID)
+		sequences, err := FindEvents(c.r, c.Tenant, c.ID)
 		if err != nil || len(sequences) == 0 {
 			c.top = 0
 			return err
@@ -246,7 +246,7 @@ func (c *searchCursor) eventsWithRows(first, last uint64) (events []*relay.Event
 }
 
 func (c *searchCursor) matches(e *relay.Event) bool {
-	return e.Store == c.Store && (c.Type == "" || e.Type == c.Type) && (c.Webhook == 0 || e.HasTarget(c.Webhook)) &&
+	return e.Tenant == c.Tenant && (c.Type == "" || e.Type == c.Type) && (c.Webhook == 0 || e.HasTarget(c.Webhook)) &&
 		(c.Customer == "" || e.Customer == c.Customer) && (c.ID == "" || e.ID == c.ID) &&
 		strings.HasPrefix(e.Type, c.TypePrefix) &&
 		(c.AnyWebhook == nil || slices.ContainsFunc(c.AnyWebhook, e.HasTarget))

@@ -25,7 +25,7 @@ type KeptOpener interface {
 
 // readKept reads the requests that the tenant's inbound endpoints keep, and returns where to continue.
 func (c *referenceCursor) readKept(before uint64) (rest uint64, err error) {
-	counts, err := KeptCounts(c.r, c.Store)
+	counts, err := KeptCounts(c.r, c.Tenant)
 	if err != nil || len(counts) == 0 {
 		return 0, err
 	}

@@ -71,8 +71,8 @@ func (s *Search) findReference(r state.Reader, before uint64) (*Matches, error) 
 	c := referenceCursor{
 		searchCursor: searchCursor{Search: new(*s), r: r},
 		value:        value,
-		hash:         value.Hash(s.Store),
-		overflow:     reference.Overflow(s.Store),
+		hash:         value.Hash(s.Tenant),
+		overflow:     reference.Overflow(s.Tenant),
 		found:        Matches{OtherFields: map[string]int{}},
 	}
 	if s.Reference.Pass == ListIndexed {
@@ -146,7 +146,7 @@ func (c *referenceCursor) readIndex(before uint64) (rest uint64, err error) {
 func (c *referenceCursor) candidates(first, last uint64) (sequences []uint64, err error) {
 	hashes := []uint32{c.hash, c.overflow}
 	for _, spelling := range c.otherSpellings {
-		hashes = append(hashes, spelling.Hash(c.Store))
+		hashes = append(hashes, spelling.Hash(c.Tenant))
 	}
 
 	for _, hash := range hashes {
@@ -317,7 +317,7 @@ func (c *referenceCursor) add(e *relay.Event, field string, data []byte) {
 
 	shows := func(label string) bool {
 		return c.value.ShownBy(label, c.Reference.Fields[e.Type], data) ||
-			reference.HashShownBy(label, e.Store, e.References)
+			reference.HashShownBy(label, e.Tenant, e.References)
 	}
 	erase := EventToErase{
 		Sequence:    e.Sequence,

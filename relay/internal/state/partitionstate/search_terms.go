@@ -15,7 +15,7 @@ const notSought = math.MaxUint64
 // addTerms translates the conditions of the search into index terms.
 func (c *searchCursor) addTerms() error {
 	if c.Type != "" {
-		c.terms = append(c.terms, anyTerm{{indexType, c.Store, c.Type}: notSought})
+		c.terms = append(c.terms, anyTerm{{indexType, c.Tenant, c.Type}: notSought})
 	}
 	if c.Webhook != 0 {
 		c.terms = append(c.terms, anyTerm{{indexWebhook, c.Webhook, ""}: notSought})
@@ -38,7 +38,7 @@ func (c *searchCursor) addTerms() error {
 	}
 
 	if c.terms == nil {
-		c.terms = append(c.terms, anyTerm{{indexTenant, c.Store, ""}: notSought})
+		c.terms = append(c.terms, anyTerm{{indexTenant, c.Tenant, ""}: notSought})
 	}
 	return nil
 }
@@ -48,15 +48,15 @@ func (c *searchCursor) typesWithPrefix() (anyTerm, error) {
 	const beforeName, afterName = 6, 9 // bytes in the key of a type's index row
 
 	types := anyTerm{}
-	lower := indexTerm{indexType, c.Store, c.TypePrefix}.key(0)
-	upper := indexTerm{indexType, c.Store, c.TypePrefix + "\xff"}.key(0)
+	lower := indexTerm{indexType, c.Tenant, c.TypePrefix}.key(0)
+	upper := indexTerm{indexType, c.Tenant, c.TypePrefix + "\xff"}.key(0)
 	for {
 		key, _, err := state.FirstRow(c.r, lower, upper, true)
 		if err != nil || key == nil {
 			return types, err
 		}
 
-		term := indexTerm{indexType, c.Store, string(key[beforeName : len(key)-afterName])}
+		term := indexTerm{indexType, c.Tenant, string(key[beforeName : len(key)-afterName])}
 		types[term] = be64(key[len(key)-8:])
 		upper = term.key(0)
 	}

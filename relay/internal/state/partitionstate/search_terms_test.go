@@ -29,7 +29,7 @@ func TestSearchForSeveralWebhooksOrTypesSkipsOtherBlocks(t *testing.T) {
 		{AnyWebhook: []uint32{}}: nil,
 		{TypePrefix: "sho."}:     nil,
 	} {
-		q.Store = 1
+		q.Tenant = 1
 		q.Until = math.MaxInt64
 		q.Budget = 1000
 

@@ -22,7 +22,7 @@ func (r *rig) found(q Search, page int) []string {
 
 func (r *rig) foundIn(reader state.Reader, q Search, page int) (ids []string) {
 	r.t.Helper()
-	q.Store = 1
+	q.Tenant = 1
 	for before, more := uint64(0), true; more; {
 		n := 0
 		rest, err := q.Run(reader, before, func(e *relay.Event, _ []Delivery) bool {
@@ -65,7 +65,7 @@ func TestSearchFindsMatchingEventsInPages(t *testing.T) {
 			}
 		}
 		if rng.IntN(3) == 0 {
-			e.Event.Store = 2
+			e.Event.Tenant = 2
 		}
 		r.stamp += rng.Int64N(3000)
 		r.accept(e)
@@ -107,8 +107,8 @@ func TestTextSearchFindsWhatDataContains(t *testing.T) {
 		e := r.event(fmt.Sprint("e", i), 1+uint32(i%2))
 		e.Event.OrderingKey = []string{"", "ord_7", "Ord_7", "ord_77"}[rng.IntN(4)]
 		e.Event.Data = fmt.Appendf(nil, `{"order":"%s_%d","name":"%s"}`, []string{"ord", "ORD", "inv"}[rng.IntN(3)], rng.IntN(100), []string{"Émile", "ÉMILE", "say \\\"hi\\\""}[rng.IntN(3)])
-		if e.Event.Store = 1; i%400 < 100 {
-			e.Event.Store = 2
+		if e.Event.Tenant = 1; i%400 < 100 {
+			e.Event.Tenant = 2
 		}
 		r.stamp += rng.Int64N(3000)
 		r.accept(e)
@@ -164,7 +164,7 @@ func (r *rig) matching(q Search) (ids []string) {
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		if e == nil || e.ID[0] == 'l' || e.Store != 1 || q.Type != "" && e.Type != q.Type || q.Webhook != 0 && !e.HasTarget(q.Webhook) || e.AcceptedAt < q.Since || e.AcceptedAt > q.Until {
+		if e == nil || e.ID[0] == 'l' || e.Tenant != 1 || q.Type != "" && e.Type != q.Type || q.Webhook != 0 && !e.HasTarget(q.Webhook) || e.AcceptedAt < q.Since || e.AcceptedAt > q.Until {
 			continue
 		}
 		data, err := LoadData(r.rows, s)

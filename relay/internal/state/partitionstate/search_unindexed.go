@@ -13,7 +13,7 @@ import (
 
 // NewestUnindexed returns when the newest event was accepted, in unix ms, that a search by reference may miss because
 // the event's type did not have its present fields yet. It returns 0 if there is none. Of the search's other
-// conditions, it applies Store, Type, Since and Until.
+// conditions, it applies Tenant, Type, Since and Until.
 func (s *Search) NewestUnindexed(r state.Reader) (at int64, err error) {
 	c := searchCursor{Search: s, r: r}
 	if err := c.bounds(0); err != nil {
@@ -31,7 +31,7 @@ func (s *Search) NewestUnindexed(r state.Reader) (at int64, err error) {
 
 // unindexedThrough returns, for each type with references, the last sequence at which an event may be unindexed.
 func (c *searchCursor) unindexedThrough() (through map[string]uint64, err error) {
-	stored, err := StoredTypes(c.r, c.Store) // most tenants use few of the built-in types
+	stored, err := StoredTypes(c.r, c.Tenant) // most tenants use few of the built-in types
 	through = map[string]uint64{}
 	for _, name := range stored {
 		if len(c.Reference.Fields[name]) > 0 && (c.Type == "" || c.Type == name) && strings.HasPrefix(name, c.TypePrefix) {
@@ -39,8 +39,8 @@ func (c *searchCursor) unindexedThrough() (through map[string]uint64, err error)
 		}
 	}
 
-	lower := keyIndexedType(c.Store, "")
-	for key, row := range state.Rows(c.r, lower, keyIndexedType(c.Store+1, ""), false, decodeIndexedType, &err) {
+	lower := keyIndexedType(c.Tenant, "")
+	for key, row := range state.Rows(c.r, lower, keyIndexedType(c.Tenant+1, ""), false, decodeIndexedType, &err) {
 		name := string(key[len(lower):])
 		if _, ok := through[name]; ok && row.fields == reference.Fingerprint(c.Reference.Fields[name]) {
 			through[name] = min(c.top, row.from-1)
@@ -55,7 +55,7 @@ func (c *searchCursor) eachUnindexedBlock(fn func(first uint64, events []*relay.
 	through, err := c.unindexedThrough()
 	next := map[string]uint64{} // by type: its newest block that was not read yet
 	seekBelow := func(name string, end uint64) {
-		term := indexTerm{indexType, c.Store, name}
+		term := indexTerm{indexType, c.Tenant, name}
 		block, ok, seekErr := lastBlock(c.r, term.key(0), term.key(end), end)
 		err = cmp.Or(err, seekErr)
 		delete(next, name)
@@ -76,7 +76,7 @@ func (c *searchCursor) eachUnindexedBlock(fn func(first uint64, events []*relay.
 		var events []*relay.Event
 		for e := range eventsBetween(c.r, max(first, c.floor), last+1, &err) {
 			c.cost++
-			if e.Store == c.Store && e.Sequence <= through[e.Type] && e.ErasedAt == 0 {
+			if e.Tenant == c.Tenant && e.Sequence <= through[e.Type] && e.ErasedAt == 0 {
 				events = append(events, e)
 			}
 		}

@@ -73,8 +73,8 @@ func (a *applier) countCreated(e *relay.Event, targets ...relay.Target) {
 		a.count(target.Webhook, e.AcceptedAt, Counter{Kind: CountCreated}, 1)
 		a.count(target.Webhook, e.AcceptedAt, Counter{Kind: CountType, Type: e.Type}, 1)
 	}
-	a.countTotal(e.Store, e.AcceptedAt, Counter{Kind: CountCreated}, int64(len(targets)))
-	a.countBacklog(e.Store, int64(len(targets)))
+	a.countTotal(e.Tenant, e.AcceptedAt, Counter{Kind: CountCreated}, int64(len(targets)))
+	a.countBacklog(e.Tenant, int64(len(targets)))
 }
 
 // countState counts that a delivery has reached a final state, or with n = -1 that it has left it.

@@ -29,7 +29,7 @@ func StoredTypes(r state.Reader, tenant uint32) (names []string, err error) {
 // in unix ms.
 func FirstOfTenant(r state.Reader, tenant uint32, since int64) (int64, error) {
 	return firstWithTerm(r, indexTerm{indexTenant, tenant, ""}, since, func(e *relay.Event) bool {
-		return e.Store == tenant
+		return e.Tenant == tenant
 	})
 }
 

@@ -79,7 +79,7 @@ func TestTotalsCountEachTenantAndAll(t *testing.T) {
 	r := newRig(t)
 	r.startTotals()
 	other := r.event("other", 9)
-	other.Event.Store, other.Event.Type = 2, "order.paid"
+	other.Event.Tenant, other.Event.Type = 2, "order.paid"
 	r.accept(r.event("two webhooks", 7, 8), r.event("no webhook"), r.event("two webhooks", 7, 8), other)
 	r.p.Reset() // as after a restart
 	r.record(0, r.outcome(1, 7, relay.Succeeded, 1), r.outcome(3, 9, relay.Dead, 1))
@@ -148,7 +148,7 @@ func TestExpiredTotalsAreDeletedAndTheBacklogStays(t *testing.T) {
 	r := newRig(t)
 	r.startTotals()
 	old := r.event("old", 7)
-	old.Event.Store = 2
+	old.Event.Tenant = 2
 	r.accept(old)
 	r.stamp += 2 * dayMS
 	r.accept(r.event("new", 8))
