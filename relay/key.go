@@ -4,30 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 )
-
-// Tenant owns webhooks, events, plugins and keys. JSON calls it a store. Its ordinal is never reused.
-type Tenant struct {
-	Ordinal   uint32 `json:"ordinal"`
-	Name      string `json:"name"`       // [a-z0-9][a-z0-9_-]{0,62}
-	CreatedAt int64  `json:"created_at"` // unix seconds
-	// Settings is nil until someone changes a setting.
-	Settings *Settings `json:"settings,omitempty" since:"7"`
-	// DeletedAt is set if the tenant was deleted, in unix seconds. Its name stays for the audit log.
-	DeletedAt int64 `json:"deleted_at,omitempty" since:"7,gateway"`
-}
-
-// DefaultTenant exists in every cluster.
-var DefaultTenant = Tenant{Ordinal: 1, Name: "default"}
-
-// ValidTenantName reports whether s can be a tenant's name.
-func ValidTenantName(s string) bool { return validName(s, 63) }
-
-// validName reports whether s has 1 to most characters of a-z 0-9 _ - and starts with a letter or digit.
-func validName(s string, most int) bool {
-	return matchesAlphabet(s, most, "_-") && s == strings.ToLower(s) && s[0] != '_' && s[0] != '-'
-}
 
 // Role is what a key may do.
 type Role string

@@ -217,3 +217,26 @@ type GroupStatus struct {
 	PlacementVersion uint64 `json:"settled,omitempty"`
 	Drained          bool   `json:"spent,omitempty"` // closed, and all its data has expired; only the leader reports it
 }
+
+// NodeUsage describes how busy a node was in the last few seconds. The API shows it with the same JSON names.
+type NodeUsage struct {
+	CPU    *Utilization `json:"cpu_cores"`    // nil: unknown
+	Memory *Utilization `json:"memory_bytes"` // resident; nil: unknown
+	// EventsPerSecond counts the new events of the partitions that the node leads, whichever node got the request.
+	EventsPerSecond     float64 `json:"events_per_second"`
+	DeliveriesPerSecond float64 `json:"deliveries_per_second"` // successful ones
+}
+
+// Utilization is how much of a resource a process uses, and how much its container or machine allows.
+type Utilization struct {
+	Used  float64 `json:"used"`
+	Limit float64 `json:"limit"`
+}
+
+// NodeRetention is how much data a node would keep by its own settings.
+type NodeRetention struct {
+	AgeMS int64 `json:"age_ms"`
+	Bytes int64 `json:"bytes"`
+	// Capacity is how many bytes its disk can hold if other nodes keep more. It is at least Bytes.
+	Capacity int64 `json:"capacity"`
+}

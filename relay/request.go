@@ -1,12 +1,15 @@
 package relay
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
 // Methods lists the HTTP methods that a delivery can have.
@@ -106,4 +109,73 @@ func JoinPath(base, path string) string {
 		return base + "?" + query
 	}
 	return base
+}
+
+// Limits of a header that a tenant or a plugin sets, in bytes.
+const (
+	MaxHeaderName  = 100
+	MaxHeaderValue = setting.LimitHeadersElement
+)
+
+// ValidHeaderName reports whether s is a valid header name, a token of RFC 9110.
+func ValidHeaderName(s string) bool { return matchesAlphabet(s, MaxHeaderName, "!#$%&'*+-.^_`|~") }
+
+// ValidHeaderValue reports whether s is short enough and has no control characters except tabs.
+func ValidHeaderValue(s string) bool {
+	return len(s) <= MaxHeaderValue && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
+}
+
+// OwnHeaders are set by the gateway or belong to the connection. The names are in lower case.
+var OwnHeaders = []string{
+	"host", "user-agent", "content-type", "content-length", "content-encoding", "transfer-encoding", "connection",
+	"keep-alive", "proxy-connection", "te", "trailer", "upgrade", "expect",
+}
+
+// ReservedHeader reports whether a webhook can't have a header, because the gateway sets it.
+func ReservedHeader(name string) bool {
+	low := strings.ToLower(name)
+	return slices.Contains(OwnHeaders, low) || strings.HasPrefix(low, "x-webhook-") || strings.HasPrefix(low, "webhook-")
+}
+
+// Signature describes an additional signature of requests, in the form of another system, for receivers that verify that
+// form. It has either a Preset or the other fields; both may have a Secret. Package signature explains templates.
+type Signature struct {
+	Preset    string            `json:"preset,omitempty" values:"none,convoy,github,outpost,shopify,stripe,svix"`
+	Headers   map[string]string `json:"headers,omitempty"` // a template for each header
+	Content   string            `json:"content,omitempty"` // template of what is signed
+	Algorithm string            `json:"algorithm,omitempty" values:"hmac-sha1,hmac-sha256,hmac-sha512"`
+	Encoding  string            `json:"encoding,omitempty" values:"hex,base64"`
+	// SecretEncoding says how the key is made from the secret: its text as it is, or decoded.
+	SecretEncoding string `json:"secret_encoding,omitempty" values:"text,base64,hex"`
+	// Secret replaces the webhook's signing secret. Only webhooks have it, not the settings of a tenant.
+	Secret *Sealed `json:"secret,omitempty"`
+}
+
+// SecretIsRotated reports whether the signature has a secret that a rotation of the webhook's signing secret replaces.
+// A secret in hex stays, because signing secrets are in Base64. s may be nil.
+func (s *Signature) SecretIsRotated() bool {
+	return s != nil && s.Secret != nil && s.SecretEncoding != "hex"
+}
+
+// Defaults of requests to receivers. They are compatible with OmniSales (docs/omnisales.md).
+const (
+	DefaultUserAgent    = "OmniSales-Webhook/1.0"
+	DefaultHeaderPrefix = "X-Webhook-"
+)
+
+// prefixedHeaders are the headers of a request that start with Settings.HeaderPrefix.
+var prefixedHeaders = []string{"ID", "Timestamp", "Signature", "Signature-Next", "Event", "Delivery", "Attempt", "Test"}
+
+// SetsHeader reports whether requests have a header of that name with the prefix from the settings.
+func (s *Settings) SetsHeader(name string) bool {
+	prefix := cmp.Or(s.HeaderPrefix, DefaultHeaderPrefix)
+	return slices.ContainsFunc(prefixedHeaders, func(h string) bool { return strings.EqualFold(prefix+h, name) })
+}
+
+// SignatureOf returns the additional signature of a webhook, or nil.
+func (s *Settings) SignatureOf(w *Webhook) *Signature {
+	if w.Signature != nil {
+		return w.Signature
+	}
+	return s.Signature
 }

@@ -1,5 +1,7 @@
 package relay
 
+import "time"
+
 // Wait is a reason why the events of a webhook don't arrive now. Nodes exchange the values. The API has a state and a
 // sentence for each of them, which a test there enforces.
 type Wait string
@@ -59,4 +61,76 @@ func (w *Webhook) HeldBy() Wait {
 		return WaitPaused
 	}
 	return ""
+}
+
+// Limit names something that keeps a webhook from starting more attempts.
+type Limit string
+
+// The limits of a webhook, and those that it shares with others.
+const (
+	LimitInFlight Limit = "max_in_flight"
+	LimitRate     Limit = "rate_limit"
+	LimitHost     Limit = "host"  // --max-in-flight-per-host, or --smtp-connections
+	LimitNode     Limit = "node"  // --max-in-flight
+	LimitShare    Limit = "share" // LimitHost or LimitNode, for those who must not learn where other tenants send to
+)
+
+// SlowDown is the way in which a receiver shows that it gets too many requests. Nodes exchange the numbers.
+type SlowDown int
+
+// The values of SlowDown. The zero value is any other result.
+const (
+	SlowDownRateLimit   SlowDown = 1 + iota // the status 429
+	SlowDownUnavailable                     // the status 503, the rule back_off, or a busy mail server
+	SlowDownTimeout                         // no answer in time, or the status 504
+	SlowDownBadGateway                      // the status 502
+)
+
+// Pace has the limits that the gateway has found for a receiver, below those of its webhook.
+type Pace struct {
+	PerSecond float64 // 0: the rate is not lowered
+	InFlight  int     // 0: the concurrency is not lowered
+	Cause     SlowDown
+}
+
+// Pauses says whether all deliveries of the cluster are paused, and when they were before. A stored value is
+// immutable.
+type Pauses struct {
+	Since int64   `json:"since"` // unix ms; 0: deliveries are not paused
+	Past  []Pause `json:"past,omitempty"`
+}
+
+// Pause is a period, in unix ms, in which nothing was delivered.
+type Pause struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+// Paused reports whether deliveries are paused now.
+func (p *Pauses) Paused() bool { return p != nil && p.Since != 0 }
+
+// Back returns the time that is d before now, not counting pauses. So a pause doesn't make waiting deliveries older.
+func (p *Pauses) Back(now time.Time, d time.Duration) time.Time {
+	if p == nil {
+		return now.Add(-d)
+	}
+	if p.Paused() {
+		now = earlier(now, time.UnixMilli(p.Since))
+	}
+	for i := len(p.Past) - 1; i >= 0; i-- {
+		from, to := time.UnixMilli(p.Past[i].From), time.UnixMilli(p.Past[i].To)
+		if now.Sub(to) >= d {
+			break
+		}
+		d -= max(now.Sub(to), 0)
+		now = earlier(now, from)
+	}
+	return now.Add(-d)
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
 }

@@ -44,7 +44,7 @@ func listen(r *replicatest.Cluster, n *replicatest.Node) (e *streamListener, sto
 		Registry: n.Registry, Encoder: ids{}, OneTenant: func() bool { return true }, MaxStreams: 1, RingBytes: 1 << 20, TotalBytes: 1 << 20, CursorCodec: keys.CursorCodec(), Logger: slog.New(slog.DiscardHandler)})
 	applied := hub.Notify
 	n.Applied.Store(&applied)
-	serve, err := hub.Subscribe(relay.StreamRequest{Tenant: 1, Allowed: func() bool { return true }})
+	serve, err := hub.Subscribe(stream.Request{Tenant: 1, Allowed: func() bool { return true }})
 	if err != nil {
 		r.Fatal(err)
 	}

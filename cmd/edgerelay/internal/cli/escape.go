@@ -6,7 +6,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // escaper writes control characters as escape sequences such as \u001b, so that no text can control the terminal. In
@@ -26,7 +26,7 @@ func (e *escaper) Write(b []byte) (int, error) {
 	text, out := append(e.rest, b...), make([]byte, 0, len(b))
 	for utf8.FullRune(text) {
 		r, size := utf8.DecodeRune(text)
-		if text = text[size:]; r != '\n' && r != '\t' && relay.IsControl(r) {
+		if text = text[size:]; r != '\n' && r != '\t' && userinput.IsControl(r) {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = utf8.AppendRune(out, r)

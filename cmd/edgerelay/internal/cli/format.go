@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -39,7 +40,7 @@ func WithLocalTimes(sentence string) string {
 }
 
 // StripControl replaces control characters and line breaks, so that text from other users stays on its line.
-func StripControl(s string) string { return strings.Map(relay.ReplaceControl, s) }
+func StripControl(s string) string { return strings.Map(userinput.ReplaceControl, s) }
 
 // OrDash returns a value as text, or a dash for the zero value.
 func OrDash[T comparable](v T) string {

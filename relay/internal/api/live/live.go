@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
+	"github.com/omnisales/edgerelay/relay/internal/api/stream"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
@@ -39,7 +40,7 @@ func (s *Service) For(r *web.Request) Handler { return Handler{r, s} }
 // Streams sends events and attempts to clients as they happen. stream.Hub implements it.
 type Streams interface {
 	// Subscribe admits a stream. serve writes head and then the stream until it ends.
-	Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head []byte), err error)
+	Subscribe(q stream.Request) (serve func(conn net.Conn, head []byte), err error)
 }
 
 // Subscribe hands the connection over to the stream, without the timeouts and buffers of a request.
@@ -78,7 +79,7 @@ func (h Handler) Subscribe() error {
 // cluster doesn't get the events of other nodes, and doesn't know whether a key was revoked. Elections are shorter.
 const maxSilence = 20 * time.Second
 
-func (h Handler) readRequest() (q relay.StreamRequest, err error) {
+func (h Handler) readRequest() (q stream.Request, err error) {
 	args := h.QueryArgs()
 
 	// These values are copied, because the request ends before the stream.
@@ -87,7 +88,7 @@ func (h Handler) readRequest() (q relay.StreamRequest, err error) {
 	clock := h.Node.Now
 
 	lastReady := clock()
-	q = relay.StreamRequest{Tenant: h.Tenant, After: string(h.Header().Peek("Last-Event-ID")), Allowed: func() bool {
+	q = stream.Request{Tenant: h.Tenant, After: string(h.Header().Peek("Last-Event-ID")), Allowed: func() bool {
 		now := clock()
 		if service.Health.Ready() == nil {
 			lastReady = now
@@ -103,10 +104,10 @@ func (h Handler) readRequest() (q relay.StreamRequest, err error) {
 	}
 	switch kind := string(args.Peek("kind")); kind {
 	case "":
-	case relay.StreamEvent.String():
-		q.Kind = relay.StreamEvent
-	case relay.StreamAttempt.String():
-		q.Kind = relay.StreamAttempt
+	case stream.KindEvent.String():
+		q.Kind = stream.KindEvent
+	case stream.KindAttempt.String():
+		q.Kind = stream.KindAttempt
 	default:
 		return q, relay.Invalid("kind", "must be event or attempt")
 	}

@@ -137,7 +137,7 @@ func (h *Hub) Stats() Stats {
 
 // Subscribe admits a stream. The caller must call serve once. It writes head and then the stream to the connection
 // until either side ends it. The caller closes the connection.
-func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head []byte), err error) {
+func (h *Hub) Subscribe(q Request) (serve func(conn net.Conn, head []byte), err error) {
 	after, err := h.begin(&q)
 	if err != nil {
 		return nil, err
@@ -159,7 +159,7 @@ func (h *Hub) Subscribe(q relay.StreamRequest) (serve func(conn net.Conn, head [
 
 // begin returns the position where a stream starts: after the message whose id the client sent, or the current end. It
 // returns nil if some partition cannot tell its end; the stream then starts at the ring's position.
-func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
+func (h *Hub) begin(q *Request) (cursor, error) {
 	if h.ctx.Err() != nil {
 		return nil, nil // the hub is closed, so serve ends the stream
 	}
@@ -186,7 +186,7 @@ func (h *Hub) begin(q *relay.StreamRequest) (cursor, error) {
 	return after, nil
 }
 
-func (h *Hub) serve(conn net.Conn, head []byte, q *relay.StreamRequest, after cursor) {
+func (h *Hub) serve(conn net.Conn, head []byte, q *Request, after cursor) {
 	ring, pos, group, err := h.enter(conn, q.Tenant)
 	if err != nil {
 		h.opt.Logger.Error("failed to start a stream", "error", err)

@@ -17,7 +17,7 @@ const (
 
 // filterKey has the properties of a message that stream filters compare.
 type filterKey struct {
-	kind      relay.StreamKind
+	kind      Kind
 	eventType string
 	webhook   uint32         // of an attempt
 	targets   []relay.Target // of an event, sorted by webhook
@@ -25,14 +25,14 @@ type filterKey struct {
 
 func filterKeyOf(s *partitionstate.FeedRecord) filterKey {
 	if s.Attempt != nil {
-		return filterKey{kind: relay.StreamAttempt, eventType: s.Attempt.EventType, webhook: s.Attempt.Webhook}
+		return filterKey{kind: KindAttempt, eventType: s.Attempt.EventType, webhook: s.Attempt.Webhook}
 	}
-	return filterKey{kind: relay.StreamEvent, eventType: s.Event.Type, targets: s.Event.Targets}
+	return filterKey{kind: KindEvent, eventType: s.Event.Type, targets: s.Event.Targets}
 }
 
-func filtered(q *relay.StreamRequest) bool { return q.Kind != 0 || q.Type != nil || q.Webhook != 0 }
+func filtered(q *Request) bool { return q.Kind != 0 || q.Type != nil || q.Webhook != 0 }
 
-func passes(q *relay.StreamRequest, l *filterKey) bool {
+func passes(q *Request, l *filterKey) bool {
 	if q.Kind != 0 && q.Kind != l.kind || q.Type != nil && !q.Type(l.eventType) {
 		return false
 	}
@@ -43,9 +43,9 @@ func passes(q *relay.StreamRequest, l *filterKey) bool {
 // so it needs no escaping.
 func (h *Hub) appendMessage(dst []byte, ids idCodec, at cursor, s *record) ([]byte, error) {
 	start := len(dst)
-	kind := relay.StreamEvent
+	kind := KindEvent
 	if s.Attempt != nil {
-		kind = relay.StreamAttempt
+		kind = KindAttempt
 	}
 	dst = ids.append(append(dst, "id: "...), at)
 	dst = append(append(dst, "\nevent: "...), kind.String()...)

@@ -27,17 +27,17 @@ type feedArgs struct {
 	To      cursor // nil: the end
 	Parts   int    // see partitionstate.FeedFilter
 	Tenants map[uint32]bool
-	Kind    relay.StreamKind // 0: any
-	Webhook uint32           // of the attempts; 0: any
+	Kind    Kind   // 0: any
+	Webhook uint32 // of the attempts; 0: any
 }
 
 // filter lets the feed skip records that no stream wants.
 func (a *feedArgs) filter(webhooks *registry.Registry) partitionstate.FeedFilter {
 	return partitionstate.FeedFilter{
 		Parts:  a.Parts,
-		Tenant: func(tenant uint32) bool { return a.Tenants[tenant] && a.Kind != relay.StreamAttempt },
+		Tenant: func(tenant uint32) bool { return a.Tenants[tenant] && a.Kind != KindAttempt },
 		Webhook: func(webhook uint32) bool {
-			if a.Kind == relay.StreamEvent || a.Webhook != 0 && a.Webhook != webhook {
+			if a.Kind == KindEvent || a.Webhook != 0 && a.Webhook != webhook {
 				return false
 			}
 			w := webhooks.Webhook(webhook)

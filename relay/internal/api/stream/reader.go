@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
@@ -36,7 +35,7 @@ type reader struct {
 	hub          *Hub
 	ring         *ring
 	conn         net.Conn
-	request      *relay.StreamRequest
+	request      *Request
 	pos          uint64
 	group        int
 	joined       bool          // pos is the current position; false while the stream catches up

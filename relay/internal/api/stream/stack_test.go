@@ -103,7 +103,7 @@ type listener struct {
 }
 
 // listen opens a stream over a pipe. A pipe has no buffer, so the server writes as fast as the test reads.
-func (s *stack) listen(q relay.StreamRequest) *listener {
+func (s *stack) listen(q Request) *listener {
 	s.t.Helper()
 	serve, err := s.hub.Subscribe(q)
 	if err != nil {

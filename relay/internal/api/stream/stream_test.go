@@ -33,7 +33,7 @@ func unchanged(*Options) {}
 
 // wanderer is a client that disconnects after some messages and resumes with the last id, again and again.
 type wanderer struct {
-	q   relay.StreamRequest
+	q   Request
 	rng *rand.Rand
 	got []message
 }
@@ -64,8 +64,8 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 	fs := vfs.NewMem()
 	small := func(o *Options) { o.RingBytes = 24 << 10 } // so small that some clients resume too late for the ring
 	s := openStack(t, fs, small)
-	requests := []relay.StreamRequest{
-		{}, {}, {Kind: relay.StreamEvent}, {Kind: relay.StreamAttempt}, {Webhook: 2}, {Webhook: 3, Kind: relay.StreamEvent},
+	requests := []Request{
+		{}, {}, {Kind: KindEvent}, {Kind: KindAttempt}, {Webhook: 2}, {Webhook: 3, Kind: KindEvent},
 		{Type: func(name string) bool { return strings.HasPrefix(name, "order.") }},
 	}
 	var readers []*wanderer
@@ -86,7 +86,7 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 		for _, w := range readers {
 			n := 0 // messages per batch of each type
 			for _, eventType := range types {
-				for _, l := range []filterKey{{kind: relay.StreamEvent, targets: []relay.Target{{Webhook: 2}, {Webhook: 3}}}, {kind: relay.StreamAttempt, webhook: 2}, {kind: relay.StreamAttempt, webhook: 3}} {
+				for _, l := range []filterKey{{kind: KindEvent, targets: []relay.Target{{Webhook: 2}, {Webhook: 3}}}, {kind: KindAttempt, webhook: 2}, {kind: KindAttempt, webhook: 3}} {
 					if l.eventType = eventType; passes(&w.q, &l) {
 						n += 3
 					}
@@ -123,7 +123,7 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 }
 
 // history returns the messages of a stream that starts at the beginning.
-func (s *stack) history(q *relay.StreamRequest) (out []string) {
+func (s *stack) history(q *Request) (out []string) {
 	r := replicatest.Readers(s.Service.Partitions)[0]
 	status, err := partitionstate.LoadStatus(r)
 	if err != nil {
@@ -167,7 +167,7 @@ func TestSlowClientIsDroppedAndResumes(t *testing.T) {
 func slowClientIsDroppedAndResumes(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.RingBytes = 16 << 10 })
 	defer s.close()
-	q := relay.StreamRequest{Tenant: 1, Kind: relay.StreamEvent, Allowed: always}
+	q := Request{Tenant: 1, Kind: KindEvent, Allowed: always}
 	slow, quick := s.listen(q).begun(t), s.listen(q).begun(t)
 	const n = 300
 	var ids []string
@@ -220,7 +220,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Tenant: 1, Type: func(name string) bool { return name == "a" }, Allowed: allowed.Load}).begun(t)
+		l := s.listen(Request{Tenant: 1, Type: func(name string) bool { return name == "a" }, Allowed: allowed.Load}).begun(t)
 		if _, err := l.next(); err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +232,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 				t.Errorf("after %v came %+v: %v", time.Since(before), m, err)
 			}
 		}
-		stuck := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always})
+		stuck := s.listen(Request{Tenant: 1, Allowed: always})
 		before := time.Now()
 		<-stuck.done
 		if took := time.Since(before); took != writeTimeout || s.hub.Stats().Dropped != 1 {
@@ -248,7 +248,7 @@ func TestKeepAliveAndWriteTimeout(t *testing.T) {
 
 func TestCloseEndsAllStreams(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.MaxStreams = 2 })
-	q := relay.StreamRequest{Tenant: 1, Allowed: always}
+	q := Request{Tenant: 1, Allowed: always}
 	gone, blocked := s.listen(q).begun(t), s.listen(q)
 	_, err := s.hub.Subscribe(q)
 	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeUnavailable || e.RetryAfter == 0 {
@@ -264,7 +264,7 @@ func TestCloseEndsAllStreams(t *testing.T) {
 	s.close()
 	<-idle.done
 	<-blocked.done
-	late := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always})
+	late := s.listen(Request{Tenant: 1, Allowed: always})
 	if m, err := late.messages(1); len(m) > 0 || err != nil {
 		t.Errorf("after the end came %v: %v", m, err)
 	}
@@ -275,7 +275,7 @@ func TestIDAheadOfTheStateStartsAtItsEnd(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), unchanged)
 	defer s.close()
 	s.publish(1, "a", []string{"1", "2"})
-	l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always, After: string(names.append(nil, cursor{{Sequence: 900, Number: 5}}))}).begun(t)
+	l := s.listen(Request{Tenant: 1, Allowed: always, After: string(names.append(nil, cursor{{Sequence: 900, Number: 5}}))}).begun(t)
 	defer l.close()
 	s.publish(1, "a", []string{"3"})
 	if m, err := l.messages(1); err != nil || len(m) != 1 || m[0].What != "3" {
@@ -288,7 +288,7 @@ func TestResumeBeforeTheFirstMessage(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), unchanged)
 	defer s.close()
 	s.publish(1, "a", []string{"1", "2"})
-	q := relay.StreamRequest{Tenant: 1, Allowed: always}
+	q := Request{Tenant: 1, Allowed: always}
 	l := s.listen(q)
 	first, err := l.next()
 	if err != nil {
@@ -347,7 +347,7 @@ func TestNewStreamOnALaggingNodeStartsNow(t *testing.T) {
 	}
 	late.frozen = true
 	s.publish(1, "a", []string{"hours ago"})
-	l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
+	l := s.listen(Request{Tenant: 1, Allowed: always}).begun(t)
 	defer l.close()
 	late.mu.Lock()
 	late.frozen = false
@@ -372,10 +372,10 @@ func TestPartitionWithoutALeaderDoesNotBlockOthers(t *testing.T) {
 		})
 	})
 	defer s.close()
-	first := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
+	first := s.listen(Request{Tenant: 1, Allowed: always}).begun(t)
 	defer first.close()
 	lost.Store(true)
-	second := s.listen(relay.StreamRequest{Tenant: 1, Allowed: always}).begun(t)
+	second := s.listen(Request{Tenant: 1, Allowed: always}).begun(t)
 	defer second.close()
 	s.publish(1, "a", []string{"now"})
 	for _, l := range []*listener{first, second} {
@@ -391,7 +391,7 @@ func TestStreamGetsNothingAfterKeyRevocation(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: allowed.Load}).begun(t)
+		l := s.listen(Request{Tenant: 1, Allowed: allowed.Load}).begun(t)
 		s.publish(1, "a", []string{"1"})
 		if m, err := l.messages(1); err != nil || len(m) != 1 {
 			t.Fatalf("%v: %v", m, err)
@@ -411,7 +411,7 @@ func TestIdleStreamEndsAfterKeyRevocation(t *testing.T) {
 		defer s.close()
 		var allowed atomic.Bool
 		allowed.Store(true)
-		l := s.listen(relay.StreamRequest{Tenant: 1, Allowed: allowed.Load}).begun(t)
+		l := s.listen(Request{Tenant: 1, Allowed: allowed.Load}).begun(t)
 		defer l.close()
 		if _, err := l.next(); err != nil {
 			t.Fatal(err)
@@ -439,7 +439,7 @@ func TestErasedDataIsNotStreamed(t *testing.T) {
 func erasedDataIsNotStreamed(t *testing.T) {
 	s := openStack(t, vfs.NewMem(), func(o *Options) { o.Encoder = sizes{} })
 	defer s.close()
-	q := relay.StreamRequest{Tenant: 1, Kind: relay.StreamEvent, Allowed: always}
+	q := Request{Tenant: 1, Kind: KindEvent, Allowed: always}
 	first := s.listen(q).begun(t)
 	defer first.close()
 	s.publish(1, "a", []string{"1"})

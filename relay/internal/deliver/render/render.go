@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // Formats of a webhook's request body. With the default, json, the body is the event itself.
@@ -167,7 +168,7 @@ func textOf(value json.RawMessage) (text string) {
 
 // shorten returns a text on one line, without control characters, and without its end if it is long.
 func shorten(text string) string {
-	text = strings.Join(strings.Fields(strings.Map(relay.ReplaceControl, text)), " ")
+	text = strings.Join(strings.Fields(strings.Map(userinput.ReplaceControl, text)), " ")
 	if len(text) <= maxValue {
 		return text
 	}

@@ -1,4 +1,4 @@
-package relay
+package userinput
 
 import "unicode"
 
