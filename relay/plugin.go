@@ -144,11 +144,6 @@ type ChainInput struct {
 	CaptureSteps bool
 	// DryRun leaves the run out of all statistics. It is set for tests of a plugin, and when a past delivery is shown.
 	DryRun bool
-
-	// Deprecated: Use CaptureSteps. The conformance kit, plugins/tck, sets both.
-	Bodies bool
-	// Deprecated: Use DryRun. The conformance kit sets neither.
-	Again bool
 }
 
 // ChainResult is the result of running a chain on an event.
@@ -171,9 +166,6 @@ type ChainResult struct {
 	// Reusable is true if no plugin failed or read anything about the webhook or the attempt. Other webhooks with the
 	// same chain then get the same result for this event.
 	Reusable bool
-
-	// Deprecated: Use Reusable. The conformance kit reads neither.
-	Shared bool
 }
 
 // DroppedByError reports whether a plugin with OnErrorDrop has failed, which makes the delivery fail at once.
@@ -183,11 +175,6 @@ func (r *ChainResult) DroppedByError() bool {
 
 // ChainAction is what a chain decided about the delivery.
 type ChainAction uint8
-
-// Verdict is another name for ChainAction.
-//
-// Deprecated: Use ChainAction.
-type Verdict = ChainAction
 
 // The actions of a chain.
 const (
@@ -209,10 +196,8 @@ type PluginStep struct {
 	// Crashed is true if the plugin trapped or used up its budget. Crashes lead to quarantine.
 	Crashed bool `json:"broken,omitempty"`
 	// NodeFailed is true if the call may succeed on another node or later, for example because it ran out of time.
-	NodeFailed bool `json:"-" since:"-"`
-	// Deprecated: Use Crashed. The conformance kit reads both.
-	Broken bool   `json:"-" since:"-"`
-	Output []byte `json:"-"`
+	NodeFailed bool   `json:"-" since:"-"`
+	Output     []byte `json:"-"`
 }
 
 // PluginCrashes is what one node knows about a plugin version at one place of a webhook's chain. Nodes exchange it as

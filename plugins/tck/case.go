@@ -113,8 +113,6 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		EventID: e.ID, EventType: e.Type, CreatedAt: e.CreatedAt,
 		OrderingKey: c.OrderingKey, Customer: c.Customer, Channels: c.Channels, CaptureSteps: true,
 	}
-	//lint:ignore SA1019 Hosts may read either name.
-	in.Bodies = in.CaptureSteps
 	if c.AttemptAt != "" {
 		at, err := userinput.ParseTime(c.AttemptAt)
 		if errors.Is(err, userinput.ErrNoZone) {

@@ -183,8 +183,7 @@ func (c *checker) answer(one *Case) *Outcome {
 		c.fault("%s: %v", one.About, err)
 		return nil
 	}
-	//lint:ignore SA1019 Hosts may set either name.
-	if r.Steps[0].Crashed || r.Steps[0].Broken {
+	if r.Steps[0].Crashed {
 		c.fault("%s, config %s: %s: return 3 with a reason", one.About, config, r.Reason)
 	}
 	o := OutcomeOf(r)
