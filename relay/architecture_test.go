@@ -81,7 +81,7 @@ var pure = []string{
 	"relay", "plugins/wasm", "cluster/codec", "cluster/compression",
 	events + "canonical", events + "catalogue", events + "filter", events + "reference", events + "schema",
 	webhooks + "registry", webhooks + "retry", webhooks + "setting", webhooks + "signature",
-	"relay/health/diagnosis", "relay/health/remedy", "relay/input/spelling",
+	"relay/health/concern", "relay/health/diagnosis", "relay/health/remedy", "relay/input/spelling",
 	internal + "access", internal + "content", internal + "inbound", internal + "queue", internal + "ratelimit",
 	internal + "regexcost", internal + "resend", internal + "share", internal + "systemevent",
 	internal + "state", internal + "state/metastate", internal + "state/partitionstate",

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -267,9 +268,34 @@ type DeliveryCounts struct {
 	// FailedAtSender is the part of Failed with AttemptError.AtSender. Only a customer's webhook has it.
 	FailedAtSender int    `json:",omitempty"`
 	Unsent         Unsent `json:",omitzero"`
-	// LateSince is when the event of the oldest pending delivery was accepted (unix ms), if that is over LateAfter ago.
+	// LateSince is when the event of the oldest pending delivery was accepted (unix ms), if that is over
+	// concern.LateAfter ago.
 	LateSince int64 `json:",omitempty"`
 }
+
+// Plus returns the sum of the counts of two partitions.
+func (d DeliveryCounts) Plus(o DeliveryCounts) DeliveryCounts {
+	d.Pending += o.Pending
+	d.Failed += o.Failed
+	d.FailedAtSender += o.FailedAtSender
+	d.Unsent = d.Unsent.Plus(o.Unsent)
+	d.LateSince = Earliest(d.LateSince, o.LateSince)
+	return d
+}
+
+// Unsent counts the events that a webhook has skipped while it was switched off.
+type Unsent struct {
+	Count int   `json:"SwitchedOff,omitempty"`
+	Since int64 `json:",omitempty"` // when the first was accepted, unix ms
+}
+
+// Plus returns the sum of two counts.
+func (u Unsent) Plus(o Unsent) Unsent {
+	return Unsent{u.Count + o.Count, Earliest(u.Since, o.Since)}
+}
+
+// Earliest returns the earlier of two times, of which 0 means never.
+func Earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // DeliveryHealth tells how an active webhook's deliveries are doing. Status is "" (fine), "failing" or "breaker_open".
 type DeliveryHealth struct {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -58,7 +59,7 @@ func (n *Node) refreshConcerns(ctx context.Context) {
 
 func (n *Node) isAlone() bool { return len(n.replicas.Metadata.OtherNodes()) == 0 }
 
-func (n *Node) findConcerns(tenant uint32) []relay.Concern {
+func (n *Node) findConcerns(tenant uint32) []concern.Concern {
 	concerns, _, err := n.judge.Concerns(tenant)
 	if err != nil {
 		n.log.Warn("failed to read all that needs attention", "error", err)
@@ -67,7 +68,7 @@ func (n *Node) findConcerns(tenant uint32) []relay.Concern {
 }
 
 // knownConcerns returns the concerns of at least one tenant, without asking other nodes.
-func (n *Node) knownConcerns(tenant uint32) []relay.Concern {
+func (n *Node) knownConcerns(tenant uint32) []concern.Concern {
 	if n.isAlone() {
 		return n.findConcerns(tenant)
 	}
@@ -92,8 +93,8 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 		tenant = only.Ordinal
 	}
 
-	var sum relay.Attention
-	var alarms []relay.Concern
+	var sum concern.Attention
+	var alarms []concern.Concern
 	for _, c := range n.knownConcerns(tenant) {
 		if only != nil && (c.Tenant != tenant || !n.judge.Visible(&c, false)) {
 			continue
@@ -121,12 +122,12 @@ func (n *Node) collectAttention(ch chan<- prometheus.Metric, only *relay.Tenant)
 const maxSubjects = 500
 
 // collectAlarms keeps the series of the smaller sizes, so that a problem that shrinks starts no new alert.
-func (n *Node) collectAlarms(ch chan<- prometheus.Metric, alarms []relay.Concern) {
+func (n *Node) collectAlarms(ch chan<- prometheus.Metric, alarms []concern.Concern) {
 	type labels struct{ tenant, kind, subject, remedy, webhook, link string }
 	sizes := map[labels]int{}
 	subjects := map[labels]int{}
 
-	slices.SortFunc(alarms, func(a, b relay.Concern) int { return strings.Compare(a.Subject, b.Subject) })
+	slices.SortFunc(alarms, func(a, b concern.Concern) int { return strings.Compare(a.Subject, b.Subject) })
 	for _, c := range alarms {
 		l := labels{tenant: n.keys.TenantName(c.Tenant), kind: c.Kind, subject: "others", remedy: c.Remedy}
 		subjects[l]++

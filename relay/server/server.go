@@ -18,6 +18,7 @@ import (
 	"github.com/omnisales/edgerelay/plugins"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api"
 	"github.com/omnisales/edgerelay/relay/internal/api/openid"
@@ -101,7 +102,7 @@ type Node struct {
 	judge    *attention.Judge
 	api      *api.Server
 
-	concerns atomic.Pointer[[]relay.Concern] // refreshConcerns writes it, and the metrics read it
+	concerns atomic.Pointer[[]concern.Concern] // refreshConcerns writes it, and the metrics read it
 }
 
 // Start starts a node, and returns when it serves the API. A node may wait for others for any length of time. If ctx

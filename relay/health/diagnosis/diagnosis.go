@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -22,7 +23,7 @@ const RecoverAdvice = "ask another node, because this one may only be cut off. O
 
 type findings []client.ClusterFinding
 
-func (f *findings) add(check string, severity relay.Severity, message, remedy string) {
+func (f *findings) add(check string, severity concern.Severity, message, remedy string) {
 	*f = append(*f, client.ClusterFinding{Check: check, Severity: string(severity), Message: message, Remedy: remedy})
 }
 
@@ -31,13 +32,13 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	var f findings
 	switch {
 	case isCutOff(c):
-		f.add("cluster", relay.SeverityCritical,
+		f.add("cluster", concern.SeverityCritical,
 			"no metadata leader can be reached, so this node accepts nothing", RecoverAdvice)
 	case c.MetaLeader == "":
-		f.add("cluster", relay.SeverityCritical, "no metadata leader, so nothing is accepted", RecoverAdvice)
+		f.add("cluster", concern.SeverityCritical, "no metadata leader, so nothing is accepted", RecoverAdvice)
 	}
 	if c.PausedSince != nil {
-		f.add("deliveries", relay.SeverityNotice, "all deliveries have been paused since "+timeText(*c.PausedSince),
+		f.add("deliveries", concern.SeverityNotice, "all deliveries have been paused since "+timeText(*c.PausedSince),
 			"To resume them, run edgerelay cluster resume")
 	}
 	f.deletedFailures(c.DeletedFailures)
@@ -49,7 +50,7 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	f.versions(c.Nodes)
 	f.leaderZones(c)
 	if len(c.Nodes) == 2 {
-		f.add("cluster", relay.SeverityProblem,
+		f.add("cluster", concern.SeverityProblem,
 			"with two nodes, the cluster stops when one of them fails", "add a third")
 	}
 
@@ -67,7 +68,7 @@ func timeText(t time.Time) string { return relay.FormatTime(t.Unix()) }
 func (f *findings) leaderZones(c *client.Cluster) {
 	isHome := func(n client.Node) bool { return slices.Contains(c.LeaderZones, n.Zone) }
 	if len(c.LeaderZones) > 0 && !slices.ContainsFunc(c.Nodes, isHome) {
-		f.add("zone", relay.SeverityNotice, "no node is in the leader zones "+strings.Join(c.LeaderZones, ", "),
+		f.add("zone", concern.SeverityNotice, "no node is in the leader zones "+strings.Join(c.LeaderZones, ", "),
 			"name other zones with edgerelay cluster leader-zones, or run it with --any")
 	}
 }
@@ -77,14 +78,14 @@ func (f *findings) backup(c *client.Cluster, now time.Time) {
 	switch at := c.LastBackupAt; {
 	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
 	case at == nil:
-		f.add("backup", relay.SeverityNotice,
+		f.add("backup", concern.SeverityNotice,
 			"no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
 	case now.Sub(*at) > MaxBackupAge:
-		f.add("backup", relay.SeverityNotice,
+		f.add("backup", concern.SeverityNotice,
 			fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
 			"check the timer or CronJob that makes backups")
 	default:
-		f.add("backup", relay.SeverityOK, "the last good backup is from "+timeText(*at), "")
+		f.add("backup", concern.SeverityOK, "the last good backup is from "+timeText(*at), "")
 	}
 }
 
@@ -108,6 +109,6 @@ func (f *findings) deletedFailures(deleted []client.DeletedFailures) {
 		why := whyDeleted[d.Reason]
 		message := fmt.Sprintf("%d failed or skipped %s deleted from %s to %s without being resent: %s",
 			d.Count, subject, timeText(d.Since), timeText(d.Until), why.text)
-		f.add("retention", relay.SeverityNotice, message, why.remedy)
+		f.add("retention", concern.SeverityNotice, message, why.remedy)
 	}
 }

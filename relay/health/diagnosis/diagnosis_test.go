@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -59,7 +59,7 @@ func TestEachFaultHasOneFindingWithARemedy(t *testing.T) {
 
 		got := ""
 		for _, f := range diagnosis.Findings(c, now) {
-			if f.Severity == string(relay.SeverityOK) {
+			if f.Severity == string(concern.SeverityOK) {
 				continue
 			}
 			got += f.Severity + "/" + f.Check + "/" + f.Node

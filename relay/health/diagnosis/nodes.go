@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -25,7 +26,7 @@ func nodeFindings(c *client.Cluster, n *client.Node, now time.Time) (f findings)
 	}
 
 	if n.WithoutJoin && len(c.Nodes) > 1 {
-		f.add(n.ID, relay.SeverityNotice, "was started without --join",
+		f.add(n.ID, concern.SeverityNotice, "was started without --join",
 			"add it with the addresses of the other nodes, so that it finds them after the loss of its disk")
 	}
 	f.certificates(n, now)
@@ -39,16 +40,16 @@ func nodeFindings(c *client.Cluster, n *client.Node, now time.Time) (f findings)
 func (f *findings) clock(c *client.Cluster, n *client.Node) {
 	check := "clock of " + n.ID
 	if off := ClockSkew(n); off != "" {
-		f.add(check, relay.SeverityCritical, "is "+off+" the other nodes",
+		f.add(check, concern.SeverityCritical, "is "+off+" the other nodes",
 			"synchronize it with NTP. Until then other nodes take over its partitions")
 	}
 
 	switch {
 	case n.Clock == "disputed" && c.MetaLeader != "": // without a majority, nodes can't compare their clocks
-		f.add(check, relay.SeverityCritical, "no majority of the nodes has the same time",
+		f.add(check, concern.SeverityCritical, "no majority of the nodes has the same time",
 			"synchronize their clocks with NTP. Until then nothing is deleted by age")
 	case n.Clock == "unconfirmed":
-		f.add(check, relay.SeverityNotice, "has jumped, so data is kept longer",
+		f.add(check, concern.SeverityNotice, "has jumped, so data is kept longer",
 			"If its time is correct now, run edgerelay cluster confirm-clock")
 	}
 }
@@ -86,27 +87,27 @@ func (f *findings) status(c *client.Cluster, n *client.Node) {
 
 	switch {
 	case n.Status == "unreachable" && isCertificateError(n.ConnectionError):
-		f.add(n.ID, relay.SeverityCritical, "has no connection because of a certificate: "+n.ConnectionError, "")
+		f.add(n.ID, concern.SeverityCritical, "has no connection because of a certificate: "+n.ConnectionError, "")
 	case n.Status == "unreachable":
-		f.add(n.ID, relay.SeverityCritical, "does not respond at "+n.Address, downAdvice(c, n.ID))
+		f.add(n.ID, concern.SeverityCritical, "does not respond at "+n.Address, downAdvice(c, n.ID))
 	case n.DiskFull:
-		f.add(n.ID, relay.SeverityCritical,
+		f.add(n.ID, concern.SeverityCritical,
 			"has only "+free+" of free disk space, so the partitions that it leads reject events",
 			"free some space, or lower --retention-bytes")
 	case n.DiskShort:
-		f.add(n.ID, relay.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
+		f.add(n.ID, concern.SeverityCritical, "has only "+free+" of free disk space and will soon reject events",
 			"free some space, or lower --retention-bytes")
 	case len(cutOff) > 0 && !reportsLink: // before its consequences
-		f.add(n.ID, relay.SeverityCritical, "cannot reach "+strings.Join(cutOff, ", "),
+		f.add(n.ID, concern.SeverityCritical, "cannot reach "+strings.Join(cutOff, ", "),
 			"check the network between them and --advertise-addr")
 	case n.Status != "ready" && len(behind) > 0 && !isCutOff(c):
-		f.add(n.ID, relay.SeverityCritical,
+		f.add(n.ID, concern.SeverityCritical,
 			"is not ready, because it is behind in partition "+strings.Join(behind, ", "),
 			"let it catch up before you stop another node")
 	case n.Status != "ready":
-		f.add(n.ID, relay.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")
+		f.add(n.ID, concern.SeverityCritical, "is not ready", n.APIAddress+"/readyz says why")
 	case len(n.Problems) == 0:
-		f.add(n.ID, relay.SeverityOK, "ready, edgerelay "+n.Version+", "+free+" free", "")
+		f.add(n.ID, concern.SeverityOK, "ready, edgerelay "+n.Version+", "+free+" free", "")
 	}
 }
 
@@ -143,10 +144,10 @@ func OfProblem(node string, p client.NodeProblem) client.ClusterFinding {
 	}
 
 	// A detour loses nothing, and a tenant can cause it.
-	severity := relay.SeverityCritical
+	severity := concern.SeverityCritical
 	switch relay.NodeProblemKind(p.Kind) {
 	case relay.ProblemDrained, relay.ProblemDetour, relay.ProblemUnchecked, relay.ProblemShortRetention:
-		severity = relay.SeverityProblem
+		severity = concern.SeverityProblem
 	}
 	return client.ClusterFinding{Check: node, Severity: string(severity), Message: message, Remedy: p.Advice}
 }
@@ -160,18 +161,18 @@ func (f *findings) certificates(n *client.Node, now time.Time) {
 	for _, c := range n.Certificates {
 		check := "certificate " + c.Name + " of " + n.ID
 		if at := c.ExpiresAt.UTC().Format(time.DateOnly); !now.Before(c.ExpiresAt) {
-			f.add(check, relay.SeverityCritical, "expired on "+at+", so new connections fail", "replace its files")
+			f.add(check, concern.SeverityCritical, "expired on "+at+", so new connections fail", "replace its files")
 		} else if !now.Before(c.RenewBy) {
-			f.add(check, relay.SeverityProblem, "expires on "+at, "replace its files")
+			f.add(check, concern.SeverityProblem, "expires on "+at, "replace its files")
 		}
 		if c.Error != "" {
-			f.add(check, relay.SeverityCritical,
+			f.add(check, concern.SeverityCritical,
 				"has new files that cannot be used: "+c.Error, "Correct them before the node restarts")
 		}
 	}
 
 	if len(n.Distrusts) > 0 {
-		f.add("certificates", relay.SeverityCritical,
+		f.add("certificates", concern.SeverityCritical,
 			n.ID+" would reject the certificate of "+strings.Join(n.Distrusts, ", "),
 			"add its CA to the file of --cluster-ca")
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -15,24 +15,24 @@ func (f *findings) partition(c *client.Cluster, p *client.Partition) {
 
 	switch {
 	case p.MajorityLost != nil:
-		f.add(check, relay.SeverityCritical, "has lost its majority", LostAdvice(c, p.MajorityLost))
+		f.add(check, concern.SeverityCritical, "has lost its majority", LostAdvice(c, p.MajorityLost))
 	case isCutOff(c): // it may have a leader beyond this node's reach
 	case p.Leader == "" && p.State == "coming" && len(down) == 0: // it takes no events yet
-		f.add(check, relay.SeverityNotice,
+		f.add(check, concern.SeverityNotice,
 			"is new and has no leader yet", "if this lasts, check the network between "+replicas)
 	case p.Leader == "" && len(down) == 0:
-		f.add(check, relay.SeverityCritical,
+		f.add(check, concern.SeverityCritical,
 			"has no leader, although its nodes run", "check the network between "+replicas)
 	case p.Leader == "":
-		f.add(check, relay.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
+		f.add(check, concern.SeverityCritical, "has no leader", "start "+strings.Join(down, ", "))
 	case len(p.Behind) > 0:
-		f.add(check, relay.SeverityNotice, "is catching up on "+strings.Join(p.Behind, ", "),
+		f.add(check, concern.SeverityNotice, "is catching up on "+strings.Join(p.Behind, ", "),
 			"do not stop another node until this has finished")
 	case p.Moving:
-		f.add(check, relay.SeverityNotice, "is being copied to one of "+replicas,
+		f.add(check, concern.SeverityNotice, "is being copied to one of "+replicas,
 			"do not replace another node's disk until this has finished")
 	case len(p.Replicas) < min(c.Replicas, len(c.Nodes)):
-		f.add(check, relay.SeverityNotice, fmt.Sprintf("has only %d of %d replicas", len(p.Replicas), c.Replicas),
+		f.add(check, concern.SeverityNotice, fmt.Sprintf("has only %d of %d replicas", len(p.Replicas), c.Replicas),
 			"start the nodes that are down, or add others")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -32,7 +32,7 @@ func (f *findings) settings(nodes []client.Node) {
 		if flag == "retention" || flag == "retention-bytes" {
 			effect = "Until then, the largest one counts"
 		}
-		f.add("settings", relay.SeverityNotice, fmt.Sprintf("--%s differs between the nodes: %s", flag, byFlag[flag]),
+		f.add("settings", concern.SeverityNotice, fmt.Sprintf("--%s differs between the nodes: %s", flag, byFlag[flag]),
 			"Give all nodes the same value. "+effect)
 	}
 }
@@ -46,7 +46,7 @@ func (f *findings) versions(nodes []client.Node) {
 	}
 
 	if len(versions) > 1 {
-		f.add("versions", relay.SeverityNotice,
+		f.add("versions", concern.SeverityNotice,
 			fmt.Sprintf("the nodes run %d different versions", len(versions)), "finish the upgrade")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -38,7 +39,7 @@ func (f *findings) shares(exceeded []client.ExceededShare) {
 		what := whenExceeded[relay.Resource(e.Resource)]
 		message := "at " + timeText(e.At) + ", " + who + " exceeded its share of " + cmp.Or(what.text, e.Resource)
 		*f = append(*f, client.ClusterFinding{
-			Check: "shares", Severity: string(relay.SeverityNotice),
+			Check: "shares", Severity: string(concern.SeverityNotice),
 			Message: message, Remedy: what.remedy, Tenant: e.Store,
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
@@ -56,8 +56,8 @@ func TestLogHasTheNameOfTheTenant(t *testing.T) {
 // noRefusals forgets refused events.
 type noRefusals struct{ attention.RefusedStore }
 
-func (noRefusals) Add(relay.RefusedEvents)                         {}
-func (noRefusals) List(_, _ uint32) ([]relay.RefusedEvents, error) { return nil, nil }
+func (noRefusals) Add(concern.RefusedEvents)                         {}
+func (noRefusals) List(_, _ uint32) ([]concern.RefusedEvents, error) { return nil, nil }
 
 // bareOptions returns the options of a server without resources. It accepts local requests without a key.
 func bareOptions() Options {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 )
 
 // This file collects the concerns of tenants. The overview, doctor, the metrics and the system events all show them.
@@ -30,7 +30,7 @@ const (
 
 // Concerns returns the concerns of a tenant or of partitionstate.AllTenants, and the stalled webhooks. It asks other
 // nodes. After an error, the result has all that could be read. Visible tells who may see a concern.
-func (j *Judge) Concerns(tenant uint32) (all []relay.Concern, stalls []relay.Stall, err error) {
+func (j *Judge) Concerns(tenant uint32) (all []concern.Concern, stalls []concern.Stall, err error) {
 	found := j.Find(tenant)
 	for _, p := range found {
 		if stall, ok := p.stall(j.Now()); ok {
@@ -43,7 +43,7 @@ func (j *Judge) Concerns(tenant uint32) (all []relay.Concern, stalls []relay.Sta
 }
 
 // concernsWith returns the concerns of a tenant, given the result of Find.
-func (j *Judge) concernsWith(tenant uint32, found []*Problem) ([]relay.Concern, error) {
+func (j *Judge) concernsWith(tenant uint32, found []*Problem) ([]concern.Concern, error) {
 	all, err := j.TenantConcerns(tenant, found)
 	for _, p := range found {
 		if p.IsOwn() {
@@ -54,7 +54,7 @@ func (j *Judge) concernsWith(tenant uint32, found []*Problem) ([]relay.Concern, 
 }
 
 // TenantConcerns returns the concerns other than the problems of single webhooks.
-func (j *Judge) TenantConcerns(tenant uint32, found []*Problem) ([]relay.Concern, error) {
+func (j *Judge) TenantConcerns(tenant uint32, found []*Problem) ([]concern.Concern, error) {
 	refused, refusedErr := j.refusedConcerns(tenant)
 	silent, silentErr := j.silenceConcerns(tenant)
 	kept, keptErr := j.keptConcerns(tenant)
@@ -63,13 +63,13 @@ func (j *Judge) TenantConcerns(tenant uint32, found []*Problem) ([]relay.Concern
 
 // Visible reports whether a reader of a concern's tenant may see it. operator says whether the reader may see all
 // tenants.
-func (j *Judge) Visible(c *relay.Concern, operator bool) bool {
+func (j *Judge) Visible(c *concern.Concern, operator bool) bool {
 	return !c.Unowned || j.seesUnknown(c.Tenant, operator)
 }
 
 // Verdict sums up the concerns of a tenant.
 type Verdict struct {
-	relay.Attention
+	concern.Attention
 	Needed bool
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // customerConcerns returns one concern for each tenant whose customers have problems.
-func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
+func (j *Judge) customerConcerns(found []*Problem) (all []concern.Concern) {
 	byTenant := map[uint32][]*Problem{}
 	for _, p := range found {
 		if !p.IsOwn() || !p.isAllOwn() && p.fails() {
@@ -32,10 +32,10 @@ func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
 
 	for tenant, theirs := range byTenant {
 		worst := theirs[0]
-		c := relay.Concern{
-			Attention:  relay.Attention{Customers: len(theirs)},
-			ConcernKey: relay.ConcernKey{Tenant: tenant, Kind: KindCustomers},
-			Severity:   relay.SeverityNotice,
+		c := concern.Concern{
+			Attention:  concern.Attention{Customers: len(theirs)},
+			ConcernKey: concern.ConcernKey{Tenant: tenant, Kind: KindCustomers},
+			Severity:   concern.SeverityNotice,
 			Text: fmt.Sprintf("%s a problem, such as %s of %s (%s).",
 				Counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
 				worst.Webhook.ID, worst.Webhook.Customer, worst.Summary),
@@ -45,7 +45,7 @@ func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
 
 		c.Count = j.countFailingTogether(tenant, failingSince(theirs))
 		if c.Count > 0 {
-			c.Severity = relay.SeverityProblem
+			c.Severity = concern.SeverityProblem
 			c.Text = fmt.Sprintf("The webhooks of %d customers are failing or delayed, so the cause may be yours.", c.Count)
 			c.Remedy = "Compare their errors. Check the nodes' network, and recent changes of your events."
 		}
@@ -54,7 +54,7 @@ func (j *Judge) customerConcerns(found []*Problem) (all []relay.Concern) {
 	return all
 }
 
-func (p *Problem) fails() bool { return p.Severity == relay.SeverityProblem || p.LateSince != 0 }
+func (p *Problem) fails() bool { return p.Severity == concern.SeverityProblem || p.LateSince != 0 }
 
 // failingSince returns when the trouble of each customer began, in unix ms and in ascending order. It leaves out
 // webhooks that are stopped, or only have failures from the past.

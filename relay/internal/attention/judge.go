@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
@@ -39,5 +40,5 @@ type Counters interface {
 	DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts
 	// Streaks returns what has gone wrong for some webhooks since their last success. Those in also have an entry even
 	// if nothing has.
-	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks
+	Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]concern.Streaks
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -34,7 +34,7 @@ func CountKept(c query.Cluster, tenant uint32, endpoints []*inbound.Endpoint) (m
 }
 
 // keptConcerns returns a concern for each inbound endpoint that keeps requests.
-func (j *Judge) keptConcerns(tenant uint32) (all []relay.Concern, _ error) {
+func (j *Judge) keptConcerns(tenant uint32) (all []concern.Concern, _ error) {
 	endpoints := j.Inbound.Endpoints.Of(tenant)
 	if tenant == partitionstate.AllTenants {
 		endpoints = j.Inbound.Endpoints.All()
@@ -51,10 +51,10 @@ func (j *Judge) keptConcerns(tenant uint32) (all []relay.Concern, _ error) {
 		if n == 1 {
 			requests = "1 request"
 		}
-		all = append(all, relay.Concern{
-			Attention:  relay.Attention{Refused: n},
-			ConcernKey: relay.ConcernKey{Tenant: e.Tenant, Kind: KindKept, Subject: e.Name},
-			Severity:   relay.SeverityProblem,
+		all = append(all, concern.Concern{
+			Attention:  concern.Attention{Refused: n},
+			ConcernKey: concern.ConcernKey{Tenant: e.Tenant, Kind: KindKept, Subject: e.Name},
+			Severity:   concern.SeverityProblem,
 			Count:      n,
 			Text:       "The inbound endpoint " + e.Name + " keeps " + requests + " that could not become events.",
 			Detail:     "The plugin has failed, or an event is too large. They reach no webhook until they are retried.",

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 )
 
 // This file has the pages of the admin UI that concerns link to.
@@ -41,7 +42,7 @@ func (c *Condition) Link() string {
 }
 
 // LinkIn returns the link of a concern for a reader who may have selected another tenant.
-func LinkIn(tenant string, c *relay.Concern) string {
+func LinkIn(tenant string, c *concern.Concern) string {
 	separator := "?"
 	if strings.Contains(c.Link, "?") {
 		separator = "&"

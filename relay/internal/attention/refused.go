@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -29,13 +30,13 @@ const (
 	refusalsLast = 3 * time.Minute
 )
 
-func goesOn(r relay.RefusedEvents) bool {
+func goesOn(r concern.RefusedEvents) bool {
 	isLong := r.RunSince != 0 && r.Last-r.RunSince >= refusalsLast.Milliseconds()
 	return isLong && r.Count >= manyRefusals && refusalReasons[r.Reason].counts == countShort
 }
 
 // refusedConcerns returns a concern for each count of refused events, and for each shop that is shut out.
-func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
+func (j *Judge) refusedConcerns(tenant uint32) (all []concern.Concern, _ error) {
 	refused, err := j.RefusedOf(tenant, true)
 	shutOut := j.findShutOut(refused)
 	blocking := j.findBlocking(refused)
@@ -47,9 +48,9 @@ func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
 			last += " through " + r.Sender
 		}
 
-		c := relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: shownTenant(r), Kind: KindRefused, Subject: r.Reason},
-			Severity:   relay.SeverityProblem,
+		c := concern.Concern{
+			ConcernKey: concern.ConcernKey{Tenant: shownTenant(r), Kind: KindRefused, Subject: r.Reason},
+			Severity:   concern.SeverityProblem,
 			Count:      r.Count,
 			Text:       eventsWere(r.Count) + " refused, the last at " + last + ": " + uncapitalized(reason.text),
 			Link:       reason.page,
@@ -74,12 +75,12 @@ func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
 		case r.Reason != reasonSignature && (reason.counts == countLong || blocking[r]):
 			c.Refused = r.Count
 		case c.Unowned && goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
-			c.Severity = relay.SeverityWarning
+			c.Severity = concern.SeverityWarning
 		case r.Reason == reasonSignature && r.Count >= manyRefusals:
-			c.Severity = relay.SeverityNotice
+			c.Severity = concern.SeverityNotice
 			c.Remedy = "If they came from your provider, send them again from there."
 		default:
-			c.Severity = relay.SeverityNotice
+			c.Severity = concern.SeverityNotice
 			c.Remedy = ""
 		}
 		all = append(all, c)
@@ -88,8 +89,8 @@ func (j *Judge) refusedConcerns(tenant uint32) (all []relay.Concern, _ error) {
 }
 
 // findBlocking returns the refusals that go on while nothing is accepted.
-func (j *Judge) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedEvents]bool {
-	var lasting []relay.RefusedEvents
+func (j *Judge) findBlocking(refused []concern.RefusedEvents) map[concern.RefusedEvents]bool {
+	var lasting []concern.RefusedEvents
 	for _, r := range refused {
 		if goesOn(r) {
 			lasting = append(lasting, r)
@@ -101,7 +102,7 @@ func (j *Judge) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedEve
 
 	// A partition that doesn't answer accepts nothing either.
 	results, _ := acceptedQuery.All(context.Background(), j.Queries, lasting)
-	blocking := map[relay.RefusedEvents]bool{}
+	blocking := map[concern.RefusedEvents]bool{}
 	for i, r := range lasting {
 		var sum accepted
 		for part := range results.Values {
@@ -115,11 +116,11 @@ func (j *Judge) findBlocking(refused []relay.RefusedEvents) map[relay.RefusedEve
 	return blocking
 }
 
-func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Concern) {
+func shutOutConcerns(r concern.RefusedEvents, endpoints []string) (all []concern.Concern) {
 	for _, name := range endpoints {
-		all = append(all, relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: r.Tenant, Kind: KindInbound, Subject: name},
-			Severity:   relay.SeverityProblem,
+		all = append(all, concern.Concern{
+			ConcernKey: concern.ConcernKey{Tenant: r.Tenant, Kind: KindInbound, Subject: name},
+			Severity:   concern.SeverityProblem,
 			Count:      r.Count,
 			Text: "The inbound endpoint " + name + " refuses all requests: " +
 				uncapitalized(refusalReasons[r.Reason].text),
@@ -135,7 +136,7 @@ func shutOutConcerns(r relay.RefusedEvents, endpoints []string) (all []relay.Con
 }
 
 // findShutOut returns the names of the endpoints that refuse the signatures of their own provider, by tenant.
-func (j *Judge) findShutOut(refused []relay.RefusedEvents) map[uint32][]string {
+func (j *Judge) findShutOut(refused []concern.RefusedEvents) map[uint32][]string {
 	var ids []string
 	countedSince := map[uint32]time.Time{}
 	for _, r := range refused {
@@ -172,7 +173,7 @@ func (j *Judge) findShutOut(refused []relay.RefusedEvents) map[uint32][]string {
 type accepted struct{ Before, Lately bool }
 
 var acceptedQuery = query.Define("problems.accepted",
-	func(s query.Source, runs []relay.RefusedEvents) (_ []accepted, err error) {
+	func(s query.Source, runs []concern.RefusedEvents) (_ []accepted, err error) {
 		all := make([]accepted, len(runs))
 		for i, r := range runs {
 			tenant := r.Tenant

@@ -8,16 +8,17 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // RefusedStore keeps the counts of refused events for the whole cluster. outages.Refused implements it.
 type RefusedStore interface {
-	Add(relay.RefusedEvents)
+	Add(concern.RefusedEvents)
 	// Collect makes the next List include what other nodes have just counted.
 	Collect()
-	List(firstTenant, lastTenant uint32) ([]relay.RefusedEvents, error)
+	List(firstTenant, lastTenant uint32) ([]concern.RefusedEvents, error)
 	Dismiss(ctx context.Context, tenants []uint32) error
 }
 
@@ -27,7 +28,7 @@ const (
 	countShort = 15 * time.Minute // if publishers try again, or if anybody can cause the refusal
 )
 
-// inboundSender is followed by an endpoint's name in relay.RefusedEvents.Sender.
+// inboundSender is followed by an endpoint's name in concern.RefusedEvents.Sender.
 const inboundSender = "the inbound endpoint "
 
 // noTenant stands for the tenant of a request without a known key.
@@ -39,7 +40,7 @@ const (
 	reasonUnknownEndpoint = "unknown_endpoint"
 )
 
-// refusalReasons describes the values of relay.RefusedEvents.Reason.
+// refusalReasons describes the values of concern.RefusedEvents.Reason.
 var refusalReasons = map[string]struct {
 	counts time.Duration
 	page   string
@@ -129,7 +130,7 @@ func (j *Judge) CountRefusedInbound(e *inbound.Endpoint, code string) {
 
 func (j *Judge) countRefused(tenant uint32, reason, sender string) {
 	now := j.Now()
-	j.Refused.Add(relay.RefusedEvents{
+	j.Refused.Add(concern.RefusedEvents{
 		Tenant:   tenant,
 		Reason:   reason,
 		Sender:   sender,
@@ -148,10 +149,12 @@ func (j *Judge) seesUnknown(tenant uint32, operator bool) bool {
 	return hasDefault && (operator || j.KeyStore.OneTenant())
 }
 
-func shownTenant(r relay.RefusedEvents) uint32 { return cmp.Or(r.Tenant, relay.DefaultTenant.Ordinal) }
+func shownTenant(r concern.RefusedEvents) uint32 {
+	return cmp.Or(r.Tenant, relay.DefaultTenant.Ordinal)
+}
 
 // RefusedOf returns the refused events that still count, the most frequent reason first.
-func (j *Judge) RefusedOf(tenant uint32, operator bool) (open []relay.RefusedEvents, _ error) {
+func (j *Judge) RefusedOf(tenant uint32, operator bool) (open []concern.RefusedEvents, _ error) {
 	first := tenant
 	switch {
 	case j.seesUnknown(tenant, operator):
@@ -168,14 +171,14 @@ func (j *Judge) RefusedOf(tenant uint32, operator bool) (open []relay.RefusedEve
 		}
 	}
 
-	slices.SortFunc(open, func(a, b relay.RefusedEvents) int {
+	slices.SortFunc(open, func(a, b concern.RefusedEvents) int {
 		return cmp.Or(b.Count-a.Count, cmp.Compare(a.Reason, b.Reason))
 	})
 	return open, err
 }
 
 // DescribeRefused says why events were refused, and who has sent the last one.
-func DescribeRefused(r relay.RefusedEvents) string {
+func DescribeRefused(r concern.RefusedEvents) string {
 	text := refusalReasons[r.Reason].text
 	if r.Sender != "" {
 		text += " The last came through " + r.Sender + "."

@@ -8,28 +8,29 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Flows knows which flows of events have stopped, or reach no webhook. The package flows implements it.
 type Flows interface {
-	List(tenant uint32) ([]relay.Silence, error)
-	Dismiss(context.Context, relay.Silence) error
+	List(tenant uint32) ([]concern.Silence, error)
+	Dismiss(context.Context, concern.Silence) error
 }
 
-func (j *Judge) silenceConcerns(tenant uint32) (all []relay.Concern, _ error) {
+func (j *Judge) silenceConcerns(tenant uint32) (all []concern.Concern, _ error) {
 	silences, err := j.Flows.List(tenant)
 	for _, silence := range silences {
 		// The row of a webhook that was switched on ends a few seconds later.
-		if w := j.Registry.Webhook(silence.Webhook); silence.Kind != relay.SilenceOff || w != nil && !w.Active {
+		if w := j.Registry.Webhook(silence.Webhook); silence.Kind != concern.SilenceOff || w != nil && !w.Active {
 			all = append(all, j.silenceConcern(silence))
 		}
 	}
 	return all, err
 }
 
-func (j *Judge) silenceConcern(silence relay.Silence) relay.Concern {
-	c := relay.Concern{ConcernKey: relay.ConcernKey{Tenant: silence.Tenant, Kind: KindSilence, Subject: silence.Type}}
+func (j *Judge) silenceConcern(silence concern.Silence) concern.Concern {
+	c := concern.Concern{ConcernKey: concern.ConcernKey{Tenant: silence.Tenant, Kind: KindSilence, Subject: silence.Type}}
 	c.Link = pageOfType(silence.Type)
 	since := TimeInText(silence.Since)
 	usual := fmt.Sprintf("About %d an hour are usual.", silence.Count)
@@ -39,7 +40,7 @@ func (j *Judge) silenceConcern(silence relay.Silence) relay.Concern {
 		c.Kind = KindNoWebhook
 		c.Text = fmt.Sprintf("Events of %s reach no webhook: at least %d since %s.", silence.Type, silence.Count, since)
 		c.Remedy = "Check that a webhook with their type and channel is switched on, then resend them."
-	case w != nil && silence.Kind == relay.SilenceOff:
+	case w != nil && silence.Kind == concern.SilenceOff:
 		c.Kind = KindSwitchedOff
 		c.Subject = w.ID
 		c.Webhook = w
@@ -64,26 +65,26 @@ func (j *Judge) silenceConcern(silence relay.Silence) relay.Concern {
 	}
 
 	switch silence.Kind {
-	case relay.SilenceStopped, relay.SilenceUnconnected:
-		c.Severity = relay.SeverityProblem
+	case concern.SilenceStopped, concern.SilenceUnconnected:
+		c.Severity = concern.SeverityProblem
 		c.Silent = 1
-	case relay.SilenceYoung:
-		c.Severity = relay.SeverityWarning
+	case concern.SilenceYoung:
+		c.Severity = concern.SeverityWarning
 		c.Detail += " The flow is new, so this may be closing time or the end of an import."
 	default:
-		c.Severity = relay.SeverityNotice
+		c.Severity = concern.SeverityNotice
 	}
 	return c
 }
 
 // DismissID returns the id under which a concern is dismissed. It needs no quotes in a path or a command.
-func DismissID(key relay.ConcernKey) string {
+func DismissID(key concern.ConcernKey) string {
 	sum := sha256.Sum256([]byte(key.Kind + " " + key.Subject))
 	return hex.EncodeToString(sum[:6])
 }
 
 // FindSilence returns the open silence of a tenant that has a DismissID, and its concern.
-func (j *Judge) FindSilence(tenant uint32, id string) (relay.Silence, relay.Concern, error) {
+func (j *Judge) FindSilence(tenant uint32, id string) (concern.Silence, concern.Concern, error) {
 	silences, err := j.Flows.List(tenant)
 	for _, silence := range silences {
 		if c := j.silenceConcern(silence); DismissID(c.ConcernKey) == id {
@@ -92,5 +93,5 @@ func (j *Judge) FindSilence(tenant uint32, id string) (relay.Silence, relay.Conc
 	}
 
 	const message = "no concern has this dismiss_id; GET /api/attention lists those that are still open"
-	return relay.Silence{}, relay.Concern{}, cmp.Or(err, error(relay.NotFound(message)))
+	return concern.Silence{}, concern.Concern{}, cmp.Or(err, error(relay.NotFound(message)))
 }

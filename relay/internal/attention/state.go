@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
@@ -21,7 +22,7 @@ type Facts struct {
 	Counts    map[uint32]relay.DeliveryCounts
 	health    map[uint32]relay.DeliveryHealth
 	obstacles map[uint32][]relay.Obstacle
-	streaks   map[uint32]relay.Streaks
+	streaks   map[uint32]concern.Streaks
 	effective func(*relay.Webhook) *relay.Webhook // see registry.Registry.Effective
 }
 
@@ -47,8 +48,8 @@ type Condition struct {
 	relay.Obstacle
 	*StateKind
 	Webhook  *relay.Webhook
-	Severity relay.Severity
-	attempts relay.Streak // the webhook's failed attempts since its last success
+	Severity concern.Severity
+	attempts concern.Streak // the webhook's failed attempts since its last success
 
 	onlyRetries bool // with relay.WaitOnHold: new events are still attempted
 }
@@ -75,7 +76,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 		all = append(all, c)
 		return &all[len(all)-1]
 	}
-	lasts := func(s relay.Streak) bool { return s.Lasts(streaks.SucceededAt != 0) }
+	lasts := func(s concern.Streak) bool { return s.Lasts(streaks.SucceededAt != 0) }
 
 	switch held := w.HeldBy(); held {
 	case "":
@@ -106,7 +107,7 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	if health.Asked {
 		c := add(relay.Obstacle{Wait: relay.WaitRetryAfter, Since: health.Since, Until: health.NextAt})
 		if health.Status == "" && c.Until-cmp.Or(c.Since, f.now) < longPause.Milliseconds() {
-			c.Severity = relay.SeverityNotice
+			c.Severity = concern.SeverityNotice
 		}
 	}
 
@@ -165,7 +166,7 @@ func onErrorOf(w *relay.Webhook, ref string) string {
 // StateOf returns the state of a webhook. A problem comes before a notice, unless a person has stopped the webhook.
 func (f *Facts) StateOf(w *relay.Webhook) Condition {
 	all := f.ConditionsOf(w)
-	comesFirst := func(c Condition) bool { return c.ByPerson || c.Severity == relay.SeverityProblem }
+	comesFirst := func(c Condition) bool { return c.ByPerson || c.Severity == concern.SeverityProblem }
 	if i := slices.IndexFunc(all, comesFirst); i >= 0 {
 		return all[i]
 	}

@@ -2,13 +2,14 @@ package attention
 
 import (
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 )
 
 // ShownState is the state of a webhook as one reader may see it.
 type ShownState struct {
 	Name, Summary, Label string
-	Severity             relay.Severity
+	Severity             concern.Severity
 	Reason, Advice, Link string // may be empty
 	// EventID and OrderingKey name an event that shows the cause.
 	EventID, OrderingKey string
@@ -17,7 +18,7 @@ type ShownState struct {
 // ShownTo returns the state for a reader. A customer learns nothing about plugins, filters and the cluster.
 func (c Condition) ShownTo(reader *access.Principal) ShownState {
 	s := ShownState{Name: c.name, Summary: c.Summary, Label: c.label, Severity: c.Severity}
-	isProblem := c.Severity == relay.SeverityProblem
+	isProblem := c.Severity == concern.SeverityProblem
 
 	if reader.Customer != "" && c.forCustomer != "" {
 		s.Name = stateAtSender

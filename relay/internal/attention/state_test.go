@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
@@ -54,15 +55,15 @@ func withObstacle(o relay.Obstacle) stateCase {
 	return func(_ *relay.Webhook, f *Facts) { f.obstacles = map[uint32][]relay.Obstacle{0: {o}} }
 }
 
-func withStreaks(s relay.Streaks, n relay.DeliveryCounts) stateCase {
+func withStreaks(s concern.Streaks, n relay.DeliveryCounts) stateCase {
 	return func(_ *relay.Webhook, f *Facts) {
-		f.streaks, f.Counts = map[uint32]relay.Streaks{0: s}, map[uint32]relay.DeliveryCounts{0: n}
+		f.streaks, f.Counts = map[uint32]concern.Streaks{0: s}, map[uint32]relay.DeliveryCounts{0: n}
 	}
 }
 
 func withFailures(n int, err string, counts relay.DeliveryCounts) stateCase {
-	attempts := relay.Streak{N: n, First: stateBegan, Error: err, Dead: counts.Failed > 0}
-	return withStreaks(relay.Streaks{Attempts: attempts, SucceededAt: 1}, counts)
+	attempts := concern.Streak{N: n, First: stateBegan, Error: err, Dead: counts.Failed > 0}
+	return withStreaks(concern.Streaks{Attempts: attempts, SucceededAt: 1}, counts)
 }
 
 func stateWith(r *web.Request, changes ...stateCase) (relay.Wait, ShownState) {
@@ -77,7 +78,7 @@ func stateWith(r *web.Request, changes ...stateCase) (relay.Wait, ShownState) {
 func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 	examples := map[relay.Wait]struct {
 		change   stateCase
-		severity relay.Severity
+		severity concern.Severity
 		reason   string
 	}{
 		relay.WaitSwitchedOff: {func(w *relay.Webhook, _ *Facts) { w.Active = false }, "notice", "is switched off."},
@@ -94,9 +95,9 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 		relay.WaitPluginFailing: {withFailures(3, "plugin: redact@2", relay.DeliveryCounts{Pending: 3}), "problem", "redact@2 has failed on every call"},
 		relay.WaitFailing:       {withFailures(1, "status_422", relay.DeliveryCounts{Failed: 1}), "problem", "has failed with HTTP 422."},
 		relay.WaitKeyBlocked:    {withObstacle(relay.Obstacle{Wait: relay.WaitKeyBlocked, EventID: "e", OrderingKey: "k"}), "problem", "blocks the ordering key k."},
-		relay.WaitFilterFailing: {withStreaks(relay.Streaks{Filter: relay.Streak{N: 1}}, relay.DeliveryCounts{}), "problem", "The filter fails"},
+		relay.WaitFilterFailing: {withStreaks(concern.Streaks{Filter: concern.Streak{N: 1}}, relay.DeliveryCounts{}), "problem", "The filter fails"},
 		relay.WaitOwner:         {withObstacle(relay.Obstacle{Wait: relay.WaitOwner, Node: "a", Owner: "b"}), "notice", "a can't reach b"},
-		relay.WaitLeader:        {withStreaks(relay.Streaks{Leaderless: true}, relay.DeliveryCounts{Pending: 1}), "notice", "wait for a node"},
+		relay.WaitLeader:        {withStreaks(concern.Streaks{Leaderless: true}, relay.DeliveryCounts{Pending: 1}), "notice", "wait for a node"},
 		relay.WaitRetry:         {withFailures(1, "token: https://id.example answered 401", relay.DeliveryCounts{Pending: 1}), "notice", "there is no access token"},
 		relay.WaitLimit:         {withObstacle(relay.Obstacle{Wait: relay.WaitLimit, Limit: relay.LimitHost}), "notice", "--max-in-flight-per-host."},
 		relay.WaitSlowReceiver:  {withObstacle(relay.Obstacle{Wait: relay.WaitSlowReceiver}), "notice", "slow or overloaded."},
@@ -121,13 +122,13 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 			wait != relay.WaitTurn && (!strings.Contains(s.Reason, example.reason)) {
 			t.Errorf("%s: got %s, %s", wait, got, asText(s))
 		}
-		if (s.Severity == relay.SeverityProblem) != (kindOf(wait).problem != "" && wait != relay.WaitLimit) {
+		if (s.Severity == concern.SeverityProblem) != (kindOf(wait).problem != "" && wait != relay.WaitLimit) {
 			t.Errorf("%s: the list of problems disagrees with the severity %s", wait, s.Severity)
 		}
-		if !slices.Contains(Summaries, s.Summary) || (s.Summary == summaryActive) != (s.Severity == relay.SeverityOK) {
+		if !slices.Contains(Summaries, s.Summary) || (s.Summary == summaryActive) != (s.Severity == concern.SeverityOK) {
 			t.Errorf("%s: the summary is %q", wait, s.Summary)
 		}
-		if s.Severity == relay.SeverityProblem && briefReasons[wait] == "" {
+		if s.Severity == concern.SeverityProblem && briefReasons[wait] == "" {
 			t.Errorf("%s needs an entry in briefReasons", wait)
 		}
 		_, s = stateWith(customer, example.change)
@@ -156,11 +157,11 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 	allPaused := func(_ *relay.Webhook, f *Facts) { f.pauses = &relay.Pauses{Since: stateBegan} }
 	shortPause := withHealth(relay.DeliveryHealth{Asked: true, Since: stateBegan, NextAt: stateBegan + 1000})
 	failing := withFailures(1, "status_400", relay.DeliveryCounts{Failed: 1})
-	retries := relay.Streak{N: 20, Retries: 19, Error: "plugin: a@1"}
-	withRetries := withStreaks(relay.Streaks{Attempts: retries, SucceededAt: 1}, relay.DeliveryCounts{Pending: 4})
+	retries := concern.Streak{N: 20, Retries: 19, Error: "plugin: a@1"}
+	withRetries := withStreaks(concern.Streaks{Attempts: retries, SucceededAt: 1}, relay.DeliveryCounts{Pending: 4})
 	heldRetries := withHealth(relay.DeliveryHealth{Status: "breaker_open", OnlyRetries: true})
-	filterErrors := func(s relay.Streak) stateCase {
-		return withStreaks(relay.Streaks{Filter: s, SucceededAt: 1}, relay.DeliveryCounts{})
+	filterErrors := func(s concern.Streak) stateCase {
+		return withStreaks(concern.Streaks{Filter: s, SucceededAt: 1}, relay.DeliveryCounts{})
 	}
 	for name, c := range map[string]struct {
 		changes []stateCase
@@ -170,13 +171,13 @@ func TestWhichStateAWebhookHas(t *testing.T) {
 		"a problem behind a notice":        {[]stateCase{shortPause, failing}, "failing problem"},
 		"a problem of a paused webhook":    {[]stateCase{paused, failing}, "paused notice"},
 		"a problem while all is paused":    {[]stateCase{allPaused, failing}, "failing problem"},
-		"recovered, with old failures":     {[]stateCase{withStreaks(relay.Streaks{}, relay.DeliveryCounts{Failed: 9})}, "active ok"},
+		"recovered, with old failures":     {[]stateCase{withStreaks(concern.Streaks{}, relay.DeliveryCounts{Failed: 9})}, "active ok"},
 		"its failures have been deleted":   {[]stateCase{withFailures(9, "status_400", relay.DeliveryCounts{})}, "active ok"},
 		"a plugin fails on one event":      {[]stateCase{withFailures(1, "plugin: a@1", relay.DeliveryCounts{Pending: 1})}, "retrying notice"},
 		"a plugin fails on retries":        {[]stateCase{withRetries, heldRetries}, "retrying notice"},
-		"a filter fails on one event":      {[]stateCase{filterErrors(relay.Streak{N: 1})}, "active ok"},
-		"a filter fails on three events":   {[]stateCase{filterErrors(relay.Streak{N: 3})}, "filter_failing problem"},
-		"an earlier filter has failed":     {[]stateCase{filterErrors(relay.Streak{N: 3}), func(w *relay.Webhook, _ *Facts) { w.Version++ }}, "active ok"},
+		"a filter fails on one event":      {[]stateCase{filterErrors(concern.Streak{N: 1})}, "active ok"},
+		"a filter fails on three events":   {[]stateCase{filterErrors(concern.Streak{N: 3})}, "filter_failing problem"},
+		"an earlier filter has failed":     {[]stateCase{filterErrors(concern.Streak{N: 3}), func(w *relay.Webhook, _ *Facts) { w.Version++ }}, "active ok"},
 		"a newer node reports a new cause": {[]stateCase{withObstacle(relay.Obstacle{Wait: "new"})}, "active ok"},
 	} {
 		if _, s := stateWith(webtest.NewRequest(t), c.changes...); s.Name+" "+string(s.Severity) != c.want {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
@@ -32,7 +33,7 @@ type StateKind struct {
 	name     string // "": the same as wait
 	Summary  string
 	label    string // only for clients that don't know summary
-	Severity relay.Severity
+	Severity concern.Severity
 	ByPerson bool   // somebody has stopped this webhook, which hides its problems
 	problem  string // Problem.Kind
 	Waiting  string // why a single delivery waits; "": the state doesn't say
@@ -48,11 +49,11 @@ const (
 
 // stateKinds has an entry for each relay.Wait, the most important first.
 var stateKinds = []StateKind{
-	{wait: relay.WaitSwitchedOff, Summary: summaryOff, label: "Switched off", Severity: relay.SeverityNotice,
+	{wait: relay.WaitSwitchedOff, Summary: summaryOff, label: "Switched off", Severity: concern.SeverityNotice,
 		ByPerson: true, Waiting: WaitsInactive,
 		describe: says("The webhook is switched off.",
 			"New events are skipped, and earlier ones wait until it is switched on.")},
-	{wait: relay.WaitPluginStopped, Summary: summaryFailing, label: "Plugin stopped", Severity: relay.SeverityProblem,
+	{wait: relay.WaitPluginStopped, Summary: summaryFailing, label: "Plugin stopped", Severity: concern.SeverityProblem,
 		problem: "plugin_stopped",
 		Waiting: WaitsPlugin, forCustomer: "Deliveries wait until the sender has corrected a fault. Your receiver is not the cause.",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
@@ -60,20 +61,20 @@ var stateKinds = []StateKind{
 			return Sentence("Plugin " + c.Plugin + " was stopped because it kept failing: " + why),
 				"Deliveries wait until the webhook uses a corrected version, or the same version is tried again."
 		}},
-	{wait: relay.WaitLogin, Summary: summaryFailing, label: "Login needed", Severity: relay.SeverityProblem,
+	{wait: relay.WaitLogin, Summary: summaryFailing, label: "Login needed", Severity: concern.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsHold,
 		describe: says("The identity provider has refused the refresh token, so the webhook needs a new login.",
 			"Deliveries wait. Log in at the provider again, and enter the new refresh token in the settings.")},
-	{wait: relay.WaitPaused, Summary: summaryPaused, label: "Paused", Severity: relay.SeverityNotice,
+	{wait: relay.WaitPaused, Summary: summaryPaused, label: "Paused", Severity: concern.SeverityNotice,
 		ByPerson: true, Waiting: WaitsPaused,
 		describe: says("The webhook is paused.", "Its deliveries wait until it is resumed.")},
-	{wait: relay.WaitAllPaused, Summary: summaryPaused, label: "All paused", Severity: relay.SeverityNotice,
+	{wait: relay.WaitAllPaused, Summary: summaryPaused, label: "All paused", Severity: concern.SeverityNotice,
 		Waiting:     WaitsAllPaused,
 		forCustomer: senderDelay, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "All deliveries have been paused" + c.SinceText() + ".",
 				"They continue when an administrator resumes them."
 		}},
-	{wait: relay.WaitOnHold, Summary: summaryFailing, label: "On hold", Severity: relay.SeverityProblem,
+	{wait: relay.WaitOnHold, Summary: summaryFailing, label: "On hold", Severity: concern.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsHold,
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			reason := "The receiver has failed" + c.SinceText() + c.cause(r) + "."
@@ -89,20 +90,20 @@ var stateKinds = []StateKind{
 			}
 			return reason, advice
 		}},
-	{wait: relay.WaitRetryAfter, Summary: summaryDelayed, label: "Waiting", Severity: relay.SeverityProblem,
+	{wait: relay.WaitRetryAfter, Summary: summaryDelayed, label: "Waiting", Severity: concern.SeverityProblem,
 		problem: "on_hold", Waiting: WaitsRetryAfter,
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "Deliveries wait until " + TimeInText(c.Until) + ", as the receiver asked.",
 				"The receiver answered with Retry-After. Deliveries then continue by themselves."
 		}},
-	{wait: relay.WaitPluginFailing, Summary: summaryFailing, label: "Plugin failing", Severity: relay.SeverityProblem,
+	{wait: relay.WaitPluginFailing, Summary: summaryFailing, label: "Plugin failing", Severity: concern.SeverityProblem,
 		problem:     "failing",
 		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
 			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".",
 				effect[1]
 		}},
-	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: relay.SeverityProblem,
+	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: concern.SeverityProblem,
 		problem: "failing",
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			advice := "Remove the cause, then resend the failed events."
@@ -111,50 +112,50 @@ var stateKinds = []StateKind{
 			}
 			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".", advice
 		}},
-	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: relay.SeverityProblem,
+	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: concern.SeverityProblem,
 		problem: "key_blocked",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return fmt.Sprintf("Event %s keeps failing, and blocks the ordering key %s.", c.EventID, c.OrderingKey),
 				"Later events of the key wait until it is delivered or given up. Other keys may be blocked too."
 		}},
-	{wait: relay.WaitFilterFailing, Summary: summaryFailing, label: "Filter failing", Severity: relay.SeverityProblem,
+	{wait: relay.WaitFilterFailing, Summary: summaryFailing, label: "Filter failing", Severity: concern.SeverityProblem,
 		problem:     "failing",
 		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "The filter fails on events, and has let none pass" + c.SinceText() + ".",
 				"Correct the filter, for example with has() for optional fields, then resend the failed events."
 		}},
 	{wait: relay.WaitOwner, name: "no_leader", Summary: summaryDelayed, label: "Delayed",
-		Severity: relay.SeverityNotice, Waiting: WaitsQueued, forCustomer: senderDelay,
+		Severity: concern.SeverityNotice, Waiting: WaitsQueued, forCustomer: senderDelay,
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			reason := "Deliveries wait because " + c.Node + " can't reach " + c.Owner +
 				", which manages the webhook's limits."
 			return reason, "If this lasts, check that both nodes are running and can reach each other."
 		}},
-	{wait: relay.WaitLeader, Summary: summaryDelayed, label: "Delayed", Severity: relay.SeverityNotice,
+	{wait: relay.WaitLeader, Summary: summaryDelayed, label: "Delayed", Severity: concern.SeverityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
 		describe: says("Deliveries wait for a node to take them over.",
 			"If this lasts, check that most nodes of the cluster are running.")},
-	{wait: relay.WaitRetry, Summary: summaryDelayed, label: "Retrying", Severity: relay.SeverityNotice,
+	{wait: relay.WaitRetry, Summary: summaryDelayed, label: "Retrying", Severity: concern.SeverityNotice,
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			return "The last attempt failed" + c.cause(r) + ".",
 				"Deliveries are retried by the webhook's schedule."
 		}},
-	{wait: relay.WaitLimit, Summary: summaryDelayed, label: "At its limit", Severity: relay.SeverityNotice,
+	{wait: relay.WaitLimit, Summary: summaryDelayed, label: "At its limit", Severity: concern.SeverityNotice,
 		problem: "limited", Waiting: WaitsQueued,
 		describe: describeLimit},
-	{wait: relay.WaitSlowReceiver, Summary: summaryDelayed, label: "Slow receiver", Severity: relay.SeverityNotice,
+	{wait: relay.WaitSlowReceiver, Summary: summaryDelayed, label: "Slow receiver", Severity: concern.SeverityNotice,
 		Waiting:  WaitsQueued,
 		describe: describePace},
-	{wait: relay.WaitSlowPlugins, Summary: summaryDelayed, label: "Slow plugins", Severity: relay.SeverityNotice,
+	{wait: relay.WaitSlowPlugins, Summary: summaryDelayed, label: "Slow plugins", Severity: concern.SeverityNotice,
 		Waiting: WaitsQueued, forCustomer: senderDelay,
 		describe: says("Deliveries wait because their plugins are slow.",
 			"Make the plugins faster, or give the nodes more CPU.")},
-	{wait: relay.WaitBatch, name: "active", Summary: summaryActive, label: "Active", Severity: relay.SeverityOK,
+	{wait: relay.WaitBatch, name: "active", Summary: summaryActive, label: "Active", Severity: concern.SeverityOK,
 		Waiting: WaitsQueued,
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "Events wait for their batch to fill, until " + TimeInText(c.Until) + " at the latest.", ""
 		}},
-	{wait: relay.WaitTurn, Summary: summaryActive, label: "Active", Severity: relay.SeverityOK,
+	{wait: relay.WaitTurn, Summary: summaryActive, label: "Active", Severity: concern.SeverityOK,
 		describe: says("", "")},
 }
 

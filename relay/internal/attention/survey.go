@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -19,7 +20,7 @@ var problemOrder = []string{
 // Problem is a webhook that needs attention, as far as that is known without reading the state.
 type Problem struct {
 	Condition // the webhook's state, or the limit that it waits for
-	relay.Attention
+	concern.Attention
 	Kind   string // of problemOrder
 	Counts relay.DeliveryCounts
 }
@@ -51,7 +52,7 @@ func (s Survey) Problems() []*Problem {
 		// Programs know a webhook whose few attempts have all failed by its failed deliveries.
 		few := p.Kind == "failing" && s.health[p.Webhook.Ordinal].Status == "" && p.attempts.Dead && p.Failed > 0
 		switch {
-		case p.Severity == relay.SeverityProblem && !few:
+		case p.Severity == concern.SeverityProblem && !few:
 		case p.Failed > 0:
 			p.Kind = KindFailed
 		case p.Unsent > 0:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 )
 
@@ -69,7 +70,7 @@ func newJudge(t testing.TB) *Judge {
 func TestPacedWebhookIsForgottenWhenItsExcuseEnds(t *testing.T) {
 	r := newJudge(t)
 	now := r.Now()
-	r.pacedAt.Store(uint32(7), now.Add(-relay.LateAfter).UnixMilli())
+	r.pacedAt.Store(uint32(7), now.Add(-concern.LateAfter).UnixMilli())
 	r.pacedAt.Store(uint32(8), now.UnixMilli())
 
 	r.Find(1)

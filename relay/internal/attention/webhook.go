@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
 
@@ -22,7 +23,7 @@ const (
 func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 	c := f.StateOf(w)
 	n := f.Counts[w.Ordinal]
-	a := relay.Attention{Unsent: n.Unsent.Count, Failed: n.Failed}
+	a := concern.Attention{Unsent: n.Unsent.Count, Failed: n.Failed}
 
 	excused := j.isPaced(f, c) && f.now-n.LateSince < longQueue.Milliseconds()
 	isLate := n.LateSince != 0 && !excused
@@ -32,7 +33,7 @@ func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 		a.LateSince = n.LateSince
 	}
 
-	if a.Unsent+a.Failed+a.Late > 0 || c.Severity == relay.SeverityProblem {
+	if a.Unsent+a.Failed+a.Late > 0 || c.Severity == concern.SeverityProblem {
 		a.Webhooks = 1
 	}
 	return Problem{c, a, c.problem, n}
@@ -42,7 +43,7 @@ func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 // ones of an import get the usual time for their retries.
 func (j *Judge) isPaced(f *Facts, c Condition) bool {
 	w := c.Webhook
-	if w.RateLimit == nil || w.RateLimit.PerSecond < slowestImport || c.Severity == relay.SeverityProblem {
+	if w.RateLimit == nil || w.RateLimit.PerSecond < slowestImport || c.Severity == concern.SeverityProblem {
 		return false
 	}
 
@@ -50,13 +51,13 @@ func (j *Judge) isPaced(f *Facts, c Condition) bool {
 		j.pacedAt.Store(w.Ordinal, f.now)
 	}
 	at, ok := j.pacedAt.Load(w.Ordinal)
-	return ok && f.now-at.(int64) < relay.LateAfter.Milliseconds()
+	return ok && f.now-at.(int64) < concern.LateAfter.Milliseconds()
 }
 
 // forgetPaced deletes the times of isPaced that no longer excuse anything, such as those of deleted webhooks.
 func (j *Judge) forgetPaced(now int64) {
 	for ordinal, at := range j.pacedAt.Range {
-		if now-at.(int64) >= relay.LateAfter.Milliseconds() {
+		if now-at.(int64) >= concern.LateAfter.Milliseconds() {
 			j.pacedAt.CompareAndDelete(ordinal, at)
 		}
 	}
@@ -84,17 +85,17 @@ func (p *Problem) IsOwn() bool {
 
 // isAllOwn reports whether the webhook's state and deliveries are the tenant's problem, and not only some failures.
 func (p *Problem) isAllOwn() bool {
-	return p.Webhook.Customer == "" || p.Severity == relay.SeverityProblem && p.forCustomer != ""
+	return p.Webhook.Customer == "" || p.Severity == concern.SeverityProblem && p.forCustomer != ""
 }
 
 // Concerns returns a concern for the webhook's state and for each of its figures, so that none hides another. The
 // problem must be IsOwn.
-func (p *Problem) Concerns() (all []relay.Concern) {
+func (p *Problem) Concerns() (all []concern.Concern) {
 	w := p.Webhook
 	add := func(kind string, count int, text, remedy, link string) {
-		all = append(all, relay.Concern{
-			ConcernKey: relay.ConcernKey{Tenant: w.Tenant, Kind: kind, Subject: w.ID},
-			Severity:   relay.SeverityProblem,
+		all = append(all, concern.Concern{
+			ConcernKey: concern.ConcernKey{Tenant: w.Tenant, Kind: kind, Subject: w.ID},
+			Severity:   concern.SeverityProblem,
 			Count:      count,
 			Text:       fmt.Sprintf("%s (%s): %s", w.Name, p.Summary, text),
 			Remedy:     remedy,
@@ -112,13 +113,13 @@ func (p *Problem) Concerns() (all []relay.Concern) {
 	}
 	if !p.isAllOwn() {
 		addFailed(p.Counts.FailedAtSender)
-		all[0].Attention = relay.Attention{Webhooks: 1, Failed: p.Counts.FailedAtSender}
+		all[0].Attention = concern.Attention{Webhooks: 1, Failed: p.Counts.FailedAtSender}
 		return all
 	}
 
 	atReceiver := p.Wait == relay.WaitOnHold || p.Wait == relay.WaitFailing || p.Wait == relay.WaitRetryAfter
 	switch {
-	case p.Severity != relay.SeverityProblem:
+	case p.Severity != concern.SeverityProblem:
 	case atReceiver && p.Plugin == "":
 		add(KindReceiverDown, 0, briefReasons[p.Wait], "Repair the receiver.", p.Link())
 	default:
@@ -157,14 +158,14 @@ var briefReasons = map[relay.Wait]string{
 }
 
 // stall reports whether nothing reaches the webhook's receiver, even if it has had few attempts.
-func (p *Problem) stall(now time.Time) (relay.Stall, bool) {
-	stall := relay.Stall{Webhook: p.Webhook, Attempts: p.attempts}
+func (p *Problem) stall(now time.Time) (concern.Stall, bool) {
+	stall := concern.Stall{Webhook: p.Webhook, Attempts: p.attempts}
 	if p.Wait == relay.WaitLogin {
 		stall.Attempts.First = p.Since
 		return stall, true
 	}
 
-	failsForLong := p.attempts.N > 0 && now.Sub(time.UnixMilli(p.attempts.First)) > relay.LateAfter
+	failsForLong := p.attempts.N > 0 && now.Sub(time.UnixMilli(p.attempts.First)) > concern.LateAfter
 	return stall, failsForLong && p.LateSince != 0 && !p.Webhook.DeliveriesPaused()
 }
 
@@ -175,5 +176,5 @@ func (p *Problem) DescribeLate() string {
 	if p.LateSince == 0 {
 		return "Deliveries are waiting."
 	}
-	return "Deliveries have waited for more than " + render.Duration(relay.LateAfter) + "."
+	return "Deliveries have waited for more than " + render.Duration(concern.LateAfter) + "."
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/api/webtest"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -43,7 +44,7 @@ func TestFieldThatWouldNotArriveIsRefused(t *testing.T) {
 			t.Errorf("Define ended with %s", cause)
 		}
 	}()
-	query.Define("test.lossy", func(query.Source, int) (map[int][]*relay.Streaks, error) { return nil, nil })
+	query.Define("test.lossy", func(query.Source, int) (map[int][]*concern.Streaks, error) { return nil, nil })
 }
 
 var loads int

@@ -17,6 +17,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
@@ -90,12 +91,12 @@ func Dead(to Matcher, w *relay.Webhook, o *relay.Outcome, e *relay.Event, reason
 
 // Failing returns a webhook.failing event: many attempts in a row have failed. o is the outcome of the last one.
 func Failing(to Matcher, w *relay.Webhook, o *relay.Outcome, failures int, since, at time.Time) *relay.Event {
-	attempts := relay.Streak{N: failures, First: since.UnixMilli(), StatusCode: o.StatusCode, Error: o.Error}
+	attempts := concern.Streak{N: failures, First: since.UnixMilli(), StatusCode: o.StatusCode, Error: o.Error}
 	return failing(to, w, DescribeStreak(failures, since), attempts, at)
 }
 
 // Stalled returns a webhook.failing event for a webhook that needs a login, or whose few attempts have all failed.
-func Stalled(to Matcher, w *relay.Webhook, attempts relay.Streak, at time.Time) *relay.Event {
+func Stalled(to Matcher, w *relay.Webhook, attempts concern.Streak, at time.Time) *relay.Event {
 	reason := "every attempt since " + relay.FormatTime(attempts.First/1000) + " has failed, and deliveries are waiting"
 	if w.NeedsLogin() {
 		reason = "the identity provider has refused the refresh token, so the webhook needs a new login"
@@ -103,7 +104,7 @@ func Stalled(to Matcher, w *relay.Webhook, attempts relay.Streak, at time.Time) 
 	return failing(to, w, reason, attempts, at)
 }
 
-func failing(to Matcher, w *relay.Webhook, reason string, s relay.Streak, at time.Time) *relay.Event {
+func failing(to Matcher, w *relay.Webhook, reason string, s concern.Streak, at time.Time) *relay.Event {
 	return newEvent(to, w, "webhook.failing", at, func() any {
 		return struct {
 			subject
@@ -120,7 +121,7 @@ const maxNews = 5
 // NeedsAttention returns a delivery.needs_attention event with a tenant's figures and a line for each new concern. The
 // line ends with the concern's Link, which must be a URL or empty, or else with its remedy. The event goes only to the
 // tenant's own webhooks without channels.
-func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay.Concern, at time.Time) *relay.Event {
+func NeedsAttention(to Matcher, tenant uint32, sum concern.Attention, news []concern.Concern, at time.Time) *relay.Event {
 	return newEvent(to, &relay.Webhook{Tenant: tenant}, "delivery.needs_attention", at, func() any {
 		var lines []string
 		for _, c := range news[:min(len(news), maxNews)] {
@@ -136,7 +137,7 @@ func NeedsAttention(to Matcher, tenant uint32, sum relay.Attention, news []relay
 		}
 		return struct {
 			Reason string `json:"reason"`
-			relay.Attention
+			concern.Attention
 			LateSince *string `json:"late_since"`
 		}{strings.Join(lines, "\n"), sum, lateSince}
 	})

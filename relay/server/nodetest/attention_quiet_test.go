@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -20,15 +20,15 @@ func TestResentEventsAreNotLateAtOnce(t *testing.T) {
 		for range 10 {
 			n.PublishOrder(t)
 		}
-		<-time.After(relay.LateAfter)
+		<-time.After(concern.LateAfter)
 
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 		n.Must(t, 200, "POST", path+"/unsent/resend", "")
 		<-time.After(2 * time.Minute)
-		wantAttention(t, n, relay.Attention{})
+		wantAttention(t, n, concern.Attention{})
 
-		<-time.After(relay.LateAfter - time.Minute)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Late: 1})
+		<-time.After(concern.LateAfter - time.Minute)
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Late: 1})
 	})
 }
 
@@ -51,7 +51,7 @@ func TestPartialRepairIsNotAnnounced(t *testing.T) {
 
 		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"paused":false}`)
 		<-time.After(6 * time.Minute)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 1})
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Failed: 1})
 		if got := alerts.Load(); got != 1 {
 			t.Errorf("%d system events have arrived", got)
 		}
@@ -68,7 +68,7 @@ func TestRollingRestartNeedsNoAttention(t *testing.T) {
 			c.Node((i + 1) % 3).PublishOrder(t)
 			c.Restart(i)
 			c.Node(i).PublishOrder(t)
-			wantAttention(t, c.Node(i), relay.Attention{})
+			wantAttention(t, c.Node(i), concern.Attention{})
 		}
 	})
 }
@@ -89,7 +89,7 @@ func TestManyUnsentEventsAreCountedAndDismissedByWebhook(t *testing.T) {
 		for _, id := range []string{own.ID, customers.ID} {
 			n.Must(t, 200, "PATCH", "/api/webhooks/"+id, `{"is_active":true}`)
 		}
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Unsent: 5000, Customers: 1})
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Unsent: 5000, Customers: 1})
 
 		n.Must(t, 200, "DELETE", "/api/webhooks/"+own.ID+"/unsent", "")
 		<-time.After(3 * time.Second)

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
 const asOperator = "Authorization: Bearer " + servertest.AdminKey
 
 type attention struct {
-	relay.Attention
+	concern.Attention
 	Needed bool
 }
 
@@ -26,10 +26,10 @@ func attentionOf(t *testing.T, n *servertest.Node, headers ...string) attention 
 }
 
 // wantAttention checks the figures after the nodes have had time to count them.
-func wantAttention(t *testing.T, n *servertest.Node, want relay.Attention, headers ...string) {
+func wantAttention(t *testing.T, n *servertest.Node, want concern.Attention, headers ...string) {
 	t.Helper()
 	<-time.After(6 * time.Second)
-	if got := attentionOf(t, n, headers...); got.Attention != want || got.Needed != (want != relay.Attention{}) {
+	if got := attentionOf(t, n, headers...); got.Attention != want || got.Needed != (want != concern.Attention{}) {
 		t.Fatalf("got %+v, want %+v", got, want)
 	}
 }
@@ -42,13 +42,13 @@ func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 		path := "/api/webhooks/" + n.Subscribe(t, rc.URL, `,"is_active":false`).ID
 		<-time.After(time.Second)
 		n.PublishOrder(t)
-		wantAttention(t, n, relay.Attention{})
+		wantAttention(t, n, concern.Attention{})
 		n.Must(t, 200, "PATCH", path, `{"is_active":true}`)
 
 		n.Must(t, 400, "POST", "/api/events/batch", `[{"event":"a.b","data":{}},{"event":"order.created"}]`)
 		n.AddShop(t).At(c.Node(1).API).Send(t, 401, "{}", servertest.ShopifyHeaders("wrong", "orders/create", "1", "{}")...)
 		c.Node(1).Must(t, 400, "POST", "/api/events", "{")
-		want := relay.Attention{Webhooks: 1, Unsent: 1, Refused: 4}
+		want := concern.Attention{Webhooks: 1, Unsent: 1, Refused: 4}
 		wantAttention(t, c.Node(2), want)
 
 		n.Kill()
@@ -58,7 +58,7 @@ func TestEveryNodeSeesRefusedAndMissedEvents(t *testing.T) {
 		c.Node(2).Must(t, 200, "DELETE", "/api/refused-events", "")
 		c.Node(2).Must(t, 200, "POST", path+"/unsent/resend", "")
 		rc.Wait(t, 1)
-		wantAttention(t, c.Node(1), relay.Attention{})
+		wantAttention(t, c.Node(1), concern.Attention{})
 	})
 }
 
@@ -78,7 +78,7 @@ func TestOnlyOperatorsSeeStrangersAndNotForLong(t *testing.T) {
 
 		<-time.After(15 * time.Minute)
 		wantConcerns(t, n, "", asOperator)
-		wantAttention(t, n, relay.Attention{Refused: 1}, theirs)
+		wantAttention(t, n, concern.Attention{Refused: 1}, theirs)
 	})
 }
 
@@ -91,7 +91,7 @@ func TestBacklogThatCannotArriveInTimeIsLateAtOnce(t *testing.T) {
 		n.Subscribe(t, url, `,"rate_limit":{"per_second":1}`)
 
 		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(20, func(int) string { return "" }))
-		wantAttention(t, n, relay.Attention{Webhooks: 2, Late: 2})
+		wantAttention(t, n, concern.Attention{Webhooks: 2, Late: 2})
 	})
 }
 

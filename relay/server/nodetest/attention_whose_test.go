@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -53,7 +53,7 @@ func TestCustomersRaiseAnAlarmOnlyIfManyFailTogether(t *testing.T) {
 		<-time.After(16 * time.Minute)
 		fail(4, 4)
 		wantConcerns(t, n, "notice customers")
-		if got := attentionOf(t, n).Attention; got != (relay.Attention{Customers: 8}) {
+		if got := attentionOf(t, n).Attention; got != (concern.Attention{Customers: 8}) {
 			t.Errorf("got %+v", got)
 		}
 
@@ -131,12 +131,12 @@ func TestImportBehindItsRateLimitIsLateOnlyIfTheReceiverFails(t *testing.T) {
 		n.Subscribe(t, rc.URL, `,"rate_limit":{"per_second":0.1,"burst":1},"retry":{"preset":"1d"}`)
 		n.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(100, func(int) string { return "" }))
 
-		<-time.After(relay.LateAfter + time.Minute)
+		<-time.After(concern.LateAfter + time.Minute)
 		wantConcerns(t, n, "notice limit")
 
 		status.Store(500)
-		<-time.After(relay.LateAfter)
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Late: 1})
+		<-time.After(concern.LateAfter)
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Late: 1})
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -69,7 +69,7 @@ func TestFailuresOfAnOutageArriveWithoutANewEvent(t *testing.T) {
 				}
 
 				<-time.After(time.Minute)
-				wantAttention(t, node, relay.Attention{})
+				wantAttention(t, node, concern.Attention{})
 			})
 		})
 	}
@@ -128,7 +128,7 @@ func TestReplayByHandKeepsTheOrderOfAFailureThatWillBeResent(t *testing.T) {
 
 				<-time.After(5 * time.Minute)
 				m.want(t, 1, 2)
-				wantAttention(t, node, relay.Attention{})
+				wantAttention(t, node, concern.Attention{})
 			})
 		})
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -163,7 +164,7 @@ func checkFailedMeansOneThing(t *testing.T, nodes ...servertest.API) {
 	for _, w := range webhooks {
 		failed += w.failedEverywhere(t, next, 2*rounds)
 	}
-	var totals struct{ Attention relay.Attention }
+	var totals struct{ Attention concern.Attention }
 	next().Must(t, 200, "GET", "/api/stats?window=1h", "").Into(t, &totals)
 	if totals.Attention.Failed != failed || totals.Attention.Unsent != 0 || failed < atOnce {
 		t.Errorf("%d events have failed, %d must have, and the overview has %+v", failed, atOnce, totals.Attention)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -18,16 +18,16 @@ func TestEventsThatAFilterFailedOnCountUntilTheyAreSettled(t *testing.T) {
 		for _, total := range []string{`150`, `70`, `"150.00"`, `"160.00"`, `"5.00"`, `"free"`} {
 			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"total":`+total+`}}`)
 		}
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 4})
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Failed: 4})
 
 		n.Must(t, 200, "PATCH", path, `{"filter":"double(data.total) > 50.0"}`)
 		n = n.Restart()
-		wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 4})
+		wantAttention(t, n, concern.Attention{Webhooks: 1, Failed: 4})
 
 		// Two pass the corrected filter, one is rejected by it, and one fails again.
 		for _, request := range [][2]string{{"/unsent/resend", ""}, {"/replay", `{"all":true}`}} {
 			n.Must(t, 200, "POST", path+request[0], request[1])
-			wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 1})
+			wantAttention(t, n, concern.Attention{Webhooks: 1, Failed: 1})
 		}
 		if got := len(rc.Wait(t, 3)); got != 3 {
 			t.Errorf("%d events have arrived", got)
@@ -35,7 +35,7 @@ func TestEventsThatAFilterFailedOnCountUntilTheyAreSettled(t *testing.T) {
 
 		n.Must(t, 200, "POST", path+"/dismiss", `{"all":true}`)
 		n.Must(t, 200, "PATCH", path, `{"name":"renamed"}`)
-		wantAttention(t, n, relay.Attention{})
+		wantAttention(t, n, concern.Attention{})
 	})
 }
 
@@ -43,7 +43,7 @@ func TestOnlyDropsByAFailingPluginAreFailures(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		r := newUnsentRig(t, servertest.Start(t), withDroppingPlugin, withFailingPlugin)
 		id := r.PublishOrder(t)
-		wantAttention(t, r.Node, relay.Attention{Webhooks: 1, Failed: 1})
+		wantAttention(t, r.Node, concern.Attention{Webhooks: 1, Failed: 1})
 
 		event := r.Must(t, 200, "GET", "/api/events/"+id, "").Raw
 		if strings.Count(event, `"status":"dead","plugin_failed":true`) != 1 || !strings.Contains(event, `"filtered"`) {
@@ -60,7 +60,7 @@ func TestFloodOfErrorsAtTheSenderIsNotBlamedOnTheReceiver(t *testing.T) {
 				r.Must(t, 202, "POST", "/api/events/batch", servertest.Batch(300, func(int) string { return "" }))
 
 				for range 2 {
-					wantAttention(t, r.Node, relay.Attention{Webhooks: 1, Failed: 300})
+					wantAttention(t, r.Node, concern.Attention{Webhooks: 1, Failed: 300})
 					w := r.Must(t, 200, "GET", "/api/webhooks/"+r.webhooks[0], "").Object(t)
 					state := w["state"].(map[string]any)["name"]
 					if w["status"] != "active" || state != name+"_failing" {
@@ -95,7 +95,7 @@ func TestFailureOfAFilterQuotesNoValueAndIsErased(t *testing.T) {
 		if quotes(path+"/logs") || quotes(path+"/replay") || quotes("/api/events/e") {
 			t.Error("the value is still shown")
 		}
-		wantAttention(t, r.Node, relay.Attention{Webhooks: 1}) // the filter has let no event pass
+		wantAttention(t, r.Node, concern.Attention{Webhooks: 1}) // the filter has let no event pass
 	})
 }
 
@@ -121,7 +121,7 @@ func TestOnlyTheTenantGetsAnEventPastAFailingFilter(t *testing.T) {
 			{"/resend", `{"event_id":"e"}`}, {"/resend", `{"since":1,"missing":true}`}, {"/replay", `{"all":true}`},
 		} {
 			n.Must(t, 200, "POST", path+request[0], request[1], asCustomer)
-			wantAttention(t, n, relay.Attention{Webhooks: 1, Failed: 1}, asOperator)
+			wantAttention(t, n, concern.Attention{Webhooks: 1, Failed: 1}, asOperator)
 		}
 		n.Must(t, 409, "POST", path+"/dismiss", `{"all":true}`, asCustomer)
 		for _, page := range []string{"/api/events", path, path + "/logs", path + "/replay"} {
@@ -134,7 +134,7 @@ func TestOnlyTheTenantGetsAnEventPastAFailingFilter(t *testing.T) {
 
 		n.Must(t, 200, "POST", path+"/resend", `{"event_id":"e"}`, asOperator)
 		rc.Wait(t, 2)
-		wantAttention(t, n, relay.Attention{}, asOperator)
+		wantAttention(t, n, concern.Attention{}, asOperator)
 	})
 }
 

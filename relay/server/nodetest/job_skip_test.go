@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -36,7 +36,7 @@ func TestSkippedEventsAreNotSentUntilTheyAreResent(t *testing.T) {
 					t.Errorf("a skipped delivery is %+v", d)
 				}
 				<-time.After(time.Minute)
-				wantAttention(t, node, relay.Attention{})
+				wantAttention(t, node, concern.Attention{})
 
 				api.Must(t, 200, "PATCH", m.path, `{"rate_limit":null}`)
 				awaitJob(t, api, startJob(t, api, m.path+"/resend", allMissing+"}"))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -164,6 +164,6 @@ func TestEveryKeyEndsWithItsNewestStateThroughFaults(t *testing.T) {
 		}
 
 		<-time.After(time.Minute)
-		wantAttention(t, s.cluster.Node(0), relay.Attention{})
+		wantAttention(t, s.cluster.Node(0), concern.Attention{})
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -82,7 +82,7 @@ func TestWithDefaultSettingsEveryEventArrivesInOrderThroughOutages(t *testing.T)
 						}
 					}
 				}
-				wantAttention(t, s.cluster.Node(0), relay.Attention{})
+				wantAttention(t, s.cluster.Node(0), concern.Attention{})
 			})
 		})
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -149,11 +149,11 @@ func (f *findings) clock(now time.Time) {
 
 // statusOf returns the status under which a severity of the server is shown. Only the cluster's own faults are
 // critical, so only they change the exit code.
-func statusOf(severity relay.Severity) string {
+func statusOf(severity concern.Severity) string {
 	switch severity {
-	case relay.SeverityOK:
+	case concern.SeverityOK:
 		return "ok"
-	case relay.SeverityCritical:
+	case concern.SeverityCritical:
 		return "failed"
 	}
 	return "warning"
@@ -170,7 +170,7 @@ func (d *Doctor) clusterFindings(c *client.Cluster) (f findings) {
 		inChecklist := d.GoingLive && one.Check == "backup" && one.Node == ""
 		ofOtherTenant := d.Remote.Tenant != "" && one.Tenant != "" && one.Tenant != d.Remote.Tenant
 		if !inChecklist && !ofOtherTenant {
-			f.add(one.Check, statusOf(relay.Severity(one.Severity)), "%s", withRemedy(one))
+			f.add(one.Check, statusOf(concern.Severity(one.Severity)), "%s", withRemedy(one))
 		}
 	}
 	return f

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -24,20 +24,20 @@ func (c *tenantCheck) attention(ctx context.Context) {
 }
 
 func (c *tenantCheck) concerns(ctx context.Context) error {
-	for concern, err := range c.ListConcerns(ctx) {
+	for item, err := range c.ListConcerns(ctx) {
 		if err != nil {
 			return err
 		}
 
-		severity := relay.Severity(concern.Severity)
-		if severity == relay.SeverityNotice { // unlike advice about the cluster, these are ordinary
-			severity = relay.SeverityOK
+		severity := concern.Severity(item.Severity)
+		if severity == concern.SeverityNotice { // unlike advice about the cluster, these are ordinary
+			severity = concern.SeverityOK
 		}
 
-		message := cli.WithLocalTimes(strings.TrimSpace(concern.Message + " " + concern.Detail))
-		parts := []string{message, concern.Remedy, concern.Command}
+		message := cli.WithLocalTimes(strings.TrimSpace(item.Message + " " + item.Detail))
+		parts := []string{message, item.Remedy, item.Command}
 		parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
-		c.add(checkOf(concern), statusOf(severity), "%s", strings.Join(parts, " "))
+		c.add(checkOf(item), statusOf(severity), "%s", strings.Join(parts, " "))
 	}
 	return nil
 }
@@ -45,11 +45,11 @@ func (c *tenantCheck) concerns(ctx context.Context) error {
 // checksByKind names the checks of concerns that are about several webhooks.
 var checksByKind = map[string]string{"limit": "limits", "state": "webhooks", "customers": "customers"}
 
-func checkOf(concern *client.Concern) string {
-	if concern.WebhookID != "" {
-		return "webhook " + concern.WebhookID
+func checkOf(item *client.Concern) string {
+	if item.WebhookID != "" {
+		return "webhook " + item.WebhookID
 	}
-	return cmp.Or(checksByKind[concern.Kind], "events")
+	return cmp.Or(checksByKind[item.Kind], "events")
 }
 
 // problemsOfOlderNode reports what needs attention on a node of 0.4.0, which lists no concerns.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli/clitest"
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
@@ -53,7 +53,7 @@ func TestDoctorWarnsOfRetriesAndLimitsOnlyWhenDeliveriesAreLate(t *testing.T) {
 					t.Errorf("nothing is late, and doctor warns:\n%s", s.Out)
 				}
 
-				<-time.After(relay.LateAfter)
+				<-time.After(concern.LateAfter)
 				clitest.Run(t, n.URL, "doctor").Want(t, 0, "warning  webhook "+id)
 			})
 		})

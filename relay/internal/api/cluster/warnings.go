@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 func notice(check, message, remedy string) client.ClusterFinding {
-	return client.ClusterFinding{Check: check, Severity: string(relay.SeverityNotice), Message: message, Remedy: remedy}
+	return client.ClusterFinding{Check: check, Severity: string(concern.SeverityNotice), Message: message, Remedy: remedy}
 }
 
 // warnings returns the findings that package diagnosis can't make, because the response lacks their facts.

@@ -5,25 +5,26 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 type concernJSON struct {
-	Kind     string         `json:"kind"`
-	Severity relay.Severity `json:"severity"`
-	Message  string         `json:"message"`
-	Detail   string         `json:"detail,omitempty"`
-	Link     string         `json:"link,omitempty"`
-	Remedy   string         `json:"remedy"`
+	Kind     string           `json:"kind"`
+	Severity concern.Severity `json:"severity"`
+	Message  string           `json:"message"`
+	Detail   string           `json:"detail,omitempty"`
+	Link     string           `json:"link,omitempty"`
+	Remedy   string           `json:"remedy"`
 	// Command ends with a command line, so that it can be copied.
 	Command   string `json:"command,omitempty"`
 	WebhookID string `json:"webhook_id,omitempty"`
 	DismissID string `json:"dismiss_id,omitempty"`
 }
 
-func newConcernJSON(c *relay.Concern) concernJSON {
+func newConcernJSON(c *concern.Concern) concernJSON {
 	item := concernJSON{
 		Kind: c.Kind, Severity: c.Severity, Message: c.Text, Detail: c.Detail, Link: c.Link, Remedy: c.Remedy,
 	}
@@ -79,7 +80,7 @@ type report struct {
 	warnings []relay.Warning
 }
 
-func (r *report) addConcern(c *relay.Concern) {
+func (r *report) addConcern(c *concern.Concern) {
 	item := newConcernJSON(c)
 	switch {
 	case c.Kind == attention.KindSilence, c.Kind == attention.KindNoWebhook, c.Kind == attention.KindSwitchedOff:
@@ -89,7 +90,7 @@ func (r *report) addConcern(c *relay.Concern) {
 		item.Command = "To list them, run " + remedy.Problems(r.tenant)
 	case c.Kind == attention.KindKept:
 		item.Command = "To retry them, run " + remedy.RetryInbound(c.Subject, r.tenant)
-	case c.Severity != relay.SeverityNotice:
+	case c.Severity != concern.SeverityNotice:
 		item.Command = "When that is settled, run " + remedy.DismissRefused(r.tenant)
 	}
 	r.items = append(r.items, item)

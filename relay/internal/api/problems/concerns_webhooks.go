@@ -11,8 +11,10 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // maxExplained is for how many webhooks a report reads the stored errors, the worst first.
@@ -23,7 +25,7 @@ func (r *report) addWebhooks(webhooks attention.Survey) error {
 	own := slices.DeleteFunc(webhooks.Problems(), func(p *attention.Problem) bool { return !p.IsOwn() })
 	explained := own[:min(len(own), maxExplained)]
 
-	var outages map[uint32]relay.Outage
+	var outages map[uint32]partitionstate.Outage
 	var outagesErr error
 	var reading sync.WaitGroup
 	reading.Go(func() { outages, outagesErr = r.outagesOf(explained) })
@@ -57,13 +59,13 @@ func (r *report) addRemovedType() {
 		}
 
 		r.items = append(r.items, concernJSON{
-			Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID,
+			Kind: attention.KindAdvice, Severity: concern.SeverityWarning, WebhookID: w.ID,
 			Message: w.Name + " subscribes to " + catalogue.RemovedType + ", which " + catalogue.RemovedTypeAdvice + ".",
 		})
 	}
 }
 
-func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]relay.Outage, error) {
+func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]partitionstate.Outage, error) {
 	var failed []uint32
 	for _, p := range problems {
 		if p.Failed > 0 && p.Webhook.Customer == "" { // customers repair their own outages
@@ -71,7 +73,7 @@ func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]relay.Outa
 		}
 	}
 
-	all := map[uint32]relay.Outage{}
+	all := map[uint32]partitionstate.Outage{}
 	if len(failed) == 0 {
 		return all, nil
 	}
@@ -88,7 +90,7 @@ func (r *report) outagesOf(problems []*attention.Problem) (map[uint32]relay.Outa
 	return all, err
 }
 
-func (r *report) addProblem(p *attention.Problem, lastError string, outage relay.Outage) {
+func (r *report) addProblem(p *attention.Problem, lastError string, outage partitionstate.Outage) {
 	w := p.Webhook
 	for _, c := range p.Concerns() {
 		item := newConcernJSON(&c)
@@ -130,7 +132,7 @@ func (r *report) explainState(item *concernJSON, c attention.Condition) {
 }
 
 // addFailures adds one item for the deliveries that failed in an outage of the receiver, and one for the others.
-func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, outage relay.Outage) {
+func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, outage partitionstate.Outage) {
 	item.Remedy = "" // the commands replace it
 	more := ""
 	if outage.Deliveries > 0 {
@@ -148,7 +150,7 @@ func (r *report) addFailures(item concernJSON, w *relay.Webhook, failed int, out
 }
 
 // addOutage adds the deliveries that failed in an outage, and recommends automatic resends if they are off.
-func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outage) {
+func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage partitionstate.Outage) {
 	item.Message = fmt.Sprintf("%s to %s failed from %s to %s, while the receiver was unavailable.",
 		attention.Counted(outage.Deliveries, "delivery", "deliveries"), w.Name,
 		attention.TimeInText(outage.Since), attention.TimeInText(outage.Until))
@@ -165,7 +167,7 @@ func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outa
 	r.items = append(r.items, item)
 
 	if !w.AutoReplay {
-		advice := concernJSON{Kind: attention.KindAdvice, Severity: relay.SeverityWarning, WebhookID: w.ID}
+		advice := concernJSON{Kind: attention.KindAdvice, Severity: concern.SeverityWarning, WebhookID: w.ID}
 		advice.Message = "After the next outage, edgerelay can resend failed deliveries to " + w.Name + " by itself."
 		advice.Command = "To turn this on, run " + remedy.AutoReplay(w.ID, r.tenant)
 		r.items = append(r.items, advice)
@@ -174,7 +176,7 @@ func (r *report) addOutage(item concernJSON, w *relay.Webhook, outage relay.Outa
 
 // adviseForOutage names the command that sends the failures of an outage again. Only a replay reaches those whose events
 // are past the retention, or don't match the webhook any more.
-func (r *report) adviseForOutage(w *relay.Webhook, outage relay.Outage) string {
+func (r *report) adviseForOutage(w *relay.Webhook, outage partitionstate.Outage) string {
 	changedSince := w.Subscription().Since > outage.ResendFrom
 	if outage.ResendFrom == 0 || outage.More || changedSince || w.Customer != "" { // see adviseForUnsent
 		return "To resend them, run " + remedy.Replay(w.ID, r.tenant, outage.Since)
@@ -202,10 +204,10 @@ func (r *report) addNotices(facts *attention.Facts) {
 		switch c := facts.StateOf(w); {
 		case c.Wait == relay.WaitAllPaused:
 			allPaused++
-		case c.Severity == relay.SeverityNotice && c.Wait != relay.WaitLimit && w.Customer == "":
-			item := concernJSON{Kind: attention.KindState, Severity: relay.SeverityNotice, WebhookID: w.ID}
+		case c.Severity == concern.SeverityNotice && c.Wait != relay.WaitLimit && w.Customer == "":
+			item := concernJSON{Kind: attention.KindState, Severity: concern.SeverityNotice, WebhookID: w.ID}
 			if c.ByPerson { // the other states end by themselves
-				item.Severity = relay.SeverityWarning
+				item.Severity = concern.SeverityWarning
 			}
 			r.explainState(&item, c)
 			r.items = append(r.items, item)
@@ -215,7 +217,7 @@ func (r *report) addNotices(facts *attention.Facts) {
 	if allPaused > 0 {
 		r.items = append(r.items, concernJSON{
 			Kind:     attention.KindState,
-			Severity: relay.SeverityWarning,
+			Severity: concern.SeverityWarning,
 			Message:  "The pause of all deliveries affects " + attention.Counted(allPaused, "webhook.", "webhooks."),
 			Remedy:   "An administrator can resume them.",
 		})
@@ -245,7 +247,7 @@ func (r *report) addLimits(limited []*attention.Problem) {
 		flag := strings.ReplaceAll(string(p.Limit), "_", "-")
 		r.items = append(r.items, concernJSON{
 			Kind:      attention.KindLimit,
-			Severity:  relay.SeverityNotice,
+			Severity:  concern.SeverityNotice,
 			Message:   fmt.Sprintf("A limit has delayed %s%s. %s", w.Name, p.SinceText(), reason),
 			Command:   "If the receiver can take more, run " + remedy.Limit(w.ID, r.tenant, flag),
 			WebhookID: w.ID,
@@ -257,7 +259,7 @@ func (r *report) addLimits(limited []*attention.Problem) {
 		webhooks := attention.Counted(len(shared[reason]), "webhook", "webhooks")
 		r.items = append(r.items, concernJSON{
 			Kind:     attention.KindLimit,
-			Severity: relay.SeverityWarning,
+			Severity: concern.SeverityWarning,
 			Message: fmt.Sprintf("A shared limit delays %s, such as %s (%s)%s. %s",
 				webhooks, first.Webhook.Name, first.Webhook.ID, first.SinceText(), reason),
 			Remedy: whenLimited[attention.ShownLimit(&r.Principal, first.Limit)],

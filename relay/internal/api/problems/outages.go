@@ -6,6 +6,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
 
@@ -46,7 +47,7 @@ func (h Handler) ListOutages() error {
 
 	items := []*outageJSON{}
 	for _, webhook := range own {
-		var outage relay.Outage
+		var outage partitionstate.Outage
 		unread := false
 		for part := range results.Values {
 			outage.Add(part.ByWebhook[webhook])
@@ -63,7 +64,7 @@ func (h Handler) ListOutages() error {
 	return h.RespondPage(items, "", results.Warnings...)
 }
 
-func newOutageJSON(w *relay.Webhook, o *relay.Outage) *outageJSON {
+func newOutageJSON(w *relay.Webhook, o *partitionstate.Outage) *outageJSON {
 	schedule := retry.Schedule{MaxRetries: w.MaxRetries, Retry: w.Retry}
 	s := &outageJSON{
 		Webhook: w.ID, Name: w.Name, Deliveries: o.Deliveries, AtLeast: o.More, Since: web.TimeOfMS(o.Since),

@@ -3,7 +3,6 @@ package problems
 import (
 	"slices"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -90,12 +89,12 @@ type outagesArgs struct {
 }
 
 type outagesPart struct {
-	ByWebhook map[uint32]relay.Outage
+	ByWebhook map[uint32]partitionstate.Outage
 	Unread    uint32 // the first webhook that was not read; 0: all were
 }
 
 var outagesQuery = query.Define("outages", func(s query.Source, args outagesArgs) (outagesPart, error) {
-	part := outagesPart{ByWebhook: map[uint32]relay.Outage{}}
+	part := outagesPart{ByWebhook: map[uint32]partitionstate.Outage{}}
 	left := args.Webhooks
 	for cost := 0; len(left) > 0; cost++ {
 		webhook, ok, err := partitionstate.NextFailed(s, left[0])

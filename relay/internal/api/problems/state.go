@@ -1,22 +1,22 @@
 package problems
 
 import (
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 // StateJSON is the JSON of a webhook's state.
 type StateJSON struct {
-	Name     string         `json:"name"`
-	Summary  string         `json:"summary"`
-	Label    string         `json:"label"`
-	Severity relay.Severity `json:"severity"`
-	Reason   *string        `json:"reason"`
-	Advice   *string        `json:"advice"`
-	Link     string         `json:"link,omitempty"` // only for a problem
-	Since    any            `json:"since"`
-	Until    any            `json:"until"`
+	Name     string           `json:"name"`
+	Summary  string           `json:"summary"`
+	Label    string           `json:"label"`
+	Severity concern.Severity `json:"severity"`
+	Reason   *string          `json:"reason"`
+	Advice   *string          `json:"advice"`
+	Link     string           `json:"link,omitempty"` // only for a problem
+	Since    any              `json:"since"`
+	Until    any              `json:"until"`
 	// EventID and OrderingKey name an event that shows the cause.
 	EventID     string `json:"event_id,omitempty"`
 	OrderingKey string `json:"ordering_key,omitempty"`

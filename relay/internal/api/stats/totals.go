@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -57,12 +58,12 @@ type attentionJSON struct {
 }
 
 type troubleJSON struct {
-	relay.Attention
+	concern.Attention
 	LateSince any `json:"late_since"`
 	Missed    int `json:"missed_while_off"`
 }
 
-func newTroubleJSON(a relay.Attention) troubleJSON {
+func newTroubleJSON(a concern.Attention) troubleJSON {
 	return troubleJSON{a, web.TimeOfMS(a.LateSince), a.Missed}
 }
 
@@ -179,7 +180,7 @@ func (h Handler) attention(owner uint32, tenants []relay.Tenant) (attentionJSON,
 		a.PausedSince = web.TimeOrNull(max(p.Since/1000, 1))
 	}
 
-	var sum relay.Attention
+	var sum concern.Attention
 	byTenant, err := h.Judge.Verdicts(owner, h.Principal.Role.OfCluster())
 	for _, tenant := range tenants {
 		own := byTenant[tenant.Ordinal]

@@ -13,6 +13,7 @@ import (
 	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
@@ -136,7 +137,7 @@ func (l *List[T]) read(readers Readers, w web.Window) (results query.Results[web
 type Healthy struct{}
 
 func (Healthy) DeliveryCounts(relay.WebhookSet) map[uint32]relay.DeliveryCounts { return nil }
-func (Healthy) Streaks(relay.WebhookSet, []uint32) map[uint32]relay.Streaks     { return nil }
+func (Healthy) Streaks(relay.WebhookSet, []uint32) map[uint32]concern.Streaks   { return nil }
 func (Healthy) OfWebhook(uint32) relay.DeliveryHealth                           { return relay.DeliveryHealth{} }
 func (Healthy) Unhealthy(relay.WebhookSet) map[uint32]relay.DeliveryHealth      { return nil }
 func (Healthy) Obstacles(relay.WebhookSet) map[uint32][]relay.Obstacle          { return nil }

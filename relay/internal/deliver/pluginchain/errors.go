@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 )
 
 // MaxCrashes is the number of new events in a row on which a version has to crash to be quarantined. A call crashes
@@ -34,7 +35,7 @@ type position struct {
 
 type pluginErrors struct {
 	// hidden counts the errors that outcomes don't show, because on_error has kept the attempts from failing.
-	hidden     relay.Streak
+	hidden     concern.Streak
 	lastEvent  string    // of hidden
 	survivedAt time.Time // end of the last call without a crash; zero: none
 	crashes    []crash   // the last MaxCrashes since then
@@ -67,9 +68,9 @@ func (e *Errors) Note(
 
 		// An attempt can run its chain several times, for example after its batch was refused.
 		if step.Decision != relay.DecisionError || r.Verdict == relay.ChainFail {
-			p.hidden = relay.Streak{}
+			p.hidden = concern.Streak{}
 		} else if p.hidden.N == 0 || event != p.lastEvent {
-			p.hidden.Add(relay.Streak{N: 1, First: now.UnixMilli(), Last: now.UnixMilli()})
+			p.hidden.Add(concern.Streak{N: 1, First: now.UnixMilli(), Last: now.UnixMilli()})
 			p.lastEvent = event
 		}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/share"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
@@ -88,6 +89,6 @@ func (c *Counts) Deliveries(webhooks relay.WebhookSet) map[uint32]relay.Delivery
 func (c *Counts) Pending() int { return c.deliveries.total() }
 
 // Streaks returns the streaks of those webhooks that have errors.
-func (c *Counts) Streaks(webhooks relay.WebhookSet) map[uint32]relay.Streaks {
+func (c *Counts) Streaks(webhooks relay.WebhookSet) map[uint32]concern.Streaks {
 	return c.streaks.among(webhooks)
 }

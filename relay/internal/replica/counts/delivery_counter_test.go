@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
@@ -57,8 +58,8 @@ func TestSuccessDuringARecountEndsAStoredStreak(t *testing.T) {
 		{Webhook: 2, State: relay.Retrying, Attempt: 1, StartedAt: 9, Error: "timeout"},
 	}}, webhooks)
 
-	earlier := relay.Streaks{Attempts: relay.Streak{N: 3, First: 1, Last: 3}}
-	c.addStored(map[uint32]relay.Streaks{1: earlier, 2: earlier}, webhooks)
+	earlier := concern.Streaks{Attempts: concern.Streak{N: 3, First: 1, Last: 3}}
+	c.addStored(map[uint32]concern.Streaks{1: earlier, 2: earlier}, webhooks)
 	if got := c.among(relay.AllWebhooks); len(got) != 1 || got[2].Attempts.N != 4 {
 		t.Errorf("got %+v", got)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -31,7 +32,7 @@ func (a backlogAge) outdated(pending int, limit int64) bool {
 // FindLate updates the ages of the backlogs that have lasted for a round. It reads until the deadline.
 func (c *Counts) FindLate(r state.Reader, deadline time.Time) error {
 	now := c.opt.Now().UnixMilli()
-	limit := now - relay.LateAfter.Milliseconds()
+	limit := now - concern.LateAfter.Milliseconds()
 	before := c.backlogAges()
 	counts := c.deliveries.byWebhook(relay.AllWebhooks)
 

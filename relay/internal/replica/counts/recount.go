@@ -8,6 +8,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
@@ -98,7 +99,7 @@ func (c *Counts) addStored(r state.Reader) error {
 type storedCounts struct {
 	pending, failed map[uint32]uint32
 	failedAt        map[uint32]int64
-	streaks         map[uint32]relay.Streaks
+	streaks         map[uint32]concern.Streaks
 	atSender        map[uint32]int
 }
 
@@ -108,7 +109,7 @@ func readStoredCounts(r state.Reader, webhooks *registry.Registry) (*storedCount
 	if err != nil {
 		return nil, err
 	}
-	stored := &storedCounts{pending, failed, map[uint32]int64{}, map[uint32]relay.Streaks{}, map[uint32]int{}}
+	stored := &storedCounts{pending, failed, map[uint32]int64{}, map[uint32]concern.Streaks{}, map[uint32]int{}}
 
 	for webhook := range failed {
 		_, last, err := partitionstate.FirstAndLastFailure(r, webhook)

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
@@ -14,19 +15,19 @@ import (
 // derives that from the log entries.
 type streakCounter struct {
 	mu        sync.Mutex
-	streaks   map[uint32]relay.Streaks // only webhooks with errors
-	succeeded map[uint32]int64         // see relay.Streaks.SucceededAt; a missing one has not been read from the log
+	streaks   map[uint32]concern.Streaks // only webhooks with errors
+	succeeded map[uint32]int64           // see concern.Streaks.SucceededAt; a missing one has not been read from the log
 }
 
 func (c *streakCounter) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.streaks = map[uint32]relay.Streaks{}
+	c.streaks = map[uint32]concern.Streaks{}
 	c.succeeded = map[uint32]int64{}
 }
 
 // addStored adds the streaks that the attempt log had at the reset, except those that a success has ended since.
-func (c *streakCounter) addStored(stored map[uint32]relay.Streaks, webhooks *registry.Registry) {
+func (c *streakCounter) addStored(stored map[uint32]concern.Streaks, webhooks *registry.Registry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -50,7 +51,7 @@ func (c *streakCounter) addStored(stored map[uint32]relay.Streaks, webhooks *reg
 // maxStreakRows limits the attempts that readStreaks reads. The items of the newest batch count once.
 const maxStreakRows = 20
 
-func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
+func readStreaks(r state.Reader, webhook uint32) (s concern.Streaks, err error) {
 	rows := 0
 	var lastRefused *relay.SentBatch // the request of the newest attempt, if that is a refused item
 	err = partitionstate.Attempts(r, webhook, 0, 0, func(a *relay.Attempt) bool {
@@ -64,13 +65,13 @@ func readStreaks(r state.Reader, webhook uint32) (s relay.Streaks, err error) {
 		case a.State == relay.Succeeded:
 			s.SucceededAt = a.StartedAt
 			if sameRequest {
-				s.Attempts = relay.Streak{}
+				s.Attempts = concern.Streak{}
 			}
 			return false
 		case sameRequest:
 		case inFilter(a.Error):
 			if s.Attempts.N == 0 { // otherwise a later event has passed the filter
-				s.Filter.Add(relay.Streak{N: 1, First: a.StartedAt, Last: a.StartedAt})
+				s.Filter.Add(concern.Streak{N: 1, First: a.StartedAt, Last: a.StartedAt})
 			}
 		case a.Error != "" && a.Attempt > 0:
 			if s.Attempts.N == 0 && refusedItem(a.Error) {
@@ -92,8 +93,8 @@ func refusedItem(err string) bool {
 // inFilter reports whether an error belongs to Streaks.Filter, which counts it when its event is accepted.
 func inFilter(err string) bool { return relay.ParseAttemptError(err).Code == relay.AttemptFilter }
 
-func failedAttempt(at int64, number, statusCode int, err string, dead bool) relay.Streak {
-	s := relay.Streak{
+func failedAttempt(at int64, number, statusCode int, err string, dead bool) concern.Streak {
+	s := concern.Streak{
 		N: 1, First: at, Last: at, StatusCode: statusCode, Error: relay.WithoutQuotes(err), Dead: dead,
 	}
 	if number > 1 {
@@ -107,7 +108,7 @@ func (c *streakCounter) applied(r *partitionstate.Result, webhooks *registry.Reg
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.streaks == nil {
-		c.streaks, c.succeeded = map[uint32]relay.Streaks{}, map[uint32]int64{}
+		c.streaks, c.succeeded = map[uint32]concern.Streaks{}, map[uint32]int64{}
 	}
 	for _, e := range r.Events {
 		c.filtered(e, webhooks)
@@ -118,7 +119,7 @@ func (c *streakCounter) applied(r *partitionstate.Result, webhooks *registry.Reg
 		case o.State == relay.Succeeded:
 			c.succeeded[o.Webhook] = max(c.succeeded[o.Webhook], o.StartedAt)
 			if s, ok := c.streaks[o.Webhook]; ok {
-				c.put(o.Webhook, relay.Streaks{Filter: s.Filter})
+				c.put(o.Webhook, concern.Streaks{Filter: s.Filter})
 			}
 		case o.LaterInBatch && refusedItem(o.Error): // the outcome that counts is a success, if the request had any
 		case o.Error != "" && !inFilter(o.Error):
@@ -134,7 +135,7 @@ func (c *streakCounter) filtered(e *relay.Event, webhooks *registry.Registry) {
 	for _, webhook := range e.FilterErrors {
 		if w := webhooks.Webhook(webhook); w != nil {
 			s := c.streaks[webhook]
-			s.Filter.Add(relay.Streak{N: 1, First: e.AcceptedAt, Last: e.AcceptedAt, EventID: e.ID, Version: w.Version})
+			s.Filter.Add(concern.Streak{N: 1, First: e.AcceptedAt, Last: e.AcceptedAt, EventID: e.ID, Version: w.Version})
 			c.put(webhook, s)
 		}
 	}
@@ -143,12 +144,12 @@ func (c *streakCounter) filtered(e *relay.Event, webhooks *registry.Registry) {
 	}
 	for _, t := range e.Targets {
 		if s := c.streaks[t.Webhook]; s.Filter.N > 0 && !e.FilterFailed(t.Webhook) {
-			c.put(t.Webhook, relay.Streaks{Attempts: s.Attempts})
+			c.put(t.Webhook, concern.Streaks{Attempts: s.Attempts})
 		}
 	}
 }
 
-func (c *streakCounter) put(webhook uint32, s relay.Streaks) {
+func (c *streakCounter) put(webhook uint32, s concern.Streaks) {
 	if s.Attempts.N+s.Filter.N == 0 {
 		delete(c.streaks, webhook)
 	} else {
@@ -156,7 +157,7 @@ func (c *streakCounter) put(webhook uint32, s relay.Streaks) {
 	}
 }
 
-func (c *streakCounter) among(webhooks relay.WebhookSet) map[uint32]relay.Streaks {
+func (c *streakCounter) among(webhooks relay.WebhookSet) map[uint32]concern.Streaks {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Collect(relay.Among(webhooks, c.streaks))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
@@ -39,7 +40,7 @@ func (f *stopFinder) isIntended(open *silences, key flow) bool {
 	}
 
 	pattern := patternOf(key.eventType)
-	retired := open.stopped[flow{key.owner, pattern}].Kind == relay.SilenceRetired
+	retired := open.stopped[flow{key.owner, pattern}].Kind == concern.SilenceRetired
 	return retired && f.Metadata.Inbound.ByName(key.Tenant, strings.TrimSuffix(pattern, ".*")) == nil
 }
 

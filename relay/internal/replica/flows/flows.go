@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -36,19 +36,19 @@ func New(opt Options) *Watcher { return &Watcher{opt} }
 
 // List returns the open silences of a tenant, or of partitionstate.AllTenants, without the dismissed ones. It asks no
 // other node.
-func (w *Watcher) List(tenant uint32) ([]relay.Silence, error) {
+func (w *Watcher) List(tenant uint32) ([]concern.Silence, error) {
 	first := tenant
 	if tenant == partitionstate.AllTenants {
 		first = 0
 	}
 
 	all, err := metastate.Silences(w.opt.Metadata.View(), first, tenant)
-	return slices.DeleteFunc(all, func(s relay.Silence) bool { return s.Dismissed }), err
+	return slices.DeleteFunc(all, func(s concern.Silence) bool { return s.Dismissed }), err
 }
 
 // Dismiss hides a silence from List until its flow has returned.
-func (w *Watcher) Dismiss(ctx context.Context, s relay.Silence) error {
-	if _, err := w.opt.Metadata.Propose(ctx, &metastate.NoteSilences{Dismiss: []relay.Silence{s}}); err != nil {
+func (w *Watcher) Dismiss(ctx context.Context, s concern.Silence) error {
+	if _, err := w.opt.Metadata.Propose(ctx, &metastate.NoteSilences{Dismiss: []concern.Silence{s}}); err != nil {
 		return err
 	}
 

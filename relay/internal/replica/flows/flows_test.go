@@ -13,6 +13,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -97,7 +98,7 @@ func (n node) trade(minutes int, types ...string) {
 }
 
 // want checks the silences after 20 seconds.
-func (n node) want(want ...string) []relay.Silence {
+func (n node) want(want ...string) []concern.Silence {
 	n.t.Helper()
 	<-time.After(20 * time.Second)
 	listed, err := n.Service.Flows.List(partitionstate.AllTenants)
@@ -263,7 +264,7 @@ func TestUnwantedTypeMayStop(t *testing.T) {
 		n.trade(6)
 
 		listed, err := n.Service.Flows.List(1)
-		if err != nil || len(listed) != 1 || listed[0].Kind != relay.SilenceUnwanted {
+		if err != nil || len(listed) != 1 || listed[0].Kind != concern.SilenceUnwanted {
 			t.Errorf("got %+v, %v", listed, err)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -43,7 +44,7 @@ func (f *offFinder) update(ctx context.Context, open *silences) error {
 
 	for _, w := range off {
 		if m := f.missed[w.Ordinal]; m.Unmatched > 0 {
-			count(open, relay.Silence{Kind: relay.SilenceOff, Tenant: w.Tenant, Webhook: w.Ordinal}, m.matches)
+			count(open, concern.Silence{Kind: concern.SilenceOff, Tenant: w.Tenant, Webhook: w.Ordinal}, m.matches)
 		}
 	}
 	return open.store(ctx)

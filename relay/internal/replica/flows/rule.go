@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -177,7 +177,7 @@ func (s series) suspect(w window) bool {
 
 // judge returns the kind of silence of a suspect flow, or "", and its usual events per window. It also needs
 // w.earlierDays() and w.beforeRecent(). The statistics begin at the bucket firstKept.
-func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) {
+func (s series) judge(w window, firstKept int) (_ concern.SilenceKind, level int) {
 	h := s.habitAt(w, firstKept)
 	usual := int(math.Round(h.level))
 	before := s.levelBefore(w)
@@ -187,7 +187,7 @@ func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) 
 		// end of a sale.
 		expected := h.steadyWeekAgo && h.steadyDays >= 4 && h.level >= 20*max(h.burstSize, 1)
 		if expected {
-			return relay.SilenceStopped, usual
+			return concern.SilenceStopped, usual
 		}
 		return "", 0
 	}
@@ -200,13 +200,13 @@ func (s series) judge(w window, firstKept int) (_ relay.SilenceKind, level int) 
 	case h.activeDays < 2 && s.isTrial(w, before):
 		return "", 0
 	case h.activeDays < 2:
-		return relay.SilenceYoung, before
+		return concern.SilenceYoung, before
 	case !h.reliable(), quietToday, h.activeWeekAgo && !h.steadyWeekAgo:
 		return "", 0
 	case weekend && !h.activeWeekAgo: // working days don't tell when a shop closes on Saturday
-		return relay.SilenceYoung, before
+		return concern.SilenceYoung, before
 	}
-	return relay.SilenceStopped, usual
+	return concern.SilenceStopped, usual
 }
 
 // isTrial reports whether a flow has had its level, in events per window, for less than about a quarter of an hour.

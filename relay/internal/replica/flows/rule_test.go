@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 )
 
 var runs = flag.Int("rule.runs", 7, "seeds for each shape of traffic")
@@ -113,7 +113,7 @@ func firstAlarm(s series, period window) int {
 			if end%scale != 0 || !s.suspect(w) {
 				continue
 			}
-			if kind, _ := s.judge(w, end/day*day-week); kind == relay.SilenceStopped {
+			if kind, _ := s.judge(w, end/day*day-week); kind == concern.SilenceStopped {
 				return end
 			}
 		}

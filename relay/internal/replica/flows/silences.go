@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -30,18 +30,18 @@ type flow struct {
 	eventType string
 }
 
-func flowOf(s relay.Silence) flow { return flow{owner{s.Tenant, s.Webhook}, s.Type} }
+func flowOf(s concern.Silence) flow { return flow{owner{s.Tenant, s.Webhook}, s.Type} }
 
 type ownerKind struct {
 	owner
-	kind relay.SilenceKind
+	kind concern.SilenceKind
 }
 
 // silences has the stored silences during one round, and collects their changes.
 type silences struct {
 	meta                    *metadata.Group
 	now                     time.Time
-	stopped, unmatched, off map[flow]relay.Silence
+	stopped, unmatched, off map[flow]concern.Silence
 	listed                  map[ownerKind]int
 	changes                 metastate.NoteSilences
 }
@@ -50,9 +50,9 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 	s := &silences{
 		meta:      meta,
 		now:       now,
-		stopped:   map[flow]relay.Silence{},
-		unmatched: map[flow]relay.Silence{},
-		off:       map[flow]relay.Silence{},
+		stopped:   map[flow]concern.Silence{},
+		unmatched: map[flow]concern.Silence{},
+		off:       map[flow]concern.Silence{},
 		listed:    map[ownerKind]int{},
 	}
 
@@ -68,26 +68,26 @@ func loadSilences(meta *metadata.Group, now time.Time) (*silences, error) {
 	return s, err
 }
 
-func (s *silences) tableOf(row relay.Silence) map[flow]relay.Silence {
+func (s *silences) tableOf(row concern.Silence) map[flow]concern.Silence {
 	switch {
 	case row.Kind.Unmatched():
 		return s.unmatched
-	case row.Kind == relay.SilenceOff:
+	case row.Kind == concern.SilenceOff:
 		return s.off
 	}
 	return s.stopped
 }
 
-func (s *silences) expired(row relay.Silence) bool {
+func (s *silences) expired(row concern.Silence) bool {
 	idle := s.now.Sub(time.UnixMilli(max(row.Since, row.Last)))
-	if row.Dismissed && row.Kind != relay.SilenceOff { // that one lasts until its webhook is switched on
+	if row.Dismissed && row.Kind != concern.SilenceOff { // that one lasts until its webhook is switched on
 		return idle > dismissedFor
 	}
-	return row.Kind == relay.SilenceYoung && idle > youngFor || row.Kind == relay.SilenceUnwanted && idle > unwantedFor
+	return row.Kind == concern.SilenceYoung && idle > youngFor || row.Kind == concern.SilenceUnwanted && idle > unwantedFor
 }
 
 // put updates a silence, or opens it if its owner has room.
-func (s *silences) put(row relay.Silence) {
+func (s *silences) put(row concern.Silence) {
 	if s.tableOf(row)[flowOf(row)].Kind != row.Kind {
 		kind := ownerKind{flowOf(row).owner, row.Kind}
 		if s.expired(row) || s.listed[kind] >= maxListed {
@@ -100,7 +100,7 @@ func (s *silences) put(row relay.Silence) {
 	s.changes.Put = append(s.changes.Put, row)
 }
 
-func (s *silences) end(row relay.Silence) {
+func (s *silences) end(row concern.Silence) {
 	delete(s.tableOf(row), flowOf(row))
 	s.changes.End = append(s.changes.End, row)
 }

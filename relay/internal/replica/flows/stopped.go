@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 )
 
 const (
@@ -62,7 +62,7 @@ func (f *stopFinder) endReturned(ctx context.Context, open *silences) error {
 	}
 
 	for key, row := range open.stopped {
-		if returned[key] || row.Kind != relay.SilenceRetired && f.isIntended(open, key) {
+		if returned[key] || row.Kind != concern.SilenceRetired && f.isIntended(open, key) {
 			open.end(row)
 		}
 	}
@@ -70,7 +70,7 @@ func (f *stopFinder) endReturned(ctx context.Context, open *silences) error {
 }
 
 // returned returns the silent flows that have had events lately.
-func (f *stopFinder) returned(ctx context.Context, rows map[flow]relay.Silence, now time.Time) (map[flow]bool, error) {
+func (f *stopFinder) returned(ctx context.Context, rows map[flow]concern.Silence, now time.Time) (map[flow]bool, error) {
 	// The period reaches into the future, because a partition's time stays ahead after a clock was set back.
 	lately := window{bucketOf(now) - hour/4, bucketOf(now) + day}
 	args := countsArgs{Owners: ownersOf(rows), Periods: []window{lately}, Certain: true}
@@ -143,7 +143,7 @@ func (f *stopFinder) judgeOwners(
 		}
 
 		maps.DeleteFunc(stats.flows, func(key flow, counts series) bool {
-			return !visit(key, counts) || !counts.suspect(w) || open.stopped[key].Kind == relay.SilenceStopped
+			return !visit(key, counts) || !counts.suspect(w) || open.stopped[key].Kind == concern.SilenceStopped
 		})
 		if err := f.judgeSuspects(ctx, open, w, stats.flows); err != nil {
 			return err
@@ -161,16 +161,16 @@ func (f *stopFinder) judgeSuspects(ctx context.Context, open *silences, w window
 		return err
 	}
 
-	found := map[flow]relay.Silence{}
+	found := map[flow]concern.Silence{}
 	for key, counts := range suspects {
 		maps.Copy(counts, earlier.flows[key])
 		kind, level := counts.judge(w, earlier.firstKept)
-		if kind == relay.SilenceYoung && f.changedSince(key.Webhook, startOf(w.recent().From)) {
-			kind = relay.SilenceStopped // its type goes on, so the change is a likelier cause than closing time
+		if kind == concern.SilenceYoung && f.changedSince(key.Webhook, startOf(w.recent().From)) {
+			kind = concern.SilenceStopped // its type goes on, so the change is a likelier cause than closing time
 		}
 
 		if kind != "" && kind != open.stopped[key].Kind {
-			found[key] = relay.Silence{
+			found[key] = concern.Silence{
 				Kind:    kind,
 				Tenant:  key.Tenant,
 				Webhook: key.Webhook,

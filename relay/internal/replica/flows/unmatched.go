@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -116,13 +117,13 @@ func (f *unmatchedFinder) report(ctx context.Context, open *silences, tenant uin
 			return err
 		}
 		if unconnected && m.Unmatched >= unconnectedEvents {
-			count(open, relay.Silence{Kind: relay.SilenceUnconnected, Tenant: tenant, Type: pattern}, m)
+			count(open, concern.Silence{Kind: concern.SilenceUnconnected, Tenant: tenant, Type: pattern}, m)
 		}
 	}
 
 	for name, m := range unwanted {
 		if !endpointReported(open, tenant, name) {
-			count(open, relay.Silence{Kind: relay.SilenceUnwanted, Tenant: tenant, Type: name}, m)
+			count(open, concern.Silence{Kind: concern.SilenceUnwanted, Tenant: tenant, Type: name}, m)
 		}
 	}
 	return nil
@@ -184,8 +185,8 @@ func (f *unmatchedFinder) isUnconnected(ctx context.Context, tenant uint32, patt
 	return len(types.byName) < maxTypes, nil
 }
 
-func (f *unmatchedFinder) hasEnded(ctx context.Context, open *silences, row relay.Silence) (bool, error) {
-	if row.Kind == relay.SilenceUnconnected {
+func (f *unmatchedFinder) hasEnded(ctx context.Context, open *silences, row concern.Silence) (bool, error) {
+	if row.Kind == concern.SilenceUnconnected {
 		unconnected, err := f.isUnconnected(ctx, row.Tenant, row.Type)
 		return !unconnected, err
 	}
@@ -208,7 +209,7 @@ func endpointReported(open *silences, tenant uint32, eventType string) bool {
 }
 
 // count opens a silence with the events of m. It updates an open one in its first minute, and then only now and then.
-func count(open *silences, row relay.Silence, m matches) {
+func count(open *silences, row concern.Silence, m matches) {
 	stored := open.tableOf(row)[flowOf(row)]
 	row.Since = cmp.Or(stored.Since, m.First)
 	row.Count = max(stored.Count, m.Unmatched) // a new leader has seen fewer

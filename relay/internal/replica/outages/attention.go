@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
@@ -24,19 +24,19 @@ const (
 
 // Judge decides what needs attention. attention.Judge implements it.
 type Judge interface {
-	Concerns(tenant uint32) ([]relay.Concern, []relay.Stall, error)
-	Visible(c *relay.Concern, operator bool) bool
+	Concerns(tenant uint32) ([]concern.Concern, []concern.Stall, error)
+	Visible(c *concern.Concern, operator bool) bool
 }
 
 // announcer publishes system events about concerns. A new leader announces the open ones once more.
 type announcer struct {
 	*Reporter
 	// announced has all concerns of the last round, with their smallest size since they were announced, or else 0.
-	announced map[relay.ConcernKey]int
+	announced map[concern.ConcernKey]int
 	lastEvent map[uint32]time.Time // by tenant
 }
 
-func sizeOf(c *relay.Concern) int { return max(1, c.Count) }
+func sizeOf(c *concern.Concern) int { return max(1, c.Count) }
 
 // Announce publishes system events about what needs attention, until ctx ends.
 func (r *Reporter) Announce(ctx context.Context, judge Judge) {
@@ -66,9 +66,9 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 	}
 
 	before := a.announced
-	a.announced = map[relay.ConcernKey]int{}
-	figures := map[uint32]relay.Attention{}
-	news := map[uint32][]relay.Concern{}
+	a.announced = map[concern.ConcernKey]int{}
+	figures := map[uint32]concern.Attention{}
+	news := map[uint32][]concern.Concern{}
 	for _, c := range concerns {
 		if !judge.Visible(&c, false) {
 			continue
@@ -98,7 +98,7 @@ func (a *announcer) round(ctx context.Context, judge Judge) error {
 }
 
 // publishNews publishes delivery.needs_attention, unless the tenant has just got one.
-func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.Attention, news []relay.Concern) error {
+func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum concern.Attention, news []concern.Concern) error {
 	now := a.Clock.Now()
 	for i := range news {
 		news[i].Link = a.urlOf(&news[i])
@@ -121,7 +121,7 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum relay.At
 }
 
 // urlOf returns the URL of a concern's link, or "" if the node doesn't know its own.
-func (a *announcer) urlOf(c *relay.Concern) string {
+func (a *announcer) urlOf(c *concern.Concern) string {
 	if a.PublicURL == "" || c.Link == "" {
 		return ""
 	}

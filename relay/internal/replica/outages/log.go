@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
@@ -93,11 +94,11 @@ func (l *outageLog) round(lastFailures map[uint32]int64) error {
 
 // hasSucceeded reports whether a success has ended the streak that began at a time. Its time alone doesn't show that,
 // because an attempt that timed out may have started before the last success.
-func hasSucceeded(s relay.Streaks, since int64) bool {
+func hasSucceeded(s concern.Streaks, since int64) bool {
 	return s.SucceededAt > since && (s.Attempts.N == 0 || s.Attempts.First > since)
 }
 
-func isFailing(w *relay.Webhook, s relay.Streaks, now time.Time) bool {
+func isFailing(w *relay.Webhook, s concern.Streaks, now time.Time) bool {
 	a := s.Attempts
 	if a.N > 0 && w.Stopped() {
 		return true
@@ -123,7 +124,7 @@ func (l *outageLog) logNewFailures(lastFailures map[uint32]int64) {
 }
 
 // stalled logs that a webhook is failing, unless that is logged already.
-func (l *outageLog) stalled(w *relay.Webhook, attempts relay.Streak) {
+func (l *outageLog) stalled(w *relay.Webhook, attempts concern.Streak) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

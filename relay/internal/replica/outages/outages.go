@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
@@ -148,7 +149,7 @@ func (r *Reporter) put(ctx context.Context, c *metastate.PutOutageReport) error 
 
 // reportStalled reports a webhook that needs a login, or has too few attempts to raise webhook.failing. Further calls
 // do nothing until it has recovered.
-func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts relay.Streak) error {
+func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts concern.Streak) error {
 	r.log.stalled(w, attempts)
 
 	e := systemevent.Stalled(r.Registry, w, attempts, r.Clock.Now())

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -30,9 +30,9 @@ type refusedKey struct {
 	reason string
 }
 
-type refusedCounts map[refusedKey]relay.RefusedEvents
+type refusedCounts map[refusedKey]concern.RefusedEvents
 
-func (c refusedCounts) add(e relay.RefusedEvents) {
+func (c refusedCounts) add(e concern.RefusedEvents) {
 	key := refusedKey{e.Tenant, e.Reason}
 	c[key] = c[key].Plus(e)
 }
@@ -45,20 +45,20 @@ func newRefused(meta *metadata.Group) *Refused {
 }
 
 // Add counts refused events. It does no I/O.
-func (r *Refused) Add(e relay.RefusedEvents) {
+func (r *Refused) Add(e concern.RefusedEvents) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.unstored.add(e)
 }
 
-func (r *Refused) listUnstored() []relay.RefusedEvents {
+func (r *Refused) listUnstored() []concern.RefusedEvents {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.unstored))
 }
 
 // List returns the counts of the tenants from first to last in any order, including counts that have ended.
-func (r *Refused) List(first, last uint32) ([]relay.RefusedEvents, error) {
+func (r *Refused) List(first, last uint32) ([]concern.RefusedEvents, error) {
 	unstored := r.listUnstored() // first, so that a concurrent store hides nothing
 	stored, err := metastate.RefusedEvents(r.meta.View(), first, last)
 
@@ -104,7 +104,7 @@ func (r *Refused) Dismiss(ctx context.Context, tenants []uint32) error {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.unstored, func(key refusedKey, _ relay.RefusedEvents) bool {
+	maps.DeleteFunc(r.unstored, func(key refusedKey, _ concern.RefusedEvents) bool {
 		return slices.Contains(tenants, key.tenant)
 	})
 	return nil

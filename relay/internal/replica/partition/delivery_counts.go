@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 )
@@ -51,16 +52,16 @@ func (e *Events) LastFailures() map[uint32]int64 {
 	return all
 }
 
-// streaksPart has the fields of relay.Streaks in one partition, by webhook.
+// streaksPart has the fields of concern.Streaks in one partition, by webhook.
 type streaksPart struct {
-	Attempts, Filter map[uint32]relay.Streak
+	Attempts, Filter map[uint32]concern.Streak
 	Leaderless       []uint32
 }
 
 var streaksQuery = query.Define("counts.streaks", func(s query.Source, set relay.WebhookSet) (streaksPart, error) {
 	p := Of(s)
 
-	part := streaksPart{Attempts: map[uint32]relay.Streak{}, Filter: map[uint32]relay.Streak{}}
+	part := streaksPart{Attempts: map[uint32]concern.Streak{}, Filter: map[uint32]concern.Streak{}}
 	for webhook, own := range p.Counts.Streaks(set) {
 		part.Attempts[webhook] = own.Attempts
 		part.Filter[webhook] = own.Filter
@@ -89,19 +90,19 @@ var succeededAtQuery = query.Define("counts.succeeded_at",
 
 // Streaks returns what has gone wrong for some webhooks since their last success in any partition. Healthy webhooks
 // cost nothing, unless they are in also.
-func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]relay.Streaks {
+func (e *Events) Streaks(webhooks relay.WebhookSet, also []uint32) map[uint32]concern.Streaks {
 	streaks, _ := streaksQuery.In(e.ctx, e, webhooks, query.Scope{})
 
-	all := map[uint32]relay.Streaks{}
+	all := map[uint32]concern.Streaks{}
 	for _, webhook := range also {
-		all[webhook] = relay.Streaks{}
+		all[webhook] = concern.Streaks{}
 	}
 	for part := range streaks.Values {
 		for webhook := range part.Attempts {
-			all[webhook] = relay.Streaks{Leaderless: all[webhook].Leaderless}
+			all[webhook] = concern.Streaks{Leaderless: all[webhook].Leaderless}
 		}
 		for _, webhook := range part.Leaderless {
-			all[webhook] = relay.Streaks{Leaderless: true}
+			all[webhook] = concern.Streaks{Leaderless: true}
 		}
 	}
 	if len(all) == 0 {

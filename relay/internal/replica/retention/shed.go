@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
@@ -90,7 +91,7 @@ func (k *Keeper) findDown(p *partition.Partition, reported map[uint32]int64) map
 
 // isLong reports whether failed attempts have gone on for so long that the receiver counts as down. A webhook whose
 // events all wait behind one ordering key gets few attempts, so they count after a longer time.
-func isLong(s relay.Streak) bool {
+func isLong(s concern.Streak) bool {
 	span := time.Duration(s.Last-s.First) * time.Millisecond
 	return s.N >= partitionstate.MaxStreakCount && span >= 30*time.Second || s.N >= 3 && span >= 3*time.Minute
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/statetest"
 )
@@ -163,7 +164,7 @@ func stored() []any {
 		UploadModuleChunk{}, PutPlugin{}, DeletePlugin{}, PutQuarantine{}, LiftQuarantine{}, CollectGarbage{},
 		PutJob{}, CancelJob{}, CompleteJobPartition{}, PutNode{}, DeleteNode{}, PutPlacement{}, ResetToSingleNode{},
 		PauseDeliveries{}, RaiseFormat{}, PutSettings{}, DeleteTenant{}, relay.Pauses{}, relay.Chain{}, Module{},
-		NoteRefusedEvents{}, relay.RefusedEvents{},
+		NoteRefusedEvents{}, concern.RefusedEvents{},
 		PutOutageReport{}, OutageReport{}, NoteDeletedFailures{}, ResealChain{}, ConfirmBackup{},
 		relay.DeletedFailures{}, DrainNode{}, PutRetention{}, PutSecretKeys{}, SecretKeys{},
 		ClaimRefresh{}, FinishRefresh{}, loginRow{}, PutInbound{}, DeleteInbound{}, EndSession{},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/statetest"
 )
@@ -112,7 +113,7 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 		}}},
 		{"delete inbound", "", nil, &DeleteInbound{Tenant: 1, Name: "shop", ID: "in_1"}},
 		{"note refused events", "refused events", keyRefusedEvents(1, "schema"), &NoteRefusedEvents{
-			Add: []relay.RefusedEvents{{Tenant: 1, Reason: "schema", Count: 2, Since: 7, Last: 8, Ends: 9}},
+			Add: []concern.RefusedEvents{{Tenant: 1, Reason: "schema", Count: 2, Since: 7, Last: 8, Ends: 9}},
 		}},
 		{"end session", "", nil, &EndSession{ID: "2a", ExpiredBelow: "1"}},
 		{"drain node", "", nil, &DrainNode{ID: "n-1", Drained: true}},
@@ -126,7 +127,7 @@ func commandFormats(t testing.TB, meta *statetest.Memory) map[string][]byte {
 		{"claim access token", "token owner", keyTokenOwner(1), &ClaimAccessToken{sampleClaim, 1, "b"}},
 		{"finish access token", "access token", keyAccessToken(1, "l"), &FinishAccessToken{sampleClaim, 1, &sealed}},
 		{"note silences", "silence", keySilence(sampleSilence), &NoteSilences{
-			Put: []relay.Silence{sampleSilence}, End: []relay.Silence{sampleSilence}, Dismiss: []relay.Silence{sampleSilence},
+			Put: []concern.Silence{sampleSilence}, End: []concern.Silence{sampleSilence}, Dismiss: []concern.Silence{sampleSilence},
 		}},
 	} {
 		b, err := c.command.Encode()

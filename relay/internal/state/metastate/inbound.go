@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -20,7 +21,7 @@ type DeleteInbound struct {
 	ID     string `json:"id"`
 
 	IfVersion uint64 `json:"if_version,omitempty" since:"9,gateway"`
-	// Stamp, in unix ms, is when the flows of the endpoint are retired. See relay.SilenceRetired.
+	// Stamp, in unix ms, is when the flows of the endpoint are retired. See concern.SilenceRetired.
 	Stamp int64 `json:"stamp,omitempty" since:"11,gateway"`
 }
 
@@ -123,8 +124,8 @@ func deleteInbound(w state.Batch, c *DeleteInbound) (*Result, error) {
 	}
 
 	if c.Stamp != 0 {
-		retired := relay.Silence{
-			Kind: relay.SilenceRetired, Tenant: c.Tenant, Type: c.Name + ".*", Since: c.Stamp, Dismissed: true,
+		retired := concern.Silence{
+			Kind: concern.SilenceRetired, Tenant: c.Tenant, Type: c.Name + ".*", Since: c.Stamp, Dismissed: true,
 		}
 		if err := setJSON(w, keySilence(retired), retired); err != nil {
 			return nil, err

@@ -40,6 +40,6 @@ const (
 
 	tableOutageReport    byte = 'r' // webhook -> OutageReport
 	tableDeletedFailures byte = 'f' // reason -> relay.DeletedFailures
-	tableRefusedEvents   byte = 'R' // tenant u32, reason -> relay.RefusedEvents
-	tableSilence         byte = 'S' // tenant u32, webhook u32, class, event type -> relay.Silence
+	tableRefusedEvents   byte = 'R' // tenant u32, reason -> concern.RefusedEvents
+	tableSilence         byte = 'S' // tenant u32, webhook u32, class, event type -> concern.Silence
 )

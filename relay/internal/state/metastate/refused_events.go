@@ -1,14 +1,14 @@
 package metastate
 
 import (
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // NoteRefusedEvents adds the events that a node has refused since its last report, or deletes the counts of tenants.
 type NoteRefusedEvents struct {
-	Add     []relay.RefusedEvents `json:"add,omitempty"`
-	Dismiss []uint32              `json:"dismiss,omitempty"`
+	Add     []concern.RefusedEvents `json:"add,omitempty"`
+	Dismiss []uint32                `json:"dismiss,omitempty"`
 }
 
 // Encode writes the command.
@@ -27,7 +27,7 @@ func noteRefusedEvents(w state.Batch, c *NoteRefusedEvents) (*Result, error) {
 
 	for _, refused := range c.Add {
 		key := keyRefusedEvents(refused.Tenant, refused.Reason)
-		stored, err := getJSON[relay.RefusedEvents](w, key)
+		stored, err := getJSON[concern.RefusedEvents](w, key)
 		if err != nil {
 			return nil, err
 		}
@@ -43,10 +43,10 @@ func noteRefusedEvents(w state.Batch, c *NoteRefusedEvents) (*Result, error) {
 }
 
 // RefusedEvents returns the stored counts of the tenants from first to last, including counts that have ended.
-func RefusedEvents(r state.Reader, first, last uint32) (all []relay.RefusedEvents, err error) {
+func RefusedEvents(r state.Reader, first, last uint32) (all []concern.RefusedEvents, err error) {
 	lower := keyRefusedEvents(first, "")
 	upper := keyRefusedEvents(last, "\xff")
-	for _, row := range state.Rows(r, lower, upper, false, rowJSON[relay.RefusedEvents], &err) {
+	for _, row := range state.Rows(r, lower, upper, false, rowJSON[concern.RefusedEvents], &err) {
 		all = append(all, *row)
 	}
 	return all, err

@@ -5,15 +5,15 @@ import (
 	"encoding/binary"
 	"math"
 
-	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // NoteSilences opens, updates, ends or dismisses silences.
 type NoteSilences struct {
-	Put     []relay.Silence `json:"put,omitempty"` // a dismissed silence stays dismissed
-	End     []relay.Silence `json:"end,omitempty"`
-	Dismiss []relay.Silence `json:"dismiss,omitempty"` // a later silence of the same flow stays open
+	Put     []concern.Silence `json:"put,omitempty"` // a dismissed silence stays dismissed
+	End     []concern.Silence `json:"end,omitempty"`
+	Dismiss []concern.Silence `json:"dismiss,omitempty"` // a later silence of the same flow stays open
 }
 
 // Encode writes the command.
@@ -24,7 +24,7 @@ func keySilences(tenant, webhook uint32) []byte {
 }
 
 // keySilence gives a type two rows, because it can stop while some of its events are unwanted.
-func keySilence(s relay.Silence) []byte {
+func keySilence(s concern.Silence) []byte {
 	class := byte('s')
 	if s.Kind.Unmatched() {
 		class = 'u'
@@ -45,7 +45,7 @@ func noteSilences(w state.Batch, c *NoteSilences) (_ *Result, err error) {
 	return &Result{}, err
 }
 
-func putSilence(w state.Batch, s relay.Silence) error {
+func putSilence(w state.Batch, s concern.Silence) error {
 	if deleted, err := TenantDeleted(w, s.Tenant); err != nil || deleted {
 		return err
 	}
@@ -53,7 +53,7 @@ func putSilence(w state.Batch, s relay.Silence) error {
 		return err
 	}
 
-	stored, err := getJSON[relay.Silence](w, keySilence(s))
+	stored, err := getJSON[concern.Silence](w, keySilence(s))
 	if err != nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func putSilence(w state.Batch, s relay.Silence) error {
 	return setJSON(w, keySilence(s), s)
 }
 
-func dismissSilence(w state.Batch, s relay.Silence) error {
-	stored, err := getJSON[relay.Silence](w, keySilence(s))
+func dismissSilence(w state.Batch, s concern.Silence) error {
+	stored, err := getJSON[concern.Silence](w, keySilence(s))
 	if stored == nil || stored.Since != s.Since {
 		return err
 	}
@@ -73,10 +73,10 @@ func dismissSilence(w state.Batch, s relay.Silence) error {
 }
 
 // Silences returns the silences of the tenants from first to last, including dismissed ones.
-func Silences(r state.Reader, first, last uint32) (all []relay.Silence, err error) {
+func Silences(r state.Reader, first, last uint32) (all []concern.Silence, err error) {
 	lower := keySilences(first, 0)
 	upper := keySilences(last, math.MaxUint32)
-	for _, row := range state.Rows(r, lower, upper, false, rowJSON[relay.Silence], &err) {
+	for _, row := range state.Rows(r, lower, upper, false, rowJSON[concern.Silence], &err) {
 		all = append(all, *row)
 	}
 	return all, err

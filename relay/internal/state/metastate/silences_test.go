@@ -5,17 +5,18 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/state/statetest"
 )
 
-var sampleSilence = relay.Silence{Kind: relay.SilenceUnwanted, Tenant: 1, Type: "a.b", Since: 5, Count: 6, Last: 7}
+var sampleSilence = concern.Silence{Kind: concern.SilenceUnwanted, Tenant: 1, Type: "a.b", Since: 5, Count: 6, Last: 7}
 
 func TestSilencesFollowDismissalsAndDeletions(t *testing.T) {
 	type command interface{ Encode() ([]byte, error) }
-	type rows = []relay.Silence
+	type rows = []concern.Silence
 
 	tenant := relay.DefaultTenant.Ordinal + 1
-	ofTenant := relay.Silence{Kind: relay.SilenceStopped, Tenant: tenant, Type: "a.b", Since: 5}
+	ofTenant := concern.Silence{Kind: concern.SilenceStopped, Tenant: tenant, Type: "a.b", Since: 5}
 	ofWebhook := ofTenant
 	ofWebhook.Webhook = 1
 	dismissed := ofTenant

@@ -8,10 +8,34 @@ import (
 // maxOutageRows bounds the failures that each of OutageOf's two scans reads.
 const maxOutageRows = 5000
 
+// Outage counts the deliveries of a webhook that failed permanently because its receiver was unavailable, and that
+// nobody has replayed since.
+type Outage struct {
+	Deliveries   int
+	Automatic    int   // of these, how many an automatic replay will send again: see relay.Failure.Outage
+	More         bool  // the count is incomplete: there are more
+	Since, Until int64 // unix ms; when the first and the last of them failed
+	// ResendFrom is when the oldest of their events was accepted, unix ms. It is 0 if that is not known, or if the
+	// event is past its retention.
+	ResendFrom int64
+}
+
+// Add adds the deliveries of another partition, or of other rows.
+func (o *Outage) Add(other Outage) {
+	if other.Deliveries > 0 && (o.Deliveries == 0 || other.Since < o.Since) {
+		o.Since = other.Since
+	}
+	if other.Deliveries > 0 && (o.Deliveries == 0 || other.ResendFrom < o.ResendFrom) {
+		o.ResendFrom = other.ResendFrom
+	}
+	o.Automatic += other.Automatic
+	o.Deliveries, o.More, o.Until = o.Deliveries+other.Deliveries, o.More || other.More, max(o.Until, other.Until)
+}
+
 // OutageOf summarizes the deliveries of a webhook in this partition that failed permanently because the receiver was
 // unavailable. If there are too many failures, it counts the newest ones, and takes the start of the outage from the
 // oldest one.
-func OutageOf(r state.Reader, webhook uint32) (o relay.Outage, err error) {
+func OutageOf(r state.Reader, webhook uint32) (o Outage, err error) {
 	status, err := LoadStatus(r) // later failures are not counted
 	if err != nil {
 		return o, err
@@ -53,7 +77,7 @@ func OutageOf(r state.Reader, webhook uint32) (o relay.Outage, err error) {
 
 	scanned = 0
 	for _, f := range state.Rows(r, state.KeyByWebhook(tableDead, webhook, 0), state.KeyByWebhook(tableDead, webhook, lowest), false, decodeFailure, &err) {
-		first := relay.Outage{}
+		first := Outage{}
 		if f.State == relay.Dead {
 			first = outageOf(&f)
 		}
@@ -66,11 +90,11 @@ func OutageOf(r state.Reader, webhook uint32) (o relay.Outage, err error) {
 }
 
 // outageOf returns the contribution of one failure to an outage, or zero if it has another cause or is dismissed.
-func outageOf(f *relay.Failure) relay.Outage {
+func outageOf(f *relay.Failure) Outage {
 	if f.Dismissed || !f.Outage && !relay.Unavailable(f.StatusCode, f.Error) {
-		return relay.Outage{}
+		return Outage{}
 	}
-	o := relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt}
+	o := Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt}
 	if f.Outage {
 		o.Automatic = 1
 	}

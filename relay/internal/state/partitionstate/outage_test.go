@@ -23,7 +23,7 @@ func (r *rig) die(webhook uint32, n, statusCode int, fault string) {
 	r.record(r.status().Sequence, outcomes...)
 }
 
-func (r *rig) outage(webhook uint32) relay.Outage {
+func (r *rig) outage(webhook uint32) Outage {
 	r.t.Helper()
 	o, err := OutageOf(r.rows, webhook)
 	if err != nil {
@@ -48,14 +48,14 @@ func TestOutageSummarizesUnavailableReceivers(t *testing.T) {
 			r.apply((&Replay{Stamp: r.stamp, Webhook: webhook, Failures: []string{all[rng.IntN(len(all))].ID, all[0].ID}}).Encode())
 		}
 		for webhook := uint32(1); webhook <= 5; webhook++ {
-			var want relay.Outage
+			var want Outage
 			for _, f := range r.failures(webhook) {
 				if f.State == relay.Dead && (f.StatusCode == 503 || f.StatusCode == 0 && f.Error == ends[0].fault) {
 					e, err := LoadHeader(r.rows, f.Sequence)
 					if err != nil {
 						t.Fatal(err)
 					}
-					want.Add(relay.Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt, ResendFrom: e.AcceptedAt})
+					want.Add(Outage{Deliveries: 1, Since: f.FailedAt, Until: f.FailedAt, ResendFrom: e.AcceptedAt})
 				}
 			}
 			if got := r.outage(webhook); got != want {
@@ -85,7 +85,7 @@ func TestLongOutageIsReadInPart(t *testing.T) {
 		r.apply(c.Encode())
 	}
 	replay(r.failures(1))
-	if o := r.outage(1); o != (relay.Outage{}) {
+	if o := r.outage(1); o != (Outage{}) {
 		t.Errorf("after a replay of all: %+v", o)
 	}
 	r.die(1, 3, 502, "status_502")

@@ -1,4 +1,4 @@
-package relay
+package concern
 
 import "slices"
 

@@ -1,4 +1,4 @@
-package relay
+package concern
 
 // LastingStreak is how many errors in a row show a fault, and not one odd event.
 const LastingStreak = 3

@@ -1,4 +1,4 @@
-package relay
+package concern
 
 // SilenceKind says in which way events don't arrive.
 type SilenceKind string
