@@ -102,22 +102,6 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-func isServed(address string) bool {
-	page, anchor, _ := strings.Cut(address, "#")
-	text, _, _, found := manual.File(page)
-	return found && (anchor == "" || strings.Contains(string(text), ` id="`+anchor+`"`))
-}
-
-func TestFormerPagesLeadToSectionsThatExist(t *testing.T) {
-	for name := range moved {
-		for _, former := range []string{root + "/" + name, root + "/" + name + ".md"} {
-			if to := manual.MovedTo(former); isServed(former) || !isServed(to) {
-				t.Errorf("%s leads to %q", former, to)
-			}
-		}
-	}
-}
-
 var address = regexp.MustCompile(`\]\([^)]*\)|https?://\S+`)
 
 // Lines are at most 120 characters, except in tables, code and addresses of links.

@@ -14,8 +14,6 @@ type Manual interface {
 	// File returns a page or one of the files that pages load. If the path is unknown, found is false and text is a
 	// page that says so.
 	File(path string) (text []byte, mediaType, tag string, found bool)
-	// MovedTo returns the present address of a page that an earlier release had, or "".
-	MovedTo(path string) string
 	// Search returns an HTML page with the sections that have all words of a query.
 	Search(query string) (text []byte, tag string, err error)
 }
@@ -24,12 +22,6 @@ type Manual interface {
 var manualPolicy = strings.Replace(uiPolicy, "form-action 'none'", "form-action 'self'", 1)
 
 func (h pageHandler) showManual() (err error) {
-	if to := h.manual.MovedTo(string(h.Path())); to != "" {
-		h.Response.Header.Set("Location", h.basePath+to)
-		h.SetStatusCode(fasthttp.StatusMovedPermanently)
-		return nil
-	}
-
 	text, mediaType, tag, found := h.manual.File(string(h.Path()))
 	if query := string(h.QueryArgs().Peek("q")); utf8.RuneCountInString(query) > 200 {
 		return relay.Invalid("q", "must have at most 200 characters; search for fewer words")

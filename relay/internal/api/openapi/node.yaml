@@ -101,9 +101,6 @@ paths:
           description: The page.
           headers: {ETag: {schema: {type: string}}}
           content: {text/html: {schema: {type: string}}, text/css: {schema: {type: string}}, text/javascript: {schema: {type: string}}}
-        "301":
-          description: The page has become a part of another one.
-          headers: {Location: {schema: {type: string}}}
         "304":
           description: Unchanged since the request that returned this ETag.
           headers: {ETag: {schema: {type: string}}}

@@ -13,7 +13,6 @@ func TestLinksBeginWithThePathOfThePublicURL(t *testing.T) {
 		for path, want := range map[string]string{
 			"":                        "/hooks/webhooks/overview",
 			"/docs/":                  "/hooks/docs",
-			"/docs/mail":              "/hooks/docs/messages#",
 			"/docs/missing":           `<a href="/hooks/docs">`,
 			"/docs?q=a+href%3D%22/b":  `value="a href=&#34;/b"`, // text is not a link
 			"/api/openapi.json":       `"servers":[{"url":"/hooks"`,

@@ -2,7 +2,7 @@
 //! the data, by "[redacted]". Config: {"fields":["email","phone"]}.
 //!
 //! This example needs no other crate. Most plugins are shorter with serde_json:
-//! see /docs/compiled-plugins on a node.
+//! see /docs/plugins#compiled-plugins on a node.
 
 use edgerelay_plugin::{config, json, plugin, Event, Outcome};
 
