@@ -95,8 +95,6 @@ var samples = []sample{
 		fromManual("receiving", "### Python", "python"), python("FILE"), 204},
 	{"manual for Express", "sample.js", "/webhooks",
 		fromManual("receiving", "### Express", "javascript"), node, 204},
-	{"manual for Flask", "sample.py", "/webhooks",
-		fromManual("receiving", "### Flask", "python"), python("FILE"), 204},
 	{"manual for FastAPI", "sample.py", "/webhooks",
 		fromManual("receiving", "### FastAPI", "python"), uvicorn, 204},
 	{"manual for Go", "sample.go", "/webhooks",

@@ -1,4 +1,5 @@
-// Posts orders to Discord. The webhook's URL is a webhook of a channel: https://discord.com/api/webhooks/…
+// Posts orders to Discord. The webhook's URL is a webhook of a channel: https://discord.com/api/v10/webhooks/…
+// Add v10 to the URL that Discord shows, because a URL without a version gets a deprecated one.
 
 // After a backslash, Discord shows punctuation as it is, so a value can't add formatting, links or mentions.
 const plain = text => String(text).replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');

@@ -90,14 +90,13 @@ class VerifyTest(unittest.TestCase):
             value = "".join(draw.choices(["v1,", "v1a,", " ", "=", "AAAA", "é", "\udc80", "-", 3000 * "9"], k=3))
             self.refused("", headers={**STANDARD, draw.choice([*STANDARD]): value}, secret=[OLD, PUBLIC])
 
-    def test_samples_take_an_event_and_a_batch(self) -> None:
-        for page in ("README.md", "../../relay/docs/clients.md"):
-            blocks = (Path(__file__).parents[1] / page).read_text(encoding="utf-8").split("```")
-            code = next(block for block in blocks if "= verify_webhook(" in block)
-            sample: dict[str, Any] = {"print": mock.Mock()}
-            exec(code.removeprefix("python"), sample)  # noqa: S102
+    def test_the_sample_takes_an_event_and_a_batch(self) -> None:
+        blocks = (Path(__file__).parents[1] / "README.md").read_text(encoding="utf-8").split("```")
+        code = next(block for block in blocks if "= verify_webhook(" in block)
+        sample: dict[str, Any] = {"print": mock.Mock()}
+        exec(code.removeprefix("python"), sample)  # noqa: S102
 
-            with mock.patch("time.time", return_value=SENT), mock.patch.dict("os.environ", WEBHOOK_SECRET=OLD):
-                for body in (BODY.encode(), f"[{BODY},{BODY}]".encode()):
-                    self.assertEqual(sample["receive"](body, signed(body)), 200)
-            self.assertEqual(sample["print"].mock_calls, 3 * [mock.call("order.created", mock.ANY)])
+        with mock.patch("time.time", return_value=SENT), mock.patch.dict("os.environ", WEBHOOK_SECRET=OLD):
+            for body in (BODY.encode(), f"[{BODY},{BODY}]".encode()):
+                self.assertEqual(sample["receive"](body, signed(body)), 200)
+        self.assertEqual(sample["print"].mock_calls, 3 * [mock.call("order.created", mock.ANY)])

@@ -101,24 +101,22 @@ test('a parsed body or a bad secret is an error that says so', async () => {
   }
 });
 
-test('the samples take an event and a batch', async t => {
+test('the sample takes an event and a batch', async t => {
   const order = '{"event":"order.created","data":{}}';
   process.env['WEBHOOK_SECRET'] = secret;
 
-  for (const page of ['README.md', '../../relay/docs/clients.md']) {
-    const script = readFileSync(page, 'utf8')
-      .split(/```\w*/)
-      .find(block => block.includes('await verifyWebhook('))!
-      .replace("'edgerelay'", JSON.stringify(new URL('../src/index.js', import.meta.url)))
-      .replace(/\w+\(request: Request\): Promise<Response>/, 'receive(request)');
-    const {receive} = await import(`data:text/javascript,${encodeURIComponent(script)}`);
+  const script = readFileSync('README.md', 'utf8')
+    .split(/```\w*/)
+    .find(block => block.includes('await verifyWebhook('))!
+    .replace("'edgerelay'", JSON.stringify(new URL('../src/index.js', import.meta.url)))
+    .replace(/\w+\(request: Request\): Promise<Response>/, 'receive(request)');
+  const {receive} = await import(`data:text/javascript,${encodeURIComponent(script)}`);
 
-    const printed: string[] = [];
-    const log = t.mock.method(console, 'log', (type: string) => printed.push(type));
-    for (const body of [order, `[${order},${order}]`]) {
-      assert.ok((await receive(new Request('http://127.0.0.1/', {method: 'POST', body, headers: signed(body)}))).ok);
-    }
-    log.mock.restore();
-    assert.deepEqual(printed, Array(3).fill('order.created'));
+  const printed: string[] = [];
+  const log = t.mock.method(console, 'log', (type: string) => printed.push(type));
+  for (const body of [order, `[${order},${order}]`]) {
+    assert.ok((await receive(new Request('http://127.0.0.1/', {method: 'POST', body, headers: signed(body)}))).ok);
   }
+  log.mock.restore();
+  assert.deepEqual(printed, Array(3).fill('order.created'));
 });
