@@ -82,7 +82,7 @@ func (n *Node) Handle(method uint8, fn CallHandler) {
 // WithLongCalls. Request and answer are at most MaxCall bytes.
 func (n *Node) Call(ctx context.Context, to string, method uint8, request []byte) ([]byte, error) {
 	kind := uint8(kindCall)
-	if block := n.compressRequest(to, method, request); block != nil {
+	if block := n.compressRequest(method, request); block != nil {
 		kind = kindCompressedCall
 		request = block
 	}

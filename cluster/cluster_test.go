@@ -7,7 +7,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -332,7 +331,7 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 
 func readSnapshot(t *testing.T, g *Group) []byte {
 	t.Helper()
-	r, size, err := sendSnapshot(g, g.measureStream)
+	r, _, err := sendSnapshot(g)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -340,9 +339,6 @@ func readSnapshot(t *testing.T, g *Group) []byte {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		t.Fatal(err)
-	}
-	if int64(len(b)) != size {
-		t.Fatalf("the stream has %d bytes, but was measured as %d", len(b), size)
 	}
 	return b
 }
@@ -374,7 +370,6 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 	defer node.Close()
 	for group, since := range [][]*raft.Log{nil, {{Index: 20, Term: 1}}} {
 		s := &logStore{group: GroupID(group), db: node.log, progress: node.progress, onWrite: func(int) {}}
-		s.compresses = &node.compressesLog
 		s.lastUnneeded = func() uint64 { return 100 }
 		if err := s.StoreLogs([]*raft.Log{{Index: 3, Term: 1}, {Index: 4, Term: 1}, {Index: 5, Term: 1}}); err != nil {
 			t.Fatal(err)
@@ -399,7 +394,7 @@ func TestSnapshotReplacesTheLogDuringATruncation(t *testing.T) {
 func TestFailedLogWriteIsFatal(t *testing.T) {
 	opt := testOptions(t, vfs.NewMem())
 	fatal := make(chan error, 8)
-	s := &logStore{fatal: func(err error) { fatal <- err }, compresses: new(atomic.Bool)}
+	s := &logStore{fatal: func(err error) { fatal <- err }}
 	if err := s.fail(errors.New("disk")); err == nil || len(fatal) != 1 {
 		t.Fatal("not fatal")
 	}

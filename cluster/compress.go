@@ -27,15 +27,10 @@ func (n *Node) CompressCalls(method uint8, spansOf func(request []byte) compress
 	n.callSpans[method].Store(&spansOf)
 }
 
-// decompresses reports whether another node is connected, and can read compressed data.
-func (n *Node) decompresses(node string) bool {
-	return n.opt.Layout.compressesTraffic(n.mesh.FormatOf(node))
-}
-
 // compressRequest returns the block that replaces the request of a call, or nil.
-func (n *Node) compressRequest(to string, method uint8, request []byte) []byte {
+func (n *Node) compressRequest(method uint8, request []byte) []byte {
 	spansOf := n.callSpans[method].Load()
-	if spansOf == nil || !n.decompresses(to) {
+	if spansOf == nil {
 		return nil
 	}
 	return compress(request, *spansOf, MaxCall)

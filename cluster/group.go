@@ -112,7 +112,6 @@ func (n *Node) StartGroupOf(id GroupID, m StateMachine, voters []string) (*Group
 	}
 	g.logs, err = openLogStore(&logStore{
 		group: id, db: n.log, fatal: n.opt.Fatal, onWrite: n.flusher.addBytes, progress: n.progress,
-		compresses:   &n.compressesLog,
 		committed:    func() uint64 { return g.raft.CommitIndex() },
 		flushedIndex: g.snapshots.index, lastUnneeded: g.lastUnneeded, base: g.snapshots.base,
 	})

@@ -94,13 +94,12 @@ func (n *Node) writeCluster(id string, format byte) error {
 		return err
 	}
 	n.identity.format = format
-	n.compressesLog.Store(n.opt.Layout.compressesLog(format))
 	n.mesh.SetCluster(id)
 	return nil
 }
 
-// RequireFormat records that only programs with at least this Options.Format may open the directory. Releases without
-// that option refuse every format except 0. Calls must not overlap with each other, or with changes of the cluster.
+// RequireFormat records that only programs with at least this Options.Format may open the directory. Calls must not
+// overlap with each other, or with changes of the cluster.
 func (n *Node) RequireFormat(format int) error {
 	if format <= int(n.identity.format) {
 		return nil

@@ -10,19 +10,6 @@ type Layout struct {
 	Bulk byte
 	// Lookups is the first byte of the keys that are passed to Batch.Prefetch.
 	Lookups byte
-	// CompressedLogFormat is the first format whose programs can read compressed log entries. The node writes them once
-	// RequireFormat has locked out all other programs.
-	CompressedLogFormat int
-	// CompressedTrafficFormat is the first format whose programs can receive compressed entries, calls and snapshots.
-	CompressedTrafficFormat int
-}
-
-func (l Layout) compressesLog(required byte) bool {
-	return l.CompressedLogFormat != 0 && int(required) >= l.CompressedLogFormat
-}
-
-func (l Layout) compressesTraffic(receiverFormat int) bool {
-	return l.CompressedTrafficFormat != 0 && receiverFormat >= l.CompressedTrafficFormat
 }
 
 // GroupID identifies a raft group.

@@ -160,7 +160,7 @@ func (g *Group) hooks() transportHooks {
 	return transportHooks{
 		muted:         g.node.disk.err,
 		checkOutgoing: g.checkPromises,
-		entryEncoder:  g.entryEncoder,
+		encodeEntry:   g.encodeForPeer,
 		checkCommand: func(command any) error {
 			if err := g.checkSender(command); err != nil {
 				return err

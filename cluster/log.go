@@ -19,8 +19,6 @@ type logStore struct {
 	db       *pebble.DB
 	progress *progressFile
 	fatal    func(error)
-	// compresses says whether new entries may be compressed.
-	compresses *atomic.Bool
 	// committed returns up to which entry raft has passed the log on to be applied.
 	committed func() uint64
 	// flushedIndex returns up to which entry the state is on disk. Later entries are never deleted from the front.
@@ -176,12 +174,8 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	buf := entryBuffers.Get().(*[]byte)
 	defer entryBuffers.Put(buf)
 
-	encode := encodeEntry
-	if s.compresses.Load() {
-		encode = encodeForDisk
-	}
 	for _, l := range logs {
-		*buf = encode((*buf)[:0], l)
+		*buf = encodeForDisk((*buf)[:0], l)
 		if err := b.Set(tables.LogKey(s.group, l.Index), *buf, nil); err != nil {
 			return s.fail(err)
 		}

@@ -54,14 +54,6 @@ func (g *Group) encodeForPeer(b []byte, l *raft.Log) []byte {
 	return appendEntry(b, compressedVersion, l, block)
 }
 
-// entryEncoder returns the function that encodes entries for a server.
-func (g *Group) entryEncoder(to raft.ServerID) entryEncoder {
-	if g.node.decompresses(nodeOf(to)) {
-		return g.encodeForPeer
-	}
-	return encodeEntry
-}
-
 // entryEncoder appends an encoded entry to b.
 type entryEncoder func(b []byte, l *raft.Log) []byte
 

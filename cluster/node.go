@@ -53,7 +53,9 @@ type Options struct {
 	Logger *slog.Logger
 	// Format is the newest format of the state machines' data that the program knows. See RequireFormat.
 	Format int
-	Layout Layout
+	// MinPeerFormat is the oldest Format of other nodes. This node refuses connections with older ones.
+	MinPeerFormat int
+	Layout        Layout
 	// Fatal is called when the node can no longer trust its disk: a write failed, or an entry cannot be decoded. By
 	// default it ends the process. After ErrConflict and ErrClone, the node can also be closed in order.
 	Fatal func(error)
@@ -100,7 +102,6 @@ type Node struct {
 	bulk          tables.Bulk
 	reclaimCuts   tables.Cuts
 	filters       tables.FilterBudget
-	compressesLog atomic.Bool // see Layout.CompressedLogFormat
 	secureDeleter secureDeleter
 	ballast       *diskfs.Ballast
 	faults        testFaults
@@ -180,7 +181,6 @@ func open(opt Options, f testFaults) (*Node, error) {
 			"start the newer version, or restore a backup from before the upgrade", format, opt.Format)
 		return nil, errors.Join(err, n.state.Close(), n.log.Close())
 	}
-	n.compressesLog.Store(opt.Layout.compressesLog(n.identity.format))
 	n.opt.NodeID = nodeOf(raft.ServerID(n.identity.server)) // the name in the groups' configurations counts
 	opt = n.opt
 	n.witness, err = openWitness(n)
@@ -207,7 +207,7 @@ func open(opt Options, f testFaults) (*Node, error) {
 			Format: opt.Format,
 		},
 		Listener: opt.Listener, Dial: opt.Dial, TLS: opt.TLS, Logger: opt.Logger, Idle: opt.HeartbeatTimeout,
-		OnStranger: opt.OnStranger, Witness: n.witness,
+		OnStranger: opt.OnStranger, Witness: n.witness, MinFormat: opt.MinPeerFormat,
 	})
 	close(n.witness.started)
 	n.mesh.Handle(kindRaft, n.serveRaft)

@@ -134,8 +134,7 @@ func (n *Node) openExportFor(to mux.Peer, id GroupID) (*Export, error) {
 		return nil, err
 	}
 
-	compressed := n.opt.Layout.compressesTraffic(to.Format)
-	e, err := g.exportAs(func(s *sender) io.ReadCloser { return g.inFrames(s, compressed) })
+	e, err := g.exportAs(func(s *sender) io.ReadCloser { return g.inFrames(s) })
 	if err == nil && n.Group(id) != g { // the replica's data may have been deleted before the export was opened
 		return nil, errors.Join(fmt.Errorf("node %q has no replica of group %d any more", n.opt.NodeID, id), e.Close())
 	}

@@ -29,8 +29,8 @@ type frameEncoder struct {
 }
 
 // inFrames returns the frames of a stream that has not been read yet. Closing the result closes the stream.
-func (g *Group) inFrames(stream *sender, compressed bool) io.ReadCloser {
-	if machine, ok := g.machine.(Compressible); ok && compressed {
+func (g *Group) inFrames(stream *sender) io.ReadCloser {
+	if machine, ok := g.machine.(Compressible); ok {
 		stream.ownerOf = machine.RowOwners(View{g.id, stream.snapshot})
 	}
 	return &frameEncoder{stream: stream, frame: make([]byte, mux.Headroom)}

@@ -17,11 +17,10 @@ var (
 // may be newer than the snapshot's index. The stream contains the applied index, so the receiver skips entries that it
 // already has.
 type outgoingSnapshot struct {
-	data        io.Reader
-	requestKind byte  // tells the receiver whether the stream is in frames
-	size        int64 // of the plain stream; an estimate if it is in frames
-	deposed     func() bool
-	close       func()
+	data    io.Reader
+	size    int64 // an estimate for the plain stream
+	deposed func() bool
+	close   func()
 }
 
 // Read fails after the leader's term, because the receiver can't vote or follow the next leader while it reads.
@@ -32,9 +31,8 @@ func (o *outgoingSnapshot) Read(p []byte) (int, error) {
 	return o.data.Read(p)
 }
 
-// openSnapshot opens the stream for a request of raft. For an older receiver, it reads the whole state to find the
-// exact size. The caller must close the result.
-func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
+// openSnapshot opens the stream for a request of raft. The caller must close the result.
+func (g *Group) openSnapshot(request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error) {
 	// The number of transfers is limited, because each one keeps a version of the database on disk, and shares the disk
 	// and the network with requests.
 	select {
@@ -54,13 +52,7 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 	release := func() { <-g.node.sendSlots }
 	g.logs.keepTermOf(logEnd{request.LastLogTerm, request.LastLogIndex})
 
-	framed := g.node.decompresses(nodeOf(server))
-	sizeOf := g.measureStream
-	if framed {
-		sizeOf = g.estimateStream
-	}
-
-	stream, size, err := sendSnapshot(g, sizeOf)
+	stream, size, err := sendSnapshot(g)
 	if err != nil {
 		release()
 		return nil, err
@@ -71,11 +63,6 @@ func (g *Group) openSnapshot(server raft.ServerID, request *raft.InstallSnapshot
 		release()
 	}
 
-	data := io.Reader(stream)
-	kind := byte(answerOK)
-	if framed {
-		data = g.inFrames(stream, true)
-		kind = framedSnapshot
-	}
-	return &outgoingSnapshot{rateLimitedReader{data, g.rateLimit(1)}, kind, size, deposed, closeStream}, nil
+	data := rateLimitedReader{g.inFrames(stream), g.rateLimit()}
+	return &outgoingSnapshot{data, size, deposed, closeStream}, nil
 }

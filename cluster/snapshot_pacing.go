@@ -30,8 +30,8 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-func (g *Group) rateLimit(faster int64) *rateLimit {
-	return &rateLimit{ctx: g.ctx, perSecond: faster * g.node.opt.SnapshotRate, unlimited: g.logNearlyFull()}
+func (g *Group) rateLimit() *rateLimit {
+	return &rateLimit{ctx: g.ctx, perSecond: g.node.opt.SnapshotRate, unlimited: g.logNearlyFull()}
 }
 
 // logNearlyFull returns a function that reports whether a transfer must run without a rate limit. That is so if the log

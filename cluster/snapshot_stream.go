@@ -35,8 +35,6 @@ const (
 	streamChunk = 256 << 10
 	partSync    = 512 << 10
 	maxRecord   = 64 << 20
-	// measureSpeedup is how much faster a snapshot is measured than sent.
-	measureSpeedup = 4
 )
 
 // sender reads a group's keys from a Pebble snapshot as a stream.
@@ -52,13 +50,14 @@ type sender struct {
 	spans    compression.Spans // of buf
 }
 
-// sendSnapshot opens the stream, and returns the length that sizeOf finds for it.
-func sendSnapshot(g *Group, sizeOf func(*pebble.Snapshot) (int64, error)) (*sender, int64, error) {
-	snapshot := g.node.state.NewSnapshot()
-	size, err := sizeOf(snapshot)
+// sendSnapshot opens the stream, and returns an estimate of its length.
+func sendSnapshot(g *Group) (*sender, int64, error) {
+	size, err := g.estimateStream()
 	if err != nil {
-		return nil, 0, errors.Join(fmt.Errorf("measure snapshot: %w", err), snapshot.Close())
+		return nil, 0, fmt.Errorf("measure snapshot: %w", err)
 	}
+
+	snapshot := g.node.state.NewSnapshot()
 	s, err := newSender(g.id, snapshot)
 	if err != nil {
 		return nil, 0, errors.Join(err, snapshot.Close())
@@ -79,20 +78,9 @@ func newSender(id GroupID, snapshot *pebble.Snapshot) (*sender, error) {
 	return s, nil
 }
 
-// measureStream reads the whole stream and returns its length.
-func (g *Group) measureStream(snapshot *pebble.Snapshot) (int64, error) {
-	s, err := newSender(g.id, snapshot)
-	if err != nil {
-		return 0, err
-	}
-
-	size, err := io.Copy(io.Discard, rateLimitedReader{s, g.rateLimit(measureSpeedup)})
-	return size, errors.Join(err, s.it.Close())
-}
-
 // estimateStream returns the plain size of the group's share of all tables. It includes deleted rows that are still on
 // disk, and lacks rows that are only in memory.
-func (g *Group) estimateStream(*pebble.Snapshot) (size int64, err error) {
+func (g *Group) estimateStream() (size int64, err error) {
 	inGroup := pebble.WithKeyRangeFilter(tables.GroupRange(g.id))
 	levels, err := g.node.state.SSTables(inGroup, pebble.WithProperties(), pebble.WithApproximateSpanBytes())
 

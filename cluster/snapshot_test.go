@@ -63,7 +63,7 @@ func TestSnapshotOfAnOldTermOrABusyGroupIsRefusedUnread(t *testing.T) {
 		}
 		body := encodeCommand(g.id, request)[mux.Headroom:]
 
-		_, err := node.receiveSnapshot(mux.Peer{Server: node.ServerID()}, nil, framedSnapshot, body)
+		_, err := node.receiveSnapshot(mux.Peer{Server: node.ServerID()}, nil, body)
 		if !errors.Is(err, want) {
 			t.Errorf("term %d: got %v, want %v", term, err, want)
 		}

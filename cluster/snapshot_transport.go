@@ -44,7 +44,7 @@ func (t *transport) InstallSnapshot(
 		return errReceiverGone
 	}
 
-	data, err := t.hooks.openSnapshot(id, args)
+	data, err := t.hooks.openSnapshot(args)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (t *transport) transfer(
 	stop := context.AfterFunc(t.ctx, func() { _ = c.Close() })
 	defer stop()
 	conn := deadlineConn{c, transferStepTimeout}
-	if err := mux.WriteFrame(conn, data.requestKind, encodeCommand(t.group, args)); err != nil {
+	if err := mux.WriteFrame(conn, framedSnapshot, encodeCommand(t.group, args)); err != nil {
 		return fmt.Errorf("send snapshot: %w", err)
 	}
 	if _, err := io.CopyBuffer(onlyWriter{conn}, data, make([]byte, streamChunk)); err != nil {
@@ -150,13 +150,15 @@ func (n *Node) handleStream(from mux.Peer, c net.Conn) ([]byte, error) {
 		return nil, nil // the other node wanted the previous disk of this one, and has learnt that it was replaced
 	case err != nil:
 		return nil, err
+	case kind != exportRequest && kind != framedSnapshot:
+		return nil, fmt.Errorf("unknown kind of stream: %d", kind)
 	case kind == exportRequest:
 		return nil, n.serveExport(from, c, body)
 	}
-	return n.receiveSnapshot(from, c, kind, body)
+	return n.receiveSnapshot(from, c, body)
 }
 
-func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte) ([]byte, error) {
+func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, body []byte) ([]byte, error) {
 	select {
 	case n.receiveSlots <- struct{}{}:
 		defer func() { <-n.receiveSlots }()
@@ -184,11 +186,7 @@ func (n *Node) receiveSnapshot(from mux.Peer, c net.Conn, kind byte, body []byte
 	}
 
 	conn := deadlineConn{c, transferStepTimeout}
-	stream := io.LimitReader(conn, request.Size)
-	if kind == framedSnapshot {
-		stream = &sizeCorrector{stream: &frameDecoder{frames: conn}, request: request}
-	}
-
+	stream := &sizeCorrector{stream: &frameDecoder{frames: conn}, request: request}
 	data := g.newProgress(stream, request.Size)
 	if !g.incoming.CompareAndSwap(nil, data) {
 		return nil, fmt.Errorf("node %q %w", n.opt.NodeID, errReceiverBusy)

@@ -24,7 +24,7 @@ import (
 func layoutOptions(t *testing.T, fs vfs.FS) Options {
 	opt := testOptions(t, fs)
 	opt.Format = 2
-	opt.Layout = Layout{Bulk: 'b', Lookups: 'i', CompressedLogFormat: 2}
+	opt.Layout = Layout{Bulk: 'b', Lookups: 'i'}
 	return opt
 }
 

@@ -58,10 +58,10 @@ type transportHooks struct {
 	onAck func(server raft.ServerID, term uint64, sent time.Time, match uint64)
 	// onRefusal is called when a request with entries has failed.
 	onRefusal func(server raft.ServerID, err error)
-	// entryEncoder returns the function that encodes entries for a server.
-	entryEncoder func(server raft.ServerID) entryEncoder
+	// encodeEntry encodes an entry for other nodes.
+	encodeEntry entryEncoder
 	// openSnapshot returns the data for a request to install a snapshot.
-	openSnapshot func(server raft.ServerID, request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error)
+	openSnapshot func(request *raft.InstallSnapshotRequest) (*outgoingSnapshot, error)
 	// onSnapshotSent is called when the receiver has confirmed a snapshot.
 	onSnapshotSent func()
 }
@@ -251,7 +251,7 @@ func (t *transport) send(ctx context.Context, to raft.ServerID, args *raft.Appen
 		return f
 	}
 
-	encode := t.hooks.entryEncoder(to)
+	encode := t.hooks.encodeEntry
 	backlog := isBacklog(args)
 	parts := splitAppend(args)
 	f.partsLeft.Store(int32(len(parts)))

@@ -66,15 +66,6 @@ const (
 	metaChannels    = "event.channels"
 )
 
-// NamesLaterMeta reports whether a module contains a key of meta that nodes before command format 11 lack. Keys are not
-// imports, so it looks for their text: in UTF-8, and in UTF-16 for AssemblyScript.
-func NamesLaterMeta(module []byte) bool {
-	return slices.ContainsFunc([]string{metaOrderingKey, metaCustomer, metaChannels}, func(key string) bool {
-		wide := strings.Join(strings.Split(key, ""), "\x00")
-		return bytes.Contains(module, []byte(key)) || bytes.Contains(module, []byte(wide))
-	})
-}
-
 // rewritten is the import that wasm.Rewrite adds.
 var rewritten = hostFunc{wasm.HostModule, wasm.HostRefuel, "II", "I", refuel}
 

@@ -17,14 +17,13 @@ type EventType struct {
 
 	// Hidden keeps the type and its events from the tenant's customers.
 	Hidden bool `json:"hidden,omitempty" since:"8"`
-	// BuiltInName is set if a built-in type has the same name. Older nodes would use that one.
-	BuiltInName bool `json:"built_in_name,omitempty" since:"8"`
-	// JavaScriptPatterns is set if Schema has a pattern that older nodes can't compile. They would refuse every event.
-	JavaScriptPatterns bool `json:"javascript_patterns,omitempty" since:"8"`
 	// References are the fields by which events are found. nil: those of the built-in type with this name, if any.
 	References *[]string `json:"references,omitempty" since:"9"`
-	// ManyReferences is set if older nodes would ignore some of References.
-	ManyReferences bool `json:"more_than_four_references,omitempty" since:"10"`
+
+	// Nothing reads these marks, but commands and rows of earlier releases have them.
+	BuiltInName        bool `json:"built_in_name,omitempty" since:"8"`
+	JavaScriptPatterns bool `json:"javascript_patterns,omitempty" since:"8"`
+	ManyReferences     bool `json:"more_than_four_references,omitempty" since:"10"`
 }
 
 // MaxEventTypes is how many event types a tenant may add.
@@ -38,8 +37,7 @@ func ValidTypeName(s string) bool {
 	return matchesAlphabet(s, 128, "_-:./") && !slices.Contains(words, "")
 }
 
-// PlainTypeName reports whether s is a valid name with only a-z 0-9 _ and dots. Nodes before command format 9 know no
-// other names.
+// PlainTypeName reports whether s is a valid name with only a-z 0-9 _ and dots.
 func PlainTypeName(s string) bool {
 	return ValidTypeName(s) && s == strings.ToLower(s) && !strings.ContainsAny(s, "-:/")
 }

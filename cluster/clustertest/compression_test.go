@@ -13,33 +13,11 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 )
 
-// compressingFormat is the format from which nodes compress their traffic and their logs.
-const compressingFormat = 2
-
-func compressExceptOnN3(o *cluster.Options) {
-	if o.NodeID != "n3" {
-		o.Format = compressingFormat
-		o.Layout.CompressedTrafficFormat = compressingFormat
-		o.Layout.CompressedLogFormat = compressingFormat
-	}
-}
-
-func (c *Cluster) compressLog(p *Process) (end func()) {
-	if p.Name != "n3" {
-		c.check(p.RequireFormat(compressingFormat))
-	}
-	return func() {}
-}
-
-// withMixedVersions runs a test with a group that n1 leads. n2 can decompress, but n3 has an older program.
-func withMixedVersions(t *testing.T, snapshotRate int64, fn func(c *Cluster)) {
+// withLeaderN1 runs a test with a group that n1 leads.
+func withLeaderN1(t *testing.T, snapshotRate int64, fn func(c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := New(t, 1, func(o *cluster.Options) {
-			o.SnapshotRate = snapshotRate
-			compressExceptOnN3(o)
-		})
-		c.OnStart(c.compressLog)
+		c := New(t, 1, func(o *cluster.Options) { o.SnapshotRate = snapshotRate })
 		defer c.Close()
 
 		for _, name := range Names(3) {
@@ -95,7 +73,7 @@ func (c *Cluster) exportFromN1(to string) []byte {
 	return stream
 }
 
-func TestOnlyOwnedDataForNewerNodesIsCompressed(t *testing.T) {
+func TestOnlyOwnedDataIsCompressed(t *testing.T) {
 	t.Parallel()
 	const size = 200 << 10
 
@@ -126,8 +104,8 @@ func TestOnlyOwnedDataForNewerNodesIsCompressed(t *testing.T) {
 			to     string
 			number uint64
 			want   int
-		}{{"n2", firstOwned, 0}, {"n2", 5, plainSize}, {"n3", firstOwned, plainSize}} {
-			withMixedVersions(t, 0, func(c *Cluster) {
+		}{{"n2", firstOwned, 0}, {"n2", 5, plainSize}} {
+			withLeaderN1(t, 0, func(c *Cluster) {
 				send(c, test.to, Number(test.number, size))
 				c.WaitConverged()
 
@@ -149,7 +127,7 @@ func entryWithNoise(n byte, size, noise int) []byte {
 
 func TestSnapshotRateCountsCompressedBytesAndProgressPlainOnes(t *testing.T) {
 	t.Parallel()
-	withMixedVersions(t, 20_000, func(c *Cluster) {
+	withLeaderN1(t, 20_000, func(c *Cluster) {
 		var entries [][]byte
 		for n := range byte(200) {
 			entries = append(entries, entryWithNoise(n, 10_000, 1000))
@@ -173,7 +151,7 @@ func TestSnapshotRateCountsCompressedBytesAndProgressPlainOnes(t *testing.T) {
 
 func TestLargestEntryArrivesIfItDoesNotCompress(t *testing.T) {
 	t.Parallel()
-	withMixedVersions(t, 0, func(c *Cluster) {
+	withLeaderN1(t, 0, func(c *Cluster) {
 		const size = cluster.MaxEntry - 8
 		largest := entryWithNoise(2, size, size)
 
@@ -190,7 +168,7 @@ func TestLargestEntryArrivesIfItDoesNotCompress(t *testing.T) {
 
 func TestReceivedBlockIsReadFromTheLogAfterAPowerCut(t *testing.T) {
 	t.Parallel()
-	withMixedVersions(t, 0, func(c *Cluster) {
+	withLeaderN1(t, 0, func(c *Cluster) {
 		entry := entryWithNoise(1, 10_000, 1000)
 		c.commitAtN1(entry)
 		c.WaitConverged()
@@ -208,7 +186,7 @@ func TestReceivedBlockIsReadFromTheLogAfterAPowerCut(t *testing.T) {
 
 func TestSnapshotEndsWithTheTermOfItsLeader(t *testing.T) {
 	t.Parallel()
-	withMixedVersions(t, 1000, func(c *Cluster) {
+	withLeaderN1(t, 1000, func(c *Cluster) {
 		c.missEntries("n2", entryWithNoise(1, 100_000, 100_000))
 		<-time.After(15 * time.Second)
 		leader := c.Process("n1")

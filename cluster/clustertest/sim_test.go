@@ -55,9 +55,7 @@ func simulate(t *testing.T, seed uint64, faults int, forgets bool) (sum SimStats
 	synctest.Test(t, func(t *testing.T) {
 		c := New(t, seed, func(o *cluster.Options) {
 			o.FlushBytes = 16 << 10
-			compressExceptOnN3(o)
 		})
-		c.OnStart(c.compressLog)
 
 		s := &sim{Cluster: c, rng: rand.New(rand.NewPCG(seed, 6)), stop: make(chan struct{})}
 		s.pauseTime = 50 * time.Millisecond << s.rng.IntN(4)

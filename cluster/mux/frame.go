@@ -85,10 +85,10 @@ type Peer struct {
 	Cluster string `json:"cluster"` // empty if the node has not joined one
 	Node    string `json:"node"`
 	Server  string `json:"server"`        // node name and disk id
-	Run     string `json:"run,omitempty"` // differs with every start; empty for older releases
+	Run     string `json:"run,omitempty"` // differs with every start
 	Address string `json:"address,omitempty"`
 	Origin  Origin `json:"origin,omitzero"`
-	Format  int    `json:"format,omitempty"` // the newest one that its program knows; 0 for older releases
+	Format  int    `json:"format,omitempty"` // the newest one that its program knows
 }
 
 // Origin is the cluster from which another one was recovered. It is empty if there is none.
@@ -111,7 +111,7 @@ type handshake struct {
 	To        string          `json:"to,omitempty"` // the node that the dialling end expects
 	Versions  []int           `json:"versions"`
 	Stream    bool            `json:"stream,omitempty"`    // the connection is for one stream, without frames
-	Backlog   bool            `json:"backlog,omitempty"`   // see backlog.go; older releases ignore it
+	Backlog   bool            `json:"backlog,omitempty"`   // see backlog.go
 	Refused   string          `json:"refused,omitempty"`   // why the connection is refused
 	Testimony json.RawMessage `json:"testimony,omitempty"` // see Witness
 }

@@ -65,7 +65,7 @@ func (m *Mesh) clientHandshake(ctx context.Context, nc net.Conn, self Peer, addr
 	}
 	m.reportStranger(&h)
 
-	refusal := checkPeer(nc, self, h.Peer)
+	refusal := m.checkPeer(nc, self, h.Peer)
 	if refusal == nil {
 		refusal = m.checkTestimony(self, &h)
 	}
@@ -92,7 +92,7 @@ func (m *Mesh) testify(to Peer) json.RawMessage {
 	return testimony
 }
 
-// checkTestimony passes the testimony of a peer of the same cluster to the witness. Older releases send none.
+// checkTestimony passes the testimony of a peer of the same cluster to the witness.
 func (m *Mesh) checkTestimony(self Peer, h *handshake) error {
 	if m.opt.Witness == nil || len(h.Testimony) == 0 || h.Cluster == "" || h.Cluster != self.Cluster {
 		return nil
@@ -107,7 +107,7 @@ func (m *Mesh) reportStranger(h *handshake) {
 }
 
 // checkPeer returns an error if a peer must be refused.
-func checkPeer(nc net.Conn, self, p Peer) error {
+func (m *Mesh) checkPeer(nc net.Conn, self, p Peer) error {
 	switch {
 	case p.Node == "" || p.Server == "":
 		return errors.New("the other end does not say who it is")
@@ -115,6 +115,9 @@ func checkPeer(nc net.Conn, self, p Peer) error {
 		return ErrDialedSelf
 	case p.Node == self.Node:
 		return fmt.Errorf("%w: %q", ErrNameTaken, p.Node)
+	case p.Format < m.opt.MinFormat:
+		return fmt.Errorf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the version of "+
+			"node %s; upgrade one release at a time, or stop all older nodes and upgrade them together", p.Node, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && (p.Origin.Cluster == self.Cluster || self.Origin.Cluster == p.Cluster):
 		return fmt.Errorf("the cluster was recovered, and node %q or %q has not joined it yet: keep its data", p.Node, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && p.Cluster != self.Cluster:
@@ -198,7 +201,7 @@ func (m *Mesh) acceptHandshake(raw net.Conn) (c *conn, stream func(Peer, net.Con
 	h, err := readHandshake(r, magic)
 	if err == nil {
 		m.reportStranger(&h)
-		err = checkPeer(nc, m.Self(), h.Peer)
+		err = m.checkPeer(nc, m.Self(), h.Peer)
 	}
 
 	var testimony json.RawMessage

@@ -46,6 +46,8 @@ type Options struct {
 	OnStranger func(Stranger)
 	// Witness adds to the handshakes between the nodes of a cluster. It may be nil.
 	Witness Witness
+	// MinFormat is the oldest Peer.Format that is not refused.
+	MinFormat int
 }
 
 // Witness exchanges what two nodes know about each other before their connection is used. Package cluster implements it.
@@ -265,15 +267,6 @@ func (m *Mesh) conn(node, server string) (*conn, error) {
 func (m *Mesh) Reaches(node, server string) bool {
 	_, err := m.conn(node, server)
 	return err == nil
-}
-
-// FormatOf returns Peer.Format of a node, or 0 if there is no connection to it.
-func (m *Mesh) FormatOf(node string) int {
-	c, err := m.conn(node, "")
-	if err != nil {
-		return 0
-	}
-	return c.peer.Format
 }
 
 // WaitConnected waits until there is a connection to the node.

@@ -124,6 +124,7 @@ func (n *Node) openDatabases(ctx context.Context) error {
 		NewID:         c.defaultNodeID(n.self.Address),
 		Merge:         partitionstate.MergeCounters,
 		Format:        state.Format,
+		MinPeerFormat: state.MinFormat,
 		Layout:        cluster.Layout(partitionstate.Layout),
 		Fatal:         n.onStorageError,
 		OnStranger:    n.onStranger,
@@ -190,7 +191,6 @@ func (n *Node) newReplicas(context.Context) error {
 	n.replicas = replica.New(replica.Options{
 		Node:                 n.cluster,
 		Self:                 n.self,
-		NeighbourFormat:      state.NeighbourFormat,
 		Partitions:           record.Partitions,
 		Voters:               record.InitialVoters(),
 		Founders:             record.Addresses(),

@@ -74,12 +74,6 @@ type pluginStore struct{ *metadata.Changes }
 
 func (s pluginStore) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte) (*relay.Plugin, error) {
 	_, engine, isScript := javascript.Unpack(module)
-	if isScript || plugins.NamesLaterMeta(module) { // the engine of scripts names the keys
-		if err := s.CheckLaterMeta(ctx); err != nil {
-			return nil, err
-		}
-	}
-
 	if isScript {
 		if err := s.StoreEngine(ctx, javascript.Engine()); err != nil {
 			return nil, err

@@ -25,8 +25,6 @@ import (
 const (
 	// MaxFields is how many fields an event type may name.
 	MaxFields = 8
-	// FormerMaxFields is the limit of version 0.4.0, whose nodes would ignore further fields.
-	FormerMaxFields = 4
 	// maxWalked has room for the field that WithOwnID adds.
 	maxWalked = MaxFields + 1
 	// MaxHashes is how many values of an event are indexed. See Overflow.

@@ -68,15 +68,6 @@ func (p *countedPattern) extractLookaheads(e *syntax.Regexp) (size int) {
 	return size
 }
 
-// isRE2 reports whether nodes before command format 8 accept a pattern. They know only short ones in Go's syntax.
-func isRE2(text string) bool {
-	if len(text) > 500 {
-		return false
-	}
-	parsed, err := syntax.Parse(text, syntax.Perl)
-	return err == nil && new(countedPattern).compileIfSmall(parsed)
-}
-
 func (p *countedPattern) String() string { return p.source }
 
 // MatchString implements jsonschema.Regexp.

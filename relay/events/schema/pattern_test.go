@@ -82,14 +82,11 @@ func TestPatternsThatCannotBeCheckedAreNamed(t *testing.T) {
 		`(?=a{600})b{600}`: "too large", strings.Repeat("x", 2001): "longer than 2000",
 	} {
 		s := compile(t, `{"propertyNames":{"pattern":`+quoted(text)+`}}`)
-		if len(s.Unchecked) != 1 || s.Unchecked[0].Pattern != text || !strings.Contains(s.Unchecked[0].Reason, reason) || !s.BeyondRE2 {
+		if len(s.Unchecked) != 1 || s.Unchecked[0].Pattern != text || !strings.Contains(s.Unchecked[0].Reason, reason) {
 			t.Errorf("%.50s: %.200v", text, s.Unchecked)
 		}
 		checkAll(t, s, text, []string{`{"?":1}`}, nil)
 		checkAll(t, compile(t, `{"format":"regex"}`), "regex", []string{quoted(text)}, nil)
-	}
-	if compile(t, `{"pattern":"^\\s(?i:a){2}$"}`).BeyondRE2 || !compile(t, `{"pattern":"(?=a)"}`).BeyondRE2 {
-		t.Error("BeyondRE2 must be set exactly for patterns that Go's parser refuses")
 	}
 }
 

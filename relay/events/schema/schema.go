@@ -28,8 +28,6 @@ const (
 // Schema is a compiled schema. It is immutable and safe for concurrent use.
 type Schema struct {
 	Unchecked []Unchecked // the patterns that checks leave out
-	// BeyondRE2 is set if nodes before command format 8 can't load the schema, because of a pattern.
-	BeyondRE2 bool
 
 	compiled *jsonschema.Schema
 	parts    subschemas
@@ -95,9 +93,6 @@ func build(source []byte, isNew bool) (s *Schema, err error) {
 		return nil, explainSchema(err, doc)
 	}
 	s = &Schema{compiled: compiled, perMember: 1.0 / lookUpsPerVisit, Unchecked: leaveOutUnchecked(compiled)}
-	for text := range patterns {
-		s.BeyondRE2 = s.BeyondRE2 || isNew && !isRE2(text)
-	}
 	if s.parts, fault = collect(compiled); fault != nil {
 		return nil, fault
 	}

@@ -57,7 +57,7 @@ func (t *testNode) wantState(id string, want relay.State) {
 func TestUnreadDeliveryCanBeGivenUp(t *testing.T) {
 	t.Parallel()
 	withLaneBehind(t, func(t *testing.T, s *testNode, w *relay.Webhook, last string) {
-		if err := s.Service.Events.EndWait(t.Context(), w.Ordinal, 0, eventsBehind, true); err != nil {
+		if err := s.Service.Events.GiveUp(t.Context(), w.Ordinal, 0, eventsBehind); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)

@@ -269,9 +269,6 @@ func TestReferencesOfProvidersAreValid(t *testing.T) {
 	for name, p := range providers {
 		for _, topic := range slices.AppendSeq(slices.Collect(maps.Keys(p.references.basic)), maps.Keys(p.references.added)) {
 			basic := fieldsOfTopic(p.references.basic, topic)
-			if len(basic) > reference.FormerMaxFields {
-				t.Errorf("%s %s: older nodes can't use %v", name, topic, basic)
-			}
 
 			fields := slices.Concat(basic, fieldsOfTopic(p.references.added, topic))
 			if err := reference.CheckFields(fields); err != nil {

@@ -92,7 +92,7 @@ func (e *Endpoint) UsualTypes() (types []*catalogue.Type) {
 	}
 
 	for _, usual := range loadSamples()[e.Provider].Topics {
-		t := e.NewType(e.Name+"."+usual.Topic, true)
+		t := e.NewType(e.Name + "." + usual.Topic)
 		t.Description = usual.Description
 		types = append(types, catalogue.TypeOf(t))
 	}

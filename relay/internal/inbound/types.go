@@ -70,15 +70,11 @@ func (e *Endpoint) OtherType() string { return e.Name + ".other" }
 
 // NewType returns the definition of one of the endpoint's types. It stores no sample; see Endpoint.Sample.
 // It is hidden, because the events belong to no customer.
-// Without allReferences, it is a type that nodes of version 0.4.0 can use.
-func (e *Endpoint) NewType(name string, allReferences bool) *relay.EventType {
+func (e *Endpoint) NewType(name string) *relay.EventType {
 	t := &relay.EventType{Tenant: e.Tenant, Name: name, Description: "From the inbound endpoint " + e.Name, Hidden: true}
 
-	fields, added := e.references(name)
-	if allReferences {
-		fields = slices.Concat(fields, added)
-	}
-	if fields != nil {
+	basic, added := e.references(name)
+	if fields := slices.Concat(basic, added); fields != nil {
 		t.References = &fields
 	}
 	return t
@@ -87,7 +83,7 @@ func (e *Endpoint) NewType(name string, allReferences bool) *relay.EventType {
 // IsUnedited reports whether one of the endpoint's types is as NewType has defined it.
 func (e *Endpoint) IsUnedited(t *catalogue.Type) bool {
 	basic, _ := e.references(t.Name)
-	added := catalogue.TypeOf(e.NewType(t.Name, true))
+	added := catalogue.TypeOf(e.NewType(t.Name))
 
 	hasDefaultReferences := slices.Equal(t.References, added.References) || slices.Equal(t.References, basic)
 	return hasDefaultReferences && t.Sample == nil && t.Schema == nil &&

@@ -10,7 +10,6 @@ import (
 // TypeWriter adds event types. metadata.Changes implements it.
 type TypeWriter interface {
 	PutEventType(ctx context.Context, t *relay.EventType) error
-	AllowsManyReferences() bool
 }
 
 // typeWait is how long a request waits for its new types. As at an inbound endpoint, an event is stored without its
@@ -24,7 +23,7 @@ func (i *Intake) expectedType(tenant uint32, name string) *relay.EventType {
 	if e == nil || e.Sample(name) == nil || i.opt.Types.CountOwn(tenant, "") >= relay.MaxEventTypes {
 		return nil
 	}
-	return e.NewType(name, i.opt.Meta.AllowsManyReferences())
+	return e.NewType(name)
 }
 
 // addExpectedTypes stores the types that the events are the first of, so that the events get their references.

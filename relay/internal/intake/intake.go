@@ -34,8 +34,6 @@ type Acceptor interface {
 	// PrefersID reports whether id is a good choice for an event without an ordering key: the event need not be
 	// forwarded to another node, or no other id would avoid that.
 	PrefersID(tenant uint32, id string) bool
-	// Digest returns the digest by which a repeat of an event is recognized.
-	Digest(e *relay.Event) [partitionstate.DigestSize]byte
 }
 
 // Options configures an Intake. All fields are required except Cores, and Inbound with Meta.
@@ -313,7 +311,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		return refusal
 	}
 	p.warnSize(bodySize(e), i.opt.MaxEventBytes)
-	p.Digest = i.opt.Acceptor.Digest(e)
+	p.Digest = partitionstate.Digest(e)
 	return nil
 }
 

@@ -95,14 +95,11 @@ func (s *Service) backupHeader(exports []*cluster.Export, noEvents bool) (*backu
 		return nil, err
 	}
 
-	// While the cluster can still go back to the previous release, that release must be able to restore the backup.
-	format := max(used, state.NeighbourFormat)
-
 	h := &backup.Header{
 		Cluster:     s.opt.Node.ClusterID(),
 		Time:        s.opt.Clock.Now().Unix(),
 		Version:     s.opt.Self.Version,
-		Format:      format,
+		Format:      used, // during an upgrade, the previous release can restore the backup
 		KeyID:       keys[0],
 		OtherKeyIDs: keys[1:],
 		KeysChecked: true,

@@ -268,12 +268,11 @@ type refusing struct{}
 
 func (refusing) Write([]byte) (int, error) { return 0, errGone }
 
-// Releases before format 10 can't read a compressed backup, so its header must make them refuse it.
-func TestBackupHasAtLeastTheFormatOfThePreviousRelease(t *testing.T) {
+func TestBackupDuringAnUpgradeHasTheFormatOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	replicatest.WithThreeNodesOf(t, state.NeighbourFormat-1, func(r *replicatest.Cluster) {
+	replicatest.WithThreeNodesOf(t, state.MinFormat, func(r *replicatest.Cluster) {
 		header, err := backup.Verify(bytes.NewReader(backupOf(r, "n1")))
-		if err != nil || header.Format != state.NeighbourFormat || !header.Compressed {
+		if err != nil || header.Format != state.MinFormat || !header.Compressed {
 			r.Errorf("got %+v, %v", header, err)
 		}
 	})

@@ -2,27 +2,17 @@ package replica
 
 import (
 	"context"
-	"slices"
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // EgressPeers lets nodes reach receivers for each other. It implements egress.Peers.
 type EgressPeers struct{ Metadata *metadata.Group }
 
-// OtherNodes returns the other members, except those of releases that don't answer these calls.
-func (p EgressPeers) OtherNodes() (nodes []string) {
-	others := p.Metadata.OtherNodes()
-	for _, n := range p.Metadata.Members.All() {
-		if n.CommandFormat >= state.Format9 && slices.Contains(others, n.ID) {
-			nodes = append(nodes, n.ID)
-		}
-	}
-	return nodes
-}
+// OtherNodes returns the other members.
+func (p EgressPeers) OtherNodes() []string { return p.Metadata.OtherNodes() }
 
 // Self returns the id of this node.
 func (p EgressPeers) Self() string { return p.Metadata.Peers.Self() }

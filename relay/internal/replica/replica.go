@@ -34,8 +34,6 @@ import (
 type Options struct {
 	Node *cluster.Node
 	Self relay.Node // this node, as the other nodes see it
-	// NeighbourFormat is the oldest command format of nodes that may run beside this one. 0 means any.
-	NeighbourFormat int
 	// Voters are the initial raft voters of the groups (see cluster.Node.ServerID), the same on every founder of the
 	// cluster. It is nil if the groups exist already and will add this node.
 	Voters   []string
@@ -181,7 +179,6 @@ func New(opt Options) *Service {
 		Metadata:             s.Metadata,
 		Partitions:           s.Partitions,
 		Disk:                 s.disk,
-		NeighbourFormat:      opt.NeighbourFormat,
 		FirstPartitions:      opt.Partitions,
 		ReplaceDeadAfter:     opt.ReplaceDeadAfter,
 		AutoRepartitionAfter: opt.AutoRepartitionAfter,

@@ -39,7 +39,7 @@ func Restore(
 	}()
 	changes := []metadata.Command{
 		&metastate.ResetToSingleNode{ID: opt.NodeID, Server: to.ServerID()},
-		&metastate.RaiseFormat{Format: state.Format9},
+		&metastate.RaiseFormat{Format: state.MinFormat},
 		&metastate.PutSecretKeys{IDs: keyIDs, Force: true},
 		&metastate.PauseDeliveries{Stamp: in.Header.Time * 1000, Paused: true},
 	}
@@ -67,7 +67,7 @@ func Restore(
 		}
 	}
 
-	if err = to.RequireFormat(max(in.Header.Format, state.Format9)); err != nil {
+	if err = to.RequireFormat(max(in.Header.Format, state.MinFormat)); err != nil {
 		return err
 	}
 	f := singleNodeRecord(opt.NodeID, to.ServerID(), partitions)
@@ -166,8 +166,8 @@ func Recover(node *cluster.Node, nodeID string, r *SurvivingState, lost *bootstr
 	ids := []cluster.GroupID{metadata.GroupID}
 	if r.AwaitsSurvivors {
 		f.Origin = cluster.Origin{Cluster: lost.Cluster, Term: r.Groups[0].Term, Index: r.Groups[0].Last}
-		changes = append(changes, &metastate.RaiseFormat{Format: state.Format8})
-		if err := node.RequireFormat(state.Format8); err != nil {
+		changes = append(changes, &metastate.RaiseFormat{Format: state.MinFormat})
+		if err := node.RequireFormat(state.MinFormat); err != nil {
 			return nil, err
 		}
 	} else {

@@ -1,7 +1,5 @@
 package state
 
-import "github.com/omnisales/edgerelay/relay"
-
 // During a rolling upgrade, old nodes apply the commands that new nodes make. An old node stops at a kind of command
 // that it does not know. It permanently drops a JSON field that it does not know. So everything that is added to a
 // command or to a stored struct names the format that introduced it. A program proposes it only when every node of the
@@ -25,9 +23,10 @@ import "github.com/omnisales/edgerelay/relay"
 // (relay.Node.CommandFormat).
 const Format = Format12
 
-// NeighbourFormat is the format of the previous release. Nodes with an older format are too old for a rolling upgrade
-// to this program. Their data directories and backups still open.
-const NeighbourFormat = Format11
+// MinFormat is the format of the previous release. A node refuses connections with nodes of older formats, and raises
+// older data to this format before it serves: see metadata.Group.ActivateFormat. So other code asks only about newer
+// formats. The older ones remain in the tags and tables of stored data.
+const MinFormat = Format11
 
 const (
 	// FirstFormat is the format of releases that did not report one.
@@ -52,7 +51,7 @@ const (
 	Format9 = 9
 	// Format10 introduced queries that run on the nodes of the partitions, access tokens that all nodes share, duplicate
 	// checks by id in closed sets, the causes of drops, plugins of inbound endpoints, and compressed backups and
-	// traffic. Traffic is compressed for each node that knows this format, even before it is active.
+	// traffic.
 	Format10 = 10
 	// Format11 introduced deliveries for events on which a filter has failed, resends of waiting deliveries, leader
 	// zones, the choice of signature headers, digests without SHA-256, the kept requests of inbound endpoints, and
@@ -62,24 +61,6 @@ const (
 	// URLs of RabbitMQ with a routing key or the default exchange.
 	Format12 = 12
 )
-
-// ClusterFormat returns the newest format that every member can apply. A member counts as having the first format if it
-// has no row, or if its row does not name a format.
-func ClusterFormat(nodes []*relay.Node, members []string) int {
-	reported := make(map[string]int, len(nodes))
-	lowest := Format
-	for _, n := range nodes {
-		reported[n.ID] = n.CommandFormat
-		lowest = min(lowest, max(n.CommandFormat, FirstFormat))
-	}
-	for _, id := range members {
-		lowest = min(lowest, max(reported[id], FirstFormat))
-	}
-	if len(nodes)+len(members) == 0 {
-		return FirstFormat
-	}
-	return lowest
-}
 
 // Needs describes what a command requires of every node that applies it.
 type Needs struct {

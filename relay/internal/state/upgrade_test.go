@@ -112,24 +112,3 @@ func TestCommandsThatAReplicaCannotReadAreRefused(t *testing.T) {
 		}
 	}
 }
-
-func TestClusterFormatIsThatOfTheOldestNode(t *testing.T) {
-	node := func(id string, format int) *relay.Node { return &relay.Node{ID: id, CommandFormat: format} }
-	for name, c := range map[string]struct {
-		nodes   []*relay.Node
-		members []string
-		want    int
-	}{
-		"a founder has no row yet":          {nil, []string{"a"}, 1},
-		"one of three has no row yet":       {[]*relay.Node{node("a", 2), node("b", 2)}, []string{"a", "b", "c"}, 1},
-		"a row is left of one that is gone": {[]*relay.Node{node("a", 2), node("old", 2)}, []string{"a", "c"}, 1},
-		"a row names no format":             {[]*relay.Node{node("a", 2), node("b", 0)}, []string{"a", "b"}, 1},
-		"one is newer than this program":    {[]*relay.Node{node("a", state.Format), node("b", state.Format+1)}, []string{"a", "b"}, state.Format},
-		"a lost disk is still a member":     {[]*relay.Node{node("a", 2), node("b", 2)}, []string{"a", "b", "b"}, 2},
-		"an old node is about to be added":  {[]*relay.Node{node("a", state.Format), node("b", 4)}, []string{"a"}, 4},
-	} {
-		if got := state.ClusterFormat(c.nodes, c.members); got != c.want {
-			t.Errorf("%s: format %d, not %d", name, got, c.want)
-		}
-	}
-}

@@ -31,8 +31,6 @@ type Kind struct {
 	Format string
 	// ForCustomers is true if the key of a portal link may set such a URL.
 	ForCustomers bool
-	// Since is the command format that introduced the kind, or 0.
-	Since int
 
 	parse func(k *Kind, raw string, requireTLS bool) (*Address, error)
 }
@@ -66,7 +64,6 @@ var (
 		Tombstones: true,
 		Signed:     true,
 		Logins:     []string{relay.AuthSASL, relay.AuthOAuth2},
-		Since:      11,
 		parse: brokerURL{
 			port:     "9092",
 			tlsPort:  "9093",
@@ -84,7 +81,6 @@ var (
 		Example:   "amqps://host/vhost/exchange",
 		Signed:    true,
 		Logins:    []string{relay.AuthBasic},
-		Since:     11,
 		parse: brokerURL{
 			port:    "5672",
 			tlsPort: "5671",
@@ -147,18 +143,14 @@ func Parse(raw string, requireTLS bool) (*Address, error) {
 	return k.parse(k, raw, requireTLS)
 }
 
-// FormatOf returns the command format that introduced a URL's kind or form, or 0.
-func FormatOf(raw string) int {
-	kind := KindOf(raw)
-	if kind != RabbitMQ {
-		return kind.Since
+// HasOwnRouting reports whether a URL is one of RabbitMQ with a routing key or the default exchange.
+func HasOwnRouting(raw string) bool {
+	if KindOf(raw) != RabbitMQ {
+		return false
 	}
 
-	const ownRouting = 12
-	if a, err := Parse(raw, false); err == nil && (len(a.Path) > 2 || a.Path[1] == DefaultExchange) {
-		return ownRouting
-	}
-	return kind.Since
+	a, err := Parse(raw, false)
+	return err == nil && (len(a.Path) > 2 || a.Path[1] == DefaultExchange)
 }
 
 // HostsOf returns the hosts in a webhook's URL. If the URL is invalid, there are none.

@@ -41,7 +41,7 @@ type Store interface {
 		ctx context.Context, w *relay.Webhook, partition int, sequence uint64, opt partitionstate.ResendOptions,
 	) (int, error)
 	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
-	EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error
+	GiveUp(ctx context.Context, webhook uint32, partition int, sequence uint64) error
 	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
 	TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error
 	// Erase deletes an event's data and the details of its attempts, also from the disk.

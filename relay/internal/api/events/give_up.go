@@ -57,7 +57,7 @@ func (h Handler) GiveUp(w *relay.Webhook) error {
 				return err
 			}
 		}
-		if err := h.Partitions.EndWait(context.Background(), w.Ordinal, f.partition, f.Event.Sequence, true); err != nil {
+		if err := h.Partitions.GiveUp(context.Background(), w.Ordinal, f.partition, f.Event.Sequence); err != nil {
 			return err
 		}
 	}

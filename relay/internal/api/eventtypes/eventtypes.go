@@ -36,7 +36,6 @@ type Service struct {
 type Writer interface {
 	PutEventType(ctx context.Context, t *relay.EventType) error
 	DeleteEventType(ctx context.Context, tenant uint32, name string) error
-	AllowsManyReferences() bool
 }
 
 // Handler serves the built-in event types and the tenant's own.
@@ -154,7 +153,7 @@ func (h Handler) expectedType() *relay.EventType {
 	if e == nil || e.Sample(h.name()) == nil {
 		return nil
 	}
-	return e.NewType(h.name(), h.Meta.AllowsManyReferences())
+	return e.NewType(h.name())
 }
 
 const typeNameRule = "must be 1 to 128 characters: words of A-Z, a-z, 0-9, _ - and :, joined by dots or slashes, " +
@@ -204,7 +203,6 @@ func (h Handler) Put() error {
 	for try := 0; ; try++ {
 		t, was := &relay.EventType{Tenant: h.Tenant, Name: h.name()}, audit.Record{}
 		in := Input{Type: t}
-		_, t.BuiltInName = catalogue.BuiltIn(h.name())
 		var tag web.ETag
 		if old, ok := h.Node.Types.Find(h.Tenant, h.name()); ok {
 			tag = web.TypeTag(old)
@@ -375,7 +373,6 @@ func (in *Input) check() error {
 	if err != nil {
 		return err
 	}
-	in.Type.JavaScriptPatterns = s.BeyondRE2
 	for _, u := range s.Unchecked {
 		in.Warnings = append(in.Warnings, relay.Warning{Code: "pattern_not_checked", Field: "schema", Message: u.String()})
 	}

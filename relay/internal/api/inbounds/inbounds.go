@@ -58,7 +58,6 @@ type Writer interface {
 	PutInbound(ctx context.Context, in *relay.Inbound) error
 	DeleteInbound(ctx context.Context, in *relay.Inbound) error
 	PutEventType(ctx context.Context, t *relay.EventType) error
-	AllowsManyReferences() bool
 }
 
 // Lease tells whether the endpoints in memory are current. metadata.Group implements it.

@@ -182,14 +182,14 @@ func (r *received) checkType(v *inbound.Verified, e *relay.Event, until time.Tim
 
 	_, known := r.Node.Types.Find(e.Tenant, e.Type)
 	if !known && ctx.Err() == nil && r.Node.Types.CountOwn(e.Tenant, "") < relay.MaxEventTypes {
-		t := r.endpoint.NewType(e.Type, r.Meta.AllowsManyReferences())
+		t := r.endpoint.NewType(e.Type)
 		_ = r.Meta.PutEventType(ctx, t) // see typeWait; or another node was faster
 	}
 }
 
 // completeReferences gives a type from version 0.4.0 the references that a new one gets. Only one request waits for it.
 func (r *received) completeReferences(old *catalogue.Type, until time.Time) {
-	if !r.endpoint.LacksReferences(old) || !r.Meta.AllowsManyReferences() {
+	if !r.endpoint.LacksReferences(old) {
 		return
 	}
 
@@ -203,7 +203,7 @@ func (r *received) completeReferences(old *catalogue.Type, until time.Time) {
 	ctx, cancel := context.WithDeadline(context.Background(), until)
 	defer cancel()
 
-	t := r.endpoint.NewType(old.Name, true)
+	t := r.endpoint.NewType(old.Name)
 	t.Version = old.Version
 	_ = r.Meta.PutEventType(ctx, t) // the next event tries again
 }

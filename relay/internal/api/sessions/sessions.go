@@ -34,7 +34,7 @@ type Service struct {
 
 // Writer ends sessions. metadata.Changes implements it.
 type Writer interface {
-	EndSession(ctx context.Context, id, expiredBelow string) (ended bool, err error)
+	EndSession(ctx context.Context, id, expiredBelow string) error
 }
 
 // Handler serves the sessions of the admin UI and the portal.
@@ -129,13 +129,9 @@ const clockMargin = 24 * time.Hour
 func (h Handler) SignOut() error {
 	if h.Principal.Session != "" {
 		expiredBelow := access.FirstTicketID(h.Node.Now().Add(-clockMargin).Unix())
-		ended, err := h.Meta.EndSession(h.audited("session.sign_out"), h.Principal.Session, expiredBelow)
+		err := h.Meta.EndSession(h.audited("session.sign_out"), h.Principal.Session, expiredBelow)
 		if err != nil {
 			return err
-		}
-		if !ended {
-			h.Logger.Warn("until all nodes are upgraded, signing out only removes the browser's cookie",
-				"actor", h.Principal.Actor)
 		}
 	}
 

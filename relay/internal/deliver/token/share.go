@@ -13,8 +13,6 @@ import (
 // AccessTokens stores the tokens of clients without a refresh token for all nodes. metadata.Logins implements it.
 // In a claim, Login identifies the client. A stored token is deleted with the webhook that first needed it.
 type AccessTokens interface {
-	// SharesAccess reports false until a rolling upgrade has reached all nodes.
-	SharesAccess() bool
 	// Applied returns a number that changes when LoadAccess may have another result.
 	Applied() uint64
 	// LoadAccess returns a client's token or nil, and the holder of the claim or "". It asks no other node.
@@ -54,7 +52,7 @@ func (c settings) clientID() string {
 
 // shares reports whether the source keeps its token in AccessTokens.
 func (s *Source) shares() bool {
-	return s.role == nil && s.settings.login == "" && s.cache.logins != nil && s.cache.logins.SharesAccess()
+	return s.role == nil && s.settings.login == "" && s.cache.logins != nil
 }
 
 // beginSharing adds to c.sharing. It reports false if the cache is closed.

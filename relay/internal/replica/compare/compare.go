@@ -12,7 +12,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -96,7 +95,7 @@ func (c *Comparer) Run() {
 
 // advanceSlowly takes a step in the background if one is due, and returns the pause before the next one.
 func (c *Comparer) advanceSlowly() time.Duration {
-	if c.opt.Metadata.CheckLease() != nil || !c.opt.Metadata.FormatActive(state.Format9) {
+	if c.opt.Metadata.CheckLease() != nil {
 		return idlePause
 	}
 
@@ -122,7 +121,7 @@ func (c *Comparer) isDue(last *metastate.Comparison) bool {
 // new comparison. If the calls end before the comparison, it continues in the background.
 func (c *Comparer) Verify(ctx context.Context, restart bool) (*metastate.Comparison, error) {
 	meta := c.opt.Metadata
-	if err := meta.RequireFormat(ctx, state.Needs{Format: state.Format9}); err != nil {
+	if err := meta.CheckLease(); err != nil {
 		return nil, err
 	}
 	return peer.AtLeader(ctx, meta.Peers, meta, func() (*metastate.Comparison, error) { return c.verifyHere(ctx, restart) },

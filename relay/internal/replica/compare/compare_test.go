@@ -19,7 +19,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -130,20 +129,6 @@ func TestMismatchLastsUntilAllReplicasAgree(t *testing.T) {
 		r.AddNode("n3")
 		r.Placed()
 		wantAllEqual(r)
-	})
-}
-
-func TestNothingIsComparedWhileANodeIsOlder(t *testing.T) {
-	t.Parallel()
-	longtest.Skip(t)
-	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
-		time.Sleep(70 * time.Second)
-
-		service := r.Nodes["n1"].Service
-		_, err := service.Comparer.Verify(r.Context(), true)
-		if err == nil || service.Metadata.FormatActive(state.Format9) {
-			r.Errorf("the replicas were compared: %v", err)
-		}
 	})
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
@@ -40,9 +39,7 @@ func (j *Jobs) stamp() int64 { return j.clock.Now().UnixMilli() }
 // StartJob starts a replay job. If a job with the same id exists, it returns that one.
 func (j *Jobs) StartJob(ctx context.Context, job *relay.ReplayJob) (*relay.ReplayJob, error) {
 	job.CreatedAt = j.stamp()
-	if j.meta.FormatActive(state.Format8) {
-		job.DropQuotes()
-	}
+	job.DropQuotes()
 	return j.proposeJob(ctx, &metastate.PutJob{Job: job})
 }
 

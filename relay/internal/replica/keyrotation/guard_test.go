@@ -157,7 +157,7 @@ func TestReplacedKeyStaysIfAWebhookNeedsIt(t *testing.T) {
 			r.Fatal(err)
 		}
 		format = state.Format
-		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
+		r.UpgradeTogether()
 		waitRecorded(r)
 
 		n := r.Nodes["n3"]
@@ -198,7 +198,7 @@ func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
 		if err := putForeign(r); err != nil {
 			r.Fatal(err)
 		}
-		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
+		r.UpgradeTogether()
 
 		time.Sleep(10 * time.Second)
 		for _, name := range replicatest.NodeNames {
@@ -248,7 +248,7 @@ func TestFirstRecordHasOnlyKeysOfAllNodes(t *testing.T) {
 			useKeys(r, name, right, wrong)
 		}
 
-		(&masked{Cluster: r}).restart(replicatest.NodeNames...)
+		r.UpgradeTogether()
 		wantRecorded(r, right)
 	})
 }

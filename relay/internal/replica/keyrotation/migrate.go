@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // The time between two steps of a migration. It grows, because a step reads all webhooks.
@@ -33,7 +32,7 @@ func (r *Rotator) migrate(ctx context.Context) {
 		if !sleep.For(ctx, pause) {
 			return
 		}
-		if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format8) {
+		if r.Metadata.CheckLease() != nil {
 			continue
 		}
 		done, err := r.migrateOnce(ctx)

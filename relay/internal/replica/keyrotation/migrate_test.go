@@ -48,6 +48,13 @@ func (m *masked) change(node string, apply func(*relay.Webhook)) (stored *relay.
 		w := *m.Nodes[node].Registry.Find(1, "w")
 		apply(&w)
 		var err error
+		if m.Format < state.Format8 { // these releases stored URLs and configs in plain text
+			result, err := m.Nodes[node].Service.Metadata.Propose(m.Context(), &metastate.PutWebhook{Webhook: &w})
+			if err == nil {
+				stored = result.Webhook
+			}
+			return err == nil
+		}
 		stored, err = m.Nodes[node].Service.Changes.PutWebhook(m.Context(), &w)
 		return err == nil
 	})
@@ -86,9 +93,8 @@ func (m *masked) waitPurged() {
 	}
 }
 
-// restart restarts nodes with the newest command format, one after the other.
+// restart restarts nodes one after the other.
 func (m *masked) restart(names ...string) {
-	m.Format = state.Format
 	for _, name := range names {
 		m.Nodes[name].Stop(m.Cluster)
 		m.Restart(name)
@@ -96,16 +102,15 @@ func (m *masked) restart(names ...string) {
 	}
 }
 
-func TestPlainTextIsEncryptedAfterTheLastNodeIsUpgraded(t *testing.T) {
+func TestPlainTextIsEncryptedAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
-		m.restart("n1", "n2")
-		time.Sleep(time.Minute)
-		if w, err := metastate.FindWebhook(r.Nodes["n3"].Service.Metadata.View(), 1, "w"); err != nil || w.SealedURL != nil || m.onDisk("n3") != 4 {
-			r.Fatalf("the old node has %d tokens and %+v, %v", m.onDisk("n3"), w, err)
+		if n := m.onDisk("n3"); n != 4 {
+			r.Fatalf("the old node has %d tokens", n)
 		}
-		m.restart("n3")
+
+		r.UpgradeTogether()
 		m.waitPurged()
 		m.checkWhole()
 		m.restart(replicatest.NodeNames...)
@@ -120,7 +125,7 @@ func TestPlainTextOfADeletedWebhookIsPurged(t *testing.T) {
 		if err := r.Nodes["n1"].Service.Changes.DeleteWebhook(r.Context(), 1, "w"); err != nil {
 			r.Fatal(err)
 		}
-		m.restart(replicatest.NodeNames...)
+		r.UpgradeTogether()
 		m.waitPurged()
 	})
 }
@@ -142,9 +147,7 @@ func TestNodeThatStopsBeforeItsPurgeDoesItLater(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
-		m.restart("n1", "n2")
-		r.Nodes["n3"].Stop(r)
-		r.Restart("n3")
+		r.UpgradeTogether()
 		for try := 0; !m.stopBeforePurge(); try++ {
 			if time.Sleep(time.Millisecond); try == 20_000 {
 				r.Fatal("no node was between the encryption and its purge")
@@ -196,7 +199,7 @@ func TestWrongKeyEncryptsNothing(t *testing.T) {
 			}
 			n.SecretFile = replicatest.SecretFileWith(foreignKey)
 		}
-		m.restart(replicatest.NodeNames...)
+		r.UpgradeTogether()
 
 		m.change("n2", func(w *relay.Webhook) { w.Paused = true })
 		r.WaitFor("the key is reported", func() bool { return r.Nodes[r.MetaLeader()].Log.Times("restore the secret.key") > 0 })

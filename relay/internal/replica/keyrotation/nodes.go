@@ -13,7 +13,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/access"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -43,8 +42,7 @@ type nodeKeys struct {
 // onAllNodes reserves all nodes and calls do. If a node is down, it does nothing and returns an error that names the
 // node.
 func (r *Rotator) onAllNodes(ctx context.Context, do func(c *change) error) (err error) {
-	// An older program can't read a file with several keys.
-	if err := r.Metadata.RequireFormat(ctx, state.Needs{Format: state.Format5}); err != nil {
+	if err := r.Metadata.CheckLease(); err != nil {
 		return err
 	}
 	c := &change{Rotator: r, id: rand.Text(), reserved: map[string]bool{}}
@@ -108,14 +106,6 @@ func (c *change) replace(ctx context.Context, want func(has keys) keys) error {
 
 // record stores which keys belong to the cluster: those of the given ones that every node has.
 func (c *change) record(ctx context.Context, all keys) error {
-	// Right after an upgrade, another node may be about to write the first record, with the keys from before.
-	if err := c.Metadata.ActivateFormat(ctx); err != nil {
-		return err
-	}
-	if !c.Metadata.FormatActive(state.Format9) {
-		return nil
-	}
-
 	for round := 1; ; round++ {
 		if err := c.Metadata.CatchUp(ctx); err != nil {
 			return err

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -31,7 +30,7 @@ func (g *Guard) Watch() {
 		}
 
 		needsRecord := recorded.Version == 0 || g.isGivenUp(recorded)
-		if needsRecord && g.Metadata.CheckLease() == nil && g.Metadata.FormatActive(state.Format9) {
+		if needsRecord && g.Metadata.CheckLease() == nil {
 			if err := g.recordOwn(own, recorded); err != nil {
 				g.Logger.Debug("retrying: failed to record the ids of the secret keys", "error", err)
 			}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -21,9 +20,6 @@ const (
 	// tokenCommandTimeout is short because attempts wait for these commands, and can do without them.
 	tokenCommandTimeout = 3 * time.Second
 )
-
-// SharesAccess reports whether all nodes know the commands for access tokens.
-func (l Logins) SharesAccess() bool { return l.Group.FormatActive(state.Format10) }
 
 // Applied returns the index of the last command that this node has applied.
 func (l Logins) Applied() uint64 { return l.Group.visibleIndex.Load() }

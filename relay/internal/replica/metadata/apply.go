@@ -81,8 +81,6 @@ func (m *machine) updateCaches(r *metastate.Result) {
 	}
 	if r.Format != 0 {
 		m.usedFormat.Store(int64(r.Format))
-	}
-	if r.Format != 0 || r.Node != nil {
 		(*Group)(m).lockOutOlderReleases()
 	}
 	if r.Tenant != nil {

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
@@ -92,17 +90,12 @@ func (c *Changes) webhookCommand(ctx context.Context, w *relay.Webhook) (*metast
 
 // PutEventType creates or changes a tenant's event type. It sets t.Version to the new version.
 func (c *Changes) PutEventType(ctx context.Context, t *relay.EventType) error {
-	t.ManyReferences = t.References != nil && len(*t.References) > reference.FormerMaxFields
-
 	result, err := c.group.Propose(ctx, &metastate.PutEventType{Stamp: c.group.stamp(), Type: t})
 	if err == nil {
 		t.Version = result.Type.Version
 	}
 	return err
 }
-
-// AllowsManyReferences reports whether a type may have more than reference.FormerMaxFields references.
-func (c *Changes) AllowsManyReferences() bool { return c.group.FormatActive(state.Format10) }
 
 // DeleteEventType deletes a tenant's event type.
 func (c *Changes) DeleteEventType(ctx context.Context, tenant uint32, name string) error {

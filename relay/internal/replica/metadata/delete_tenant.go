@@ -6,7 +6,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -17,9 +16,6 @@ const deletesAtOnce = 100
 // can be repeated. The tenant's events expire like all others, and can only be erased until then. Ordinals are never
 // reused.
 func (c *Changes) DeleteTenant(ctx context.Context, tenant uint32) error {
-	if err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format7}); err != nil {
-		return err // before anything is deleted
-	}
 	plain := relay.WithAudit(ctx, nil) // the audit log gets one record
 	if err := c.deleteKeysOf(plain, tenant); err != nil {
 		return err

@@ -14,23 +14,15 @@ import (
 // node that lacks it can join. So a format stays active, also without the metadata lease.
 func (g *Group) FormatActive(format int) bool { return format <= g.activeFormat() }
 
-// RequireFormat returns an error for the user unless the needed format is active. Any format but the first also needs
-// the metadata lease. If the last node has only just been upgraded, it waits for the activation.
+// RequireFormat returns an error for the user unless the needed format is active. If the last node has only just been
+// upgraded, it waits for the activation.
 func (g *Group) RequireFormat(ctx context.Context, needs state.Needs) error {
-	if needs.Format <= state.FirstFormat {
-		return nil
-	}
-	if err := g.CheckLease(); err != nil {
-		return err
-	}
-
-	if !g.FormatActive(needs.Format) {
-		if err := g.ActivateFormat(ctx); err != nil {
-			return err
-		}
-	}
 	if g.FormatActive(needs.Format) {
 		return nil
+	}
+
+	if err := cmp.Or(g.CheckLease(), g.ActivateFormat(ctx)); err != nil || g.FormatActive(needs.Format) {
+		return err
 	}
 
 	what := cmp.Or(needs.Field, "this feature")
@@ -46,7 +38,8 @@ func (g *Group) RequireFormat(ctx context.Context, needs state.Needs) error {
 	}
 }
 
-// ActivateFormat activates the newest format that all members know, unless that format is active already.
+// ActivateFormat activates the newest format that all members know, unless that format is active already. It raises
+// older data at least to state.MinFormat. A node calls it before it opens its partitions.
 func (g *Group) ActivateFormat(ctx context.Context) error {
 	known := g.knownFormat()
 	if g.FormatActive(known) {
@@ -57,7 +50,22 @@ func (g *Group) ActivateFormat(ctx context.Context) error {
 	if err := g.CheckLease(); err != nil {
 		return err
 	}
-	if _, err := g.Propose(relay.WithAudit(ctx, nil), &metastate.RaiseFormat{Format: known}); err != nil {
+
+	// A member that is too old can't connect before it is upgraded, so its record must not hold the others back.
+	ctx = relay.WithAudit(ctx, nil)
+	for _, member := range g.Members.All() {
+		if member.CommandFormat >= known {
+			continue
+		}
+
+		raised := *member
+		raised.CommandFormat = known
+		if _, err := g.Propose(ctx, &metastate.PutNode{Node: &raised}); err != nil {
+			return err
+		}
+	}
+
+	if _, err := g.Propose(ctx, &metastate.RaiseFormat{Format: known}); err != nil {
 		return err
 	}
 	return g.CatchUp(ctx) // the leader doesn't wait for this node if its lease has expired meanwhile
@@ -66,8 +74,20 @@ func (g *Group) ActivateFormat(ctx context.Context) error {
 // activeFormat returns the newest active format. The formats of the first release need no activation.
 func (g *Group) activeFormat() int { return max(state.FormatDeleteReplayed, int(g.usedFormat.Load())) }
 
-// knownFormat returns the newest format that all members have reported.
-func (g *Group) knownFormat() int { return state.ClusterFormat(g.Members.All(), NodesOf(g.group)) }
+// knownFormat returns the newest format that every member knows when it is connected.
+func (g *Group) knownFormat() int {
+	known := g.opt.Self.CommandFormat
+	for _, member := range g.Members.All() {
+		known = min(known, max(member.CommandFormat, state.MinFormat))
+	}
+
+	for _, id := range NodesOf(g.group) {
+		if g.Members.Node(id) == nil { // a founder that has not registered yet
+			known = min(known, state.MinFormat)
+		}
+	}
+	return known
+}
 
 // OmitInactive clears the fields that the gateway fills in by itself and whose format is not active. It stands in for
 // CheckCommand for events and outcomes, which are too many to be decoded again.
@@ -96,11 +116,9 @@ func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byt
 }
 
 // lockOutOlderReleases makes the data directory unreadable for programs that lack the format in use. They would drop
-// fields, such as the customer of a webhook. Releases before format 8 refuse any such mark, even for a format that they
-// know. So it is not written while one of them is a member, and the others may still go back to it.
+// fields that they don't know. Data below state.MinFormat gets no mark, so that its release can still open it.
 func (g *Group) lockOutOlderReleases() {
-	used := int(g.usedFormat.Load())
-	if used >= state.Format8 || g.knownFormat() >= state.Format8 {
+	if used := int(g.usedFormat.Load()); used >= state.MinFormat {
 		_ = g.opt.Node.RequireFormat(used) // a failed write ends the process
 	}
 }

@@ -1,14 +1,12 @@
 package metadata
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -19,7 +17,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	if n := len(module); n == 0 || n > metastate.MaxModule {
 		return nil, relay.Invalid("module", fmt.Sprintf("has %d bytes, but must have from 1 to %d", n, metastate.MaxModule))
 	}
-	if err := cmp.Or(c.checkDisk(), c.CheckImports(ctx, p)); err != nil {
+	if err := c.checkDisk(); err != nil {
 		return nil, err
 	}
 	sum := sha256.Sum256(module)
@@ -38,34 +36,8 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	return result.Plugins[0], nil
 }
 
-// CheckImports returns an error if some node lacks a function that a plugin imports. No part of its module may be sent
-// to the nodes then.
-func (c *Changes) CheckImports(ctx context.Context, p *relay.Plugin) error {
-	if !p.LaterImports {
-		return nil
-	}
-	err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format8, Field: "module"})
-	if e, ok := relay.AsError(err); ok && e.Field != "" {
-		e.Message = "older nodes lack functions that this plugin or its JavaScript engine imports, so the " + e.Message
-	}
-	return err
-}
-
-// CheckLaterMeta returns an error if some node can't give plugins an event's ordering key, customer and channels.
-func (c *Changes) CheckLaterMeta(ctx context.Context) error {
-	err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format11, Field: "module"})
-	if e, ok := relay.AsError(err); ok && e.Field != "" {
-		e.Message = "older nodes don't give the ordering key, customer and channels to this plugin or its JavaScript " +
-			"engine, so the " + e.Message
-	}
-	return err
-}
-
 // StoreEngine stores the module of an engine, unless scripts refer to it already. They must be created soon after.
 func (c *Changes) StoreEngine(ctx context.Context, module []byte) error {
-	if err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format6}); err != nil {
-		return err
-	}
 	if err := c.checkDisk(); err != nil {
 		return err
 	}

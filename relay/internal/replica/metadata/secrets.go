@@ -9,7 +9,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -21,7 +20,7 @@ func (g *Group) seal(w, stored *relay.Webhook) (_ *relay.Webhook, err error) {
 		sealed.SealedURL = nil // the new URL replaces one that could not be decrypted
 	}
 	// What a wrong secret.key encrypts would be lost when the right one is back.
-	if g.FormatActive(state.Format8) && (w.Secret.KeyID == "" || keyring.Has(w.Secret.KeyID)) {
+	if w.Secret.KeyID == "" || keyring.Has(w.Secret.KeyID) {
 		if sealed, err = keyring.SealMasked(rand.Reader, sealed); err != nil {
 			return nil, err
 		}
@@ -81,7 +80,7 @@ func (c *Changes) Reseal(ctx context.Context, w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.PutWebhook(ctx, again); err != nil || !c.group.FormatActive(state.Format8) {
+	if _, err := c.PutWebhook(ctx, again); err != nil {
 		return err
 	}
 	chains, err := metastate.ChainsOf(c.group.View(), w.Ordinal)
@@ -128,5 +127,5 @@ func (c *Changes) reseal(w *relay.Webhook) (*relay.Webhook, error) {
 func (g *Group) Outdated(stored *relay.Webhook) bool {
 	current := g.opt.Keyring.ID()
 	return slices.ContainsFunc(stored.KeyIDs(), func(id string) bool { return id != current }) ||
-		access.HasPlainSecrets(stored) && g.FormatActive(state.Format8)
+		access.HasPlainSecrets(stored)
 }

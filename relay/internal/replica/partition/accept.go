@@ -6,7 +6,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -32,14 +31,6 @@ func (p *Publisher) Accept(ctx context.Context, events []partitionstate.NewEvent
 	return p.withoutReusedIDs(events, func(events []partitionstate.NewEvent) ([]partitionstate.Accepted, error) {
 		return p.route(ctx, events)
 	})
-}
-
-// Digest returns the digest of an event, of the cheapest kind that all nodes know.
-func (p *Publisher) Digest(e *relay.Event) [partitionstate.DigestSize]byte {
-	if p.meta.FormatActive(state.Format11) {
-		return partitionstate.Digest(e)
-	}
-	return partitionstate.SHA256Digest(e)
 }
 
 // Serve starts to admit the events that other nodes forward to the partitions that this node leads.

@@ -54,7 +54,7 @@ func withClosedSets(t *testing.T, format int, test func(*replicatest.Cluster, *r
 
 func TestClosedSetsFindDuplicatesExactly(t *testing.T) {
 	t.Parallel()
-	for _, format := range []int{state.Format9, state.Format} { // a lost member can keep an old format active
+	for _, format := range []int{state.MinFormat, state.Format} {
 		t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
 			withClosedSets(t, format, func(r *replicatest.Cluster, n *replicatest.Node) {
 				for set := range closedSets {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -142,8 +141,7 @@ const totalsWait = time.Second
 // StartTotals makes the partition keep the totals of tenants, and reports whether it could try. This node must lead
 // the partition. If the command fails, retention.Keeper sends it again.
 func (p *Partition) StartTotals() bool {
-	// After an upgrade that skipped releases, the old format stays active until a lost member is removed.
-	if p.meta.CheckLease() != nil || !p.meta.FormatActive(state.Format8) {
+	if p.meta.CheckLease() != nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, totalsWait)

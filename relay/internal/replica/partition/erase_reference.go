@@ -9,7 +9,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/reference"
 	"github.com/omnisales/edgerelay/relay/internal/query"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -41,7 +40,7 @@ type passes struct {
 	events []partitionstate.ReferencePass // the end of all
 }
 
-func (e *Events) passesOf(q *partitionstate.ReferenceErasure) passes {
+func passesOf(q *partitionstate.ReferenceErasure) passes {
 	all := []partitionstate.ReferencePass{
 		partitionstate.EraseKept, partitionstate.EraseIndexed, partitionstate.EraseUnindexed,
 	}
@@ -49,9 +48,6 @@ func (e *Events) passesOf(q *partitionstate.ReferenceErasure) passes {
 		all = []partitionstate.ReferencePass{partitionstate.EraseKeptAnywhere, partitionstate.EraseAnywhere}
 	}
 
-	if !e.meta.FormatActive(state.Format11) { // no request is kept yet
-		return passes{all[1:], all[1:]}
-	}
 	return passes{all, all[1:]}
 }
 
@@ -102,7 +98,7 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 		return nil, err
 	}
 	if !q.CountOnly {
-		if err := e.meta.RequireFormat(ctx, state.Needs{Format: state.Format9, Field: "ref"}); err != nil {
+		if err := e.meta.CheckLease(); err != nil {
 			return nil, err
 		}
 	}
@@ -111,7 +107,7 @@ func (e *Events) EraseReference(ctx context.Context, q partitionstate.ReferenceE
 	if err != nil {
 		return nil, err
 	}
-	passes := e.passesOf(&q)
+	passes := passesOf(&q)
 	at, err := readErasureCursor(&q, passes, all.Count)
 	if err != nil {
 		return nil, err

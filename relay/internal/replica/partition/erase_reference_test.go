@@ -133,18 +133,11 @@ func TestRepeatedErasureCleansTheDiskOfANodeThatWasDown(t *testing.T) {
 func TestErasureFindsEventsFromBeforeTheUpgrade(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
-		r.Format = state.Format
 		for _, name := range replicatest.NodeNames {
 			publishOrders(r, r.Nodes["n1"], name+"_", shopper, 5)
-			if _, _, err := eraseShopper(r, r.Nodes["n1"], false); !strings.Contains(fmt.Sprint(err), "all nodes") {
-				r.Errorf("before the upgrade of %s: %v", name, err)
-			}
-			r.Nodes[name].Stop(r)
-			r.Restart(name)
-			r.Ready()
 		}
+		r.UpgradeTogether()
 
-		time.Sleep(5 * time.Second) // the nodes record the format
 		n := r.Nodes["n1"]
 		publishOrders(r, n, "new", shopper, 7)
 		if events, unindexed := lookUp(r, n, shopper); events != 7 || !unindexed {

@@ -45,25 +45,8 @@ func TestQueuedEventKeepsFieldsOfTheUsedFormatWithoutTheMetadataLease(t *testing
 			if stored.Trace == nil {
 				r.Errorf("format %d: the event lost its trace", format)
 			}
-			if kept := len(queued.Event.References) > 0; kept != (format >= state.Format9) {
-				r.Errorf("format %d: the event was committed with references: %v", format, kept)
-			}
-		})
-	}
-}
-
-func TestEventsKeepTheirOldDigestWhileAnOlderNodeRuns(t *testing.T) {
-	t.Parallel()
-	e := replicatest.Event("order").Event
-	for format, want := range map[int][partitionstate.DigestSize]byte{
-		state.Format10: partitionstate.SHA256Digest(e),
-		state.Format11: partitionstate.Digest(e),
-	} {
-		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {
-			n := r.Nodes["n1"].Service
-			r.WaitFor("the format is in use", func() bool { return n.Metadata.FormatActive(format) })
-			if got := n.Publisher.Digest(e); got != want {
-				r.Errorf("with format %d, the digest is %x", format, got)
+			if len(queued.Event.References) == 0 {
+				r.Errorf("format %d: the event lost its references", format)
 			}
 		})
 	}

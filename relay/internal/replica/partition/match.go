@@ -7,7 +7,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/filter"
 	"github.com/omnisales/edgerelay/relay/internal/cputurn"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
@@ -58,9 +57,9 @@ func applyFilters(
 }
 
 // targetFailedFilters gives an event a delivery to each webhook whose filter has failed on it. That delivery becomes a
-// failure unless the filter is corrected first. A leader of an older release would send it.
+// failure unless the filter is corrected first.
 func (p *Partition) targetFailedFilters(e *relay.Event) {
-	if len(e.FilterErrors) == 0 || !p.meta.FormatActive(state.Format11) {
+	if len(e.FilterErrors) == 0 {
 		return
 	}
 

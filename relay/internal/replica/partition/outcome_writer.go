@@ -274,9 +274,6 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) bool {
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)
-	if !w.p.meta.FormatActive(state.Format11) {
-		omitFilterQuotes(batch)
-	}
 	w.sentCursor = w.cursor.Load()
 	var reserved counts.Reservation
 	defer w.p.Counts.Release(&reserved)
@@ -305,14 +302,5 @@ func (w *outcomeWriter) commitBatch(first *relay.Outcome) bool {
 			return full // recorded, or the term is over and its outcomes are void
 		}
 		time.Sleep(10 * time.Millisecond) // close waits for this, too: a lost outcome means a repeated delivery
-	}
-}
-
-// omitFilterQuotes removes the texts of filters' errors, because older replicas would keep them at an erasure.
-func omitFilterQuotes(batch []*relay.Outcome) {
-	for _, o := range batch {
-		if o.Error != "" && relay.ParseAttemptError(o.Error).Code == relay.AttemptFilter {
-			o.Error = relay.WithoutQuotes(o.Error)
-		}
 	}
 }

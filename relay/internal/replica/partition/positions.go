@@ -1,9 +1,6 @@
 package partition
 
-import (
-	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
-)
+import "github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 
 // WantCursor asks the dispatcher to write rows for the waiting deliveries up to an event, so that the cursor passes it.
 // It has an effect only while this node leads the partition.
@@ -29,7 +26,5 @@ func (w *outcomeWriter) SetPositions(p *partitionstate.Positions) {
 
 // proposePositions does not wait for the commit. If positions are lost, the next leader only reads more events.
 func (w *outcomeWriter) proposePositions(p *partitionstate.Positions) {
-	if w.p.meta.FormatActive(state.Format9) {
-		w.p.group.Propose(p.Encode())
-	}
+	w.p.group.Propose(p.Encode())
 }

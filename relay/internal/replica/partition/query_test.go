@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -56,22 +55,6 @@ func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
 		got, err := doWork.In(r.Context(), away, work{8 * time.Second, 7 << 20}, onActive(away))
 		if err != nil || len(got.Parts) != 1 || !bytes.Equal(got.Parts[0].Value, bytes.Repeat([]byte("abcdefg"), 1<<20)) {
 			r.Errorf("%d results with %+v: %v", len(got.Parts), got.Coverage, err)
-		}
-	})
-}
-
-// After a cluster has skipped a release, its old format stays active as long as it lists a lost member.
-func TestQueryRunsOnOtherNodesWhileAnOldFormatIsActive(t *testing.T) {
-	t.Parallel()
-	replicatest.WithThreeNodesOf(t, state.Format9, func(r *replicatest.Cluster) {
-		away := r.NodeWithoutReplica()
-
-		for i := range 20 {
-			id := fmt.Sprint("evt_", i)
-			r.Publish(away, id)
-			if got, err := countID.Complete(r.Context(), away.Service.Partitions, id); err != nil || sum(got) != 1 {
-				r.Errorf("%s: %+v, %v", id, got, err)
-			}
 		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -67,7 +66,7 @@ func (e *Events) makeDue(ctx context.Context, webhook uint32) (int, error) {
 // MakeDue implements partitionstate.Leader.
 func (w *outcomeWriter) MakeDue(ctx context.Context, acceptedAfter map[uint32]int64, stamp int64) error {
 	byWebhook, err := partitionstate.ScheduledRetries(w.Reader(), acceptedAfter, stamp)
-	if err != nil || !w.p.meta.FormatActive(state.Format9) {
+	if err != nil {
 		return err
 	}
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -30,21 +29,23 @@ func (e *Events) Resend(
 	return p.ProposeAtLeader(ctx, c.Encode())
 }
 
-// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one. See partitionstate.EndWait.
-func (e *Events) EndWait(ctx context.Context, webhook uint32, partition int, sequence uint64, giveUp bool) error {
+// GiveUp turns an unfinished delivery into a failure.
+func (e *Events) GiveUp(ctx context.Context, webhook uint32, partition int, sequence uint64) error {
 	p := e.partitions.At(partition)
 	if p == nil {
 		return relay.NotFound("no such event; it is past its retention")
 	}
-	_, err := p.ProposeAtLeader(ctx, (&partitionstate.EndWait{Stamp: e.stamp(), Sequence: sequence, Webhook: webhook, GiveUp: giveUp}).Encode())
+
+	c := partitionstate.EndWait{Stamp: e.stamp(), Sequence: sequence, Webhook: webhook, GiveUp: true}
+	_, err := p.ProposeAtLeader(ctx, c.Encode())
 	return err
 }
 
 // TryOneNow is TryNow for one delivery. It also ends a Retry-After or hold that the partition's leader knows of.
 func (e *Events) TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error {
 	p := e.partitions.At(partition)
-	if p == nil || !p.meta.FormatActive(state.Format9) { // older nodes can't give an attempt back
-		return e.EndWait(ctx, webhook, partition, sequence, false)
+	if p == nil {
+		return relay.NotFound("no such event; it is past its retention")
 	}
 
 	c := partitionstate.TryNow{Stamp: e.stamp(), Webhook: webhook, Sequences: []uint64{sequence}}

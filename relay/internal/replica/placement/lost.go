@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // Lost is a partition that can't elect a leader, because a majority of its replicas is down or has lost its disks.
@@ -22,7 +21,7 @@ type Lost struct {
 // doesn't tell which replicas it has.
 func Unclear(nodes []relay.NodeStatus) string {
 	for _, n := range nodes {
-		if n.Reachable && (n.CatchingUp || n.Node.CommandFormat < state.Format8) || !n.Reachable && Reached(nodes, n.Node.ID) {
+		if n.Reachable && n.CatchingUp || !n.Reachable && Reached(nodes, n.Node.ID) {
 			return n.Node.ID
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica/clock"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -148,7 +147,7 @@ func (c *Clocks) correctTimes() {
 			by, err := c.timeAhead(p)
 			switch certain := c.Clock.Certain(); {
 			case err != nil || by <= clock.MaxOffset:
-			case certain && c.Metadata.CheckLease() == nil && c.Metadata.FormatActive(state.Format5):
+			case certain && c.Metadata.CheckLease() == nil:
 				c.Logger.Warn("corrected the time of a partition that a wrong clock had moved ahead", "partition", p.ID, "ahead", by)
 				err = c.correctTime(p)
 			case !certain && !c.status.timeAhead.Load():

@@ -80,7 +80,7 @@ func (n *Node) run() {
 		return err
 	})
 	n.wg.Go(n.followUpgrade)
-	n.retry("activate the command format", n.activateFormat)
+	n.retry("activate the command format", n.Metadata.ActivateFormat)
 	if n.ctx.Err() != nil {
 		return
 	}

@@ -21,8 +21,6 @@ type Options struct {
 	Disk         *partition.Disk
 	// FirstPartitions is the initial number of partitions. It is used only if the cluster has no placement yet.
 	FirstPartitions int
-	// NeighbourFormat is the oldest command format of nodes that may run beside this one. 0 means any.
-	NeighbourFormat int
 	// ReplaceDeadAfter is how long a node may be unreachable before it is removed, if other nodes can take over its
 	// replicas. 0 means never.
 	ReplaceDeadAfter time.Duration

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,12 +29,10 @@ func (s *Status) Ready() error {
 		}
 		if _, ok := s.Metadata.Raft().Leader(); !ok {
 			if ids := s.unreachablePeers(); len(ids) > 0 {
-				return fmt.Errorf("this node can't reach %s, and knows no metadata leader", strings.Join(ids, ", "))
+				return fmt.Errorf("this node can't reach %s, and knows no metadata leader: %s",
+					strings.Join(ids, ", "), cmp.Or(s.Node.Peers()[ids[0]].Error, "it is still connecting"))
 			}
 			return errors.New("the metadata group has no leader yet")
-		}
-		if old := s.connectedOldMembers(); len(old) > 0 {
-			return s.checkNeighbour(old[0])
 		}
 		return errors.New("this node is still catching up with the metadata group")
 	}

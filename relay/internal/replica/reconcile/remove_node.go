@@ -27,10 +27,6 @@ func (c *Cluster) AddNode(ctx context.Context, m bootstrap.Member) error {
 	if !relay.ValidNodeID(m.Node.ID) || m.Node.Address == "" {
 		return relay.Invalid("node", "must have a valid name and an address")
 	}
-	if err := c.checkNeighbour(&m.Node); err != nil {
-		c.Logger.Warn("refused to add a node", "error", err)
-		return err
-	}
 
 	if known := c.Metadata.Members.Node(m.Node.ID); known != nil && known.RaftServerID != m.RaftServerID {
 		if p := c.Node.Peers()[m.Node.ID]; m.Node.ID == c.Self.ID || p.Connected && p.Server != m.RaftServerID {

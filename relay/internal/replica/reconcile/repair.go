@@ -8,7 +8,6 @@ import (
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/placement"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // A repair changes the placement twice. The first change stops all replicas of the lost partitions, so that none of
@@ -57,7 +56,7 @@ func (c *Cluster) Repair(ctx context.Context) (lost []placement.Lost, err error)
 
 // clearStatus returns the status of the cluster as soon as every node that runs tells which replicas it has.
 func (c *Cluster) clearStatus(ctx context.Context) ([]relay.NodeStatus, *relay.Placement, error) {
-	if err := c.Metadata.RequireFormat(ctx, state.Needs{Format: state.Format8}); err != nil {
+	if err := c.Metadata.CheckLease(); err != nil {
 		return nil, nil, err
 	}
 	for deadline := time.Now().Add(clearWait); ; {

@@ -115,16 +115,14 @@ func TestDirectoryRequiresTheFormatInUseOnceAllNodesAreUpgraded(t *testing.T) {
 			node, err := cluster.Open(cluster.Options{Dir: "data", FS: disk, NodeID: "n1", Merge: partitionstate.MergeCounters})
 			return err == nil && node.Close() == nil
 		}
-		r.Pause("n1", true) // format 5
 		r.Format = state.Format
-		for _, name := range replicatest.NodeNames {
-			if !opensWithoutFormats() {
-				r.Fatalf("there is no way back before %s is upgraded", name)
-			}
-			r.Nodes[name].Stop(r)
-			r.Restart(name)
-			r.Ready()
+		r.Nodes["n1"].Stop(r)
+		r.Restart("n1")
+		if !opensWithoutFormats() {
+			r.Fatal("there is no way back, although the other nodes are not upgraded")
 		}
+
+		r.UpgradeTogether()
 		if opensWithoutFormats() {
 			r.Error("an older release opens the directory")
 		}

@@ -2,12 +2,9 @@ package reconcile
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster"
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 )
 
@@ -36,43 +33,12 @@ func (n *Node) followUpgrade() {
 	}
 }
 
-// activateFormat activates the format that all members know. Beside a member that is too old, it changes nothing and
-// returns an error.
 func (n *Node) activateFormat(ctx context.Context) error {
-	for _, member := range n.connectedOldMembers() {
-		// The member may have been upgraded, but be unable to register. That must not keep the others from starting.
-		status := n.Status.askStatus(ctx, member.ID)
-		if status != nil {
-			member = &status.Node
-		}
-		if err := n.checkNeighbour(member); err != nil {
+	// Another node may have raised this node's former record to state.MinFormat after this node had registered.
+	if own := n.Metadata.Members.Node(n.Self.ID); own != nil && own.CommandFormat < n.Self.CommandFormat {
+		if err := n.Metadata.RegisterSelf(ctx); err != nil {
 			return err
 		}
 	}
 	return n.Metadata.ActivateFormat(ctx)
-}
-
-// connectedOldMembers returns the members that were too old when they last registered. Those that are down don't
-// count, because the cluster must run before it can remove a lost node.
-func (h *host) connectedOldMembers() (old []*relay.Node) {
-	peers := h.Node.Peers()
-	joined := metadata.NodesOf(h.Metadata.Raft())
-	for _, member := range h.Metadata.Members.All() {
-		if h.checkNeighbour(member) != nil && peers[member.ID].Connected && slices.Contains(joined, member.ID) {
-			old = append(old, member)
-		}
-	}
-	return old
-}
-
-// checkNeighbour returns an error if a node is too old to run beside this one.
-func (h *host) checkNeighbour(n *relay.Node) error {
-	if n.CommandFormat >= h.NeighbourFormat {
-		return nil
-	}
-
-	return relay.Conflict(
-		fmt.Sprintf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the "+
-			"version of node %s; upgrade one release at a time, or stop all older nodes and upgrade them together",
-			n.ID, h.Self.ID))
 }

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/access"
-	"github.com/omnisales/edgerelay/relay/internal/replica"
-	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
@@ -18,19 +16,13 @@ const tooOld = "too old for a rolling upgrade"
 // withOldCluster runs a test with nodes that are too old for a rolling upgrade. The function restart starts nodes
 // again with a program of the given format.
 func withOldCluster(t *testing.T, test func(r *replicatest.Cluster, restart func(format int, names ...string))) {
-	program := state.NeighbourFormat - 1
-	options := func(opt *replica.Options) {
-		opt.Self.CommandFormat = program
-		opt.NeighbourFormat = min(program, state.NeighbourFormat)
-	}
-
-	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
+	replicatest.WithThreeNodesOf(t, state.MinFormat-1, func(r *replicatest.Cluster) {
 		test(r, func(format int, names ...string) {
 			for _, name := range names {
 				r.Nodes[name].Stop(r)
 			}
 
-			program = format
+			r.Format = format
 			for _, name := range names {
 				r.Restart(name)
 			}
@@ -43,13 +35,13 @@ func TestNodeWaitsBesideMembersThatAreTooOld(t *testing.T) {
 	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
 		restart(state.Format, "n1")
 		n := r.Nodes["n1"]
-		r.WaitFor("the reason is logged", func() bool { return n.Log.Times("can't continue") > 0 })
-		if err := n.Service.Cluster.Ready(); !strings.Contains(fmt.Sprint(err), tooOld) {
-			r.Errorf("readiness: %v", err)
-		}
+		r.WaitFor("the reason is reported", func() bool {
+			return strings.Contains(fmt.Sprint(n.Service.Cluster.Ready()), tooOld)
+		})
+		time.Sleep(5 * time.Second) // the others elect leaders
 		r.Publish(r.Nodes["n2"], "evt_1")
 
-		restart(state.NeighbourFormat-1, "n1")
+		restart(state.MinFormat-1, "n1")
 		r.Ready()
 	})
 }
@@ -91,8 +83,8 @@ func TestUpgradeEndsWhenALostOldNodeIsRemoved(t *testing.T) {
 		r.Ready()
 
 		n := r.Nodes["n1"].Service
-		if n.Metadata.FormatActive(state.Format) {
-			r.Error("the format is active although n3 may return")
+		if !n.Metadata.FormatActive(state.MinFormat) || n.Metadata.FormatActive(state.Format) {
+			r.Error("the format of the previous release must be active, because n3 may return with that")
 		}
 
 		if err := n.Cluster.RemoveNode(r.Context(), "n3", true); err != nil {
@@ -102,18 +94,26 @@ func TestUpgradeEndsWhenALostOldNodeIsRemoved(t *testing.T) {
 	})
 }
 
-func TestNodeThatIsTooOldCannotJoin(t *testing.T) {
+func TestOldNodeThatReturnsGetsNothingUntilItIsUpgraded(t *testing.T) {
 	t.Parallel()
-	options := func(opt *replica.Options) { opt.NeighbourFormat = state.NeighbourFormat }
-	replicatest.WithOptions(t, options, func(r *replicatest.Cluster) {
-		old := r.Member("n3")
-		old.Node.ID = "n4"
-		old.Node.CommandFormat = state.NeighbourFormat - 1
+	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
+		r.Kill("n3")
+		restart(state.Format, "n1", "n2")
+		r.Ready()
+		r.Put(r.Nodes["n1"], "w")
 
-		n := r.Nodes["n1"]
-		err := n.Service.Cluster.AddNode(r.Context(), old)
-		if peer.CodeOf(err) != relay.CodeConflict || n.Log.Times(tooOld) != 1 {
-			r.Errorf("got %v, logged %d times", err, n.Log.Times(tooOld))
+		r.Format = state.MinFormat - 1
+		r.Restart("n3")
+		time.Sleep(20 * time.Second)
+		old := r.Nodes["n3"]
+		if old.Registry.Find(1, "w") != nil || !strings.Contains(fmt.Sprint(old.Service.Cluster.Ready()), tooOld) {
+			r.Errorf("the old node has the webhook, or doesn't say why not: %v", old.Service.Cluster.Ready())
+		}
+
+		restart(state.Format, "n3")
+		r.Ready()
+		if n := r.Nodes["n3"]; n.Registry.Find(1, "w") == nil || !n.Service.Metadata.FormatActive(state.Format) {
+			r.Error("the upgraded node lacks the webhook or the newest format")
 		}
 	})
 }

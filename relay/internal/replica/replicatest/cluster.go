@@ -128,16 +128,17 @@ func (c *Cluster) Open(name string) {
 	n.Host, n.Dead, n.Instance = c.Net.Host(name), false, &Instance{Registry: registry.New(), Attach: c.attach, SecretFile: secrets}
 	var err error
 	n.Node, err = cluster.Open(cluster.Options{
-		Dir:       "data",
-		FS:        n.FS,
-		NodeID:    name,
-		Merge:     partitionstate.MergeCounters,
-		Format:    c.Format,
-		Layout:    cluster.Layout(partitionstate.Layout),
-		Listener:  n.Host.Listen(name + c.AddressSuffix),
-		Advertise: name + c.AddressSuffix,
-		Dial:      n.Host.Dial,
-		Fatal:     func(err error) { c.Logf("%s: fatal: %v", name, err) },
+		Dir:           "data",
+		FS:            n.FS,
+		NodeID:        name,
+		Merge:         partitionstate.MergeCounters,
+		Format:        c.Format,
+		MinPeerFormat: min(c.Format, state.MinFormat),
+		Layout:        cluster.Layout(partitionstate.Layout),
+		Listener:      n.Host.Listen(name + c.AddressSuffix),
+		Advertise:     name + c.AddressSuffix,
+		Dial:          n.Host.Dial,
+		Fatal:         func(err error) { c.Logf("%s: fatal: %v", name, err) },
 	})
 	testcheck.NoError(c, err)
 	testcheck.NoError(c, n.Node.SetCluster("test"))
@@ -341,4 +342,17 @@ func (c *Cluster) LeaderOf(partition int) (name string) {
 		return false
 	})
 	return name
+}
+
+// UpgradeTogether stops all nodes, and starts them with the newest command format.
+func (c *Cluster) UpgradeTogether() {
+	for _, n := range c.Nodes {
+		n.Stop(c)
+	}
+
+	c.Format = state.Format
+	for _, name := range NodeNames {
+		c.Restart(name)
+	}
+	c.Ready()
 }

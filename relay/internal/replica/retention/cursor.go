@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -26,9 +25,6 @@ func (k *Keeper) limitCursorLag(p *partition.Partition, status partitionstate.St
 	}
 
 	age := min(maxCursorAge, k.Partitions.Retention())
-	if !k.Metadata.FormatActive(state.Format9) {
-		age = 0 // positions can't be stored, so the next leader reads all events above the cursor
-	}
 	recent, err := partitionstate.FirstAcceptedSince(p.Raft().View(), k.stamp()-age.Milliseconds(), status.Sequence)
 	if err != nil {
 		return err

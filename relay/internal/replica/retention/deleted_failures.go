@@ -7,7 +7,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -80,10 +79,6 @@ func (k *Keeper) countDeleted(reason string, count int) {
 	k.deleted.mu.Lock()
 	k.deleted.byReason[reason] += count
 	k.deleted.mu.Unlock()
-
-	if !k.Metadata.FormatActive(state.Format8) {
-		return
-	}
 
 	note := &metastate.NoteDeletedFailures{Stamp: k.stamp(), Reason: reason, Count: count}
 	err := k.withTimeout(func(ctx context.Context) error {

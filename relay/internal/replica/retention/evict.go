@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -130,7 +129,7 @@ func (k *Keeper) evictExcess(ctx context.Context) (p plan, exhausted bool, err e
 	wanted := excess + limit/100*evictPercent
 	p.takeDetails(wanted - p.freed())
 	if p.freed() < needed {
-		exhausted = !p.takeEvents(wanted, k.Metadata.FormatActive(state.Format9))
+		exhausted = !p.takeEvents(wanted)
 	}
 	if err := p.err(); err != nil {
 		return nil, false, err

@@ -5,7 +5,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -50,7 +49,7 @@ func (k *Keeper) evictFailures(ctx context.Context, done plan, limit int64) erro
 // excessFailures returns the failures that have to be deleted, by partition. Each partition loses the same share.
 func (k *Keeper) excessFailures(cuts plan, limit int64) (map[*partition.Partition][]chunk, error) {
 	used := k.Node.Usage().State
-	if used <= limit || k.Metadata.Pauses().Paused() || !k.Metadata.FormatActive(state.Format9) {
+	if used <= limit || k.Metadata.Pauses().Paused() {
 		return nil, nil
 	}
 

@@ -18,7 +18,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -198,18 +197,6 @@ func TestBacklogOverTheLimitIsReportedAndCostsNoFailures(t *testing.T) {
 		time.Sleep(2 * retention.RetainEvery)
 		if l.event(101) != nil || l.hasProblem(relay.ProblemOverLimit) {
 			t.Errorf("after the delivery: %+v", l.Service.Cluster.Problems())
-		}
-	})
-}
-
-func TestFailuresStayWhileWholeEventsCannotBeDeleted(t *testing.T) {
-	older := func(opt *replica.Options) { opt.Self.CommandFormat = state.Format8 }
-	withLimit(t, 2, older, func(t *testing.T, l *limited) {
-		l.publish("order.created", 100, 4<<10)
-		l.limitTo(10)
-
-		if d := l.deleted(0); l.lostFailures() > 0 || d.Bodies != 100 || d.Events > 0 {
-			t.Errorf("deleted %+v and %d failures, want bodies only", d, l.lostFailures())
 		}
 	})
 }

@@ -24,7 +24,7 @@ func (k *Keeper) EvictAll(ctx context.Context) error {
 		return err
 	}
 	p.takeDetails(1 << 40)
-	p.takeEvents(1<<40, true)
+	p.takeEvents(1 << 40)
 	return k.carryOut(ctx, p)
 }
 

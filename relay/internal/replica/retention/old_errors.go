@@ -25,15 +25,8 @@ const (
 // adoptOldErrors works on each partition that this node leads, once.
 func (k *Keeper) adoptOldErrors() {
 	done := map[cluster.GroupID]bool{}
-	wasActive := false
 
 	k.repeat(adoptEvery, func() {
-		// Events that were admitted just before the format became active need a moment to be committed.
-		if !wasActive {
-			wasActive = k.Metadata.FormatActive(state.Format11)
-			return
-		}
-
 		for _, p := range k.Partitions.Started() {
 			if done[p.ID] || !p.Leads() || k.Metadata.CheckLease() != nil {
 				continue

@@ -74,14 +74,11 @@ func (c *cut) keepAll() {
 	c.estimate()
 }
 
-// takeEvents extends the plan until it frees the wanted bytes, and reports whether that was possible. It deletes whole
-// events only if whole is set.
-func (p plan) takeEvents(wanted int64, whole bool) bool {
-	if whole {
-		p.takePassed(wanted - p.freed())
-	}
+// takeEvents extends the plan until it frees the wanted bytes, and reports whether that was possible.
+func (p plan) takeEvents(wanted int64) bool {
+	p.takePassed(wanted - p.freed())
 	for p.freed() < wanted {
-		if !p.takeOldest(whole) {
+		if !p.takeOldest() {
 			return false
 		}
 	}
@@ -152,7 +149,7 @@ func (p plan) takePassed(wanted int64) {
 }
 
 // takeOldest moves one mark by a step, and reports whether there was one to move.
-func (p plan) takeOldest(whole bool) bool {
+func (p plan) takeOldest() bool {
 	var bodies, rest int64
 	var withBody, withRest *cut
 	for _, c := range p {
@@ -167,11 +164,11 @@ func (p plan) takeOldest(whole bool) bool {
 	}
 
 	switch {
-	case withBody != nil && (bodies > rest || withRest == nil || !whole):
+	case withBody != nil && (bodies > rest || withRest == nil):
 		c := withBody
 		c.to.Bodies = nextStep(c.to.Bodies, c.status.Deleted().Bodies, c.bound.Bodies)
 		c.estimate()
-	case withRest != nil && whole:
+	case withRest != nil:
 		c := withRest
 		c.to.Events = nextStep(c.to.Events, c.status.Deleted().Events, c.bound.Events)
 		c.to.Bodies = max(c.to.Bodies, c.to.Events)

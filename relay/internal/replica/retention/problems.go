@@ -7,7 +7,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -65,10 +64,7 @@ func (k *Keeper) findProblems() {
 }
 
 func (k *Keeper) overLimitAdvice() string {
-	switch {
-	case !k.Metadata.FormatActive(state.Format9):
-		return "upgrade all nodes, so that whole events can be deleted"
-	case k.Node.Usage().Pinned:
+	if k.Node.Usage().Pinned {
 		return "space is freed when the running backup or copy of a replica ends"
 	}
 	return "waiting or failed deliveries keep their events: get them delivered, or raise --retention-bytes"

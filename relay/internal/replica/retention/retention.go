@@ -12,7 +12,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
@@ -176,9 +175,7 @@ func (k *Keeper) expirePartition(ctx context.Context, p *partition.Partition, do
 	}
 
 	c := partitionstate.Expire{FailedBefore: at, Day: uint32(max(at, 0) / (24 * 3600 * 1000)), Details: number}
-	if k.Metadata.FormatActive(state.Format9) {
-		c.ReplaysBefore = k.Metadata.Pauses().Back(time.UnixMilli(at), k.Partitions.Retention()).UnixMilli()
-	}
+	c.ReplaysBefore = k.Metadata.Pauses().Back(time.UnixMilli(at), k.Partitions.Retention()).UnixMilli()
 
 	expireEvents := func(events chunk) error { return k.proposeExpiry(p, c, events) }
 	floor := min(sequence-1, status.Cursor)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -46,7 +45,7 @@ func (k *Keeper) recordLimits(ctx context.Context) error {
 	if self.Retention != nil && sameLimits(*self.Retention, own) {
 		return nil
 	}
-	if k.Metadata.CheckLease() != nil || !k.Metadata.FormatActive(state.Format9) {
+	if k.Metadata.CheckLease() != nil {
 		return nil
 	}
 

@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -71,23 +70,6 @@ func TestLargestRetentionCounts(t *testing.T) {
 		hours.Store(1)
 		if deleted := deletedAfterRound(r, n); deleted != eventCount {
 			r.Errorf("%d of %d events were deleted after all nodes got the short retention", deleted, eventCount)
-		}
-	})
-}
-
-func TestEventsExpireWhileANodeIsOlder(t *testing.T) {
-	t.Parallel()
-	oneOlderNode := func(opt *replica.Options) {
-		if opt.Self.ID == replicatest.NodeNames[2] {
-			opt.Self.CommandFormat = state.Format8
-		}
-	}
-	replicatest.WithOptions(t, oneOlderNode, func(r *replicatest.Cluster) {
-		n := r.Nodes[replicatest.NodeNames[0]]
-		publishAndAge(r, n)
-
-		if deleted := deletedAfterRound(r, n); deleted != eventCount {
-			r.Errorf("%d of %d events were deleted", deleted, eventCount)
 		}
 	})
 }

@@ -184,12 +184,8 @@ func (n *nullState) read(body []byte, c any) error {
 		return codec.ErrMalformed
 	}
 
-	// Older nodes could not change or delete such a type, and would match none of its events to orders/* or repo:*.
-	if put, ok := c.(*PutEventType); ok && put.Type != nil && !relay.PlainTypeName(put.Type.Name) {
-		n.needs.Add(state.Format9, "name")
-	}
-	if put, ok := c.(*PutWebhook); ok && put.Webhook != nil {
-		n.needs.Add(destination.FormatOf(put.Webhook.URL), "url")
+	if put, ok := c.(*PutWebhook); ok && put.Webhook != nil && destination.HasOwnRouting(put.Webhook.URL) {
+		n.needs.Add(state.Format12, "url")
 	}
 
 	removed, err := state.CheckFields(c, n.format, &n.needs)

@@ -13,8 +13,7 @@ import (
 // DigestSize is the length of an event's digest.
 const DigestSize = 16
 
-// Digest returns the digest of an event's type, data, ordering key and customer. It needs state.Format11, because older
-// releases would take the repeat of such an event for a conflict.
+// Digest returns the digest of an event's type, data, ordering key and customer.
 //
 // It is compared only with that of an event with the same tenant and id. So 64 bits are enough, and a publisher who
 // constructs a collision only gets "duplicate" in place of an error. The other bytes are zero.
@@ -33,7 +32,7 @@ func Digest(e *relay.Event) (d [DigestSize]byte) {
 	return d
 }
 
-// SHA256Digest returns the digest that events have before state.Format11, and that system events always have.
+// SHA256Digest returns the digest that system events have, and all events that were stored before format 11.
 func SHA256Digest(e *relay.Event) (d [DigestSize]byte) {
 	h := sha256.New()
 	io.WriteString(h, e.Type) // writing to a hash never fails

@@ -4,11 +4,7 @@ import "github.com/omnisales/edgerelay/relay/internal/state"
 
 // Layout tells the storage how a partition uses its keys. It converts to cluster.Layout, which explains the fields.
 // Every entry writes tableStatus, which follows tableBody.
-var Layout = struct {
-	Bulk, Lookups           byte
-	CompressedLogFormat     int
-	CompressedTrafficFormat int
-}{tableBody, tableID, state.Format9, state.Format10}
+var Layout = struct{ Bulk, Lookups byte }{tableBody, tableID}
 
 // AppendIDKeys appends the keys that applying a command will read to find duplicates.
 func AppendIDKeys(keys [][]byte, command []byte) [][]byte {
