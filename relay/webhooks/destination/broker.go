@@ -33,8 +33,7 @@ func (b brokerURL) parse(k *Kind, raw string, requireTLS bool) (*Address, error)
 	scheme = strings.ToLower(scheme)
 	hasLogin := strings.Contains(rest, "@") // anywhere, because a password may contain a slash
 	rest, query, _ := strings.Cut(rest, "?")
-	rest = strings.ReplaceAll(rest, ","+scheme+"://", ",") // Heroku repeats the scheme
-	hosts, path, _ := strings.Cut(rest, "/")
+	hosts, path := CutHosts(rest, scheme)
 	useTLS := scheme == k.TLSScheme
 
 	switch {
@@ -65,12 +64,9 @@ func (b brokerURL) parse(k *Kind, raw string, requireTLS bool) (*Address, error)
 	if useTLS {
 		port = b.tlsPort
 	}
-	for host := range strings.SplitSeq(hosts, ",") {
-		t, err := ParseHost(strings.TrimPrefix(host, " "), port, useTLS)
-		if err != nil {
-			return nil, err
-		}
-		a.Hosts = append(a.Hosts, t)
+	var err error
+	if a.Hosts, err = ParseHosts(hosts, port, useTLS); err != nil {
+		return nil, err
 	}
 
 	for segment := range strings.SplitSeq(path, "/") {
@@ -78,6 +74,25 @@ func (b brokerURL) parse(k *Kind, raw string, requireTLS bool) (*Address, error)
 	}
 	a.Query, _ = url.ParseQuery(query) // the pattern allows only valid ones
 	return a, nil
+}
+
+// CutHosts splits the text between :// and the query of a broker's URL.
+func CutHosts(text, scheme string) (hosts, path string) {
+	text = strings.ReplaceAll(text, ","+scheme+"://", ",") // Heroku repeats the scheme
+	hosts, path, _ = strings.Cut(text, "/")
+	return hosts, path
+}
+
+// ParseHosts parses hosts that are joined by commas.
+func ParseHosts(list, usualPort string, useTLS bool) (all []*Target, err error) {
+	for host := range strings.SplitSeq(list, ",") {
+		t, err := ParseHost(strings.TrimPrefix(host, " "), usualPort, useTLS)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, t)
+	}
+	return all, nil
 }
 
 // ParseHost parses a host with an optional port, for a protocol other than HTTP.

@@ -8,6 +8,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay/input/certs"
 )
 
 var (
@@ -20,27 +22,27 @@ var (
 // such certificates, and crypto/x509 rejects them. If now is nil, verify uses the system time.
 func (t *TLSConfig) verify(s tls.ConnectionState, host string, now func() time.Time) error {
 	leaf := s.PeerCertificates[0]
-	o := x509.VerifyOptions{Roots: t.roots, DNSName: host, Intermediates: x509.NewCertPool()}
+	o := x509.VerifyOptions{Roots: t.roots, DNSName: host}
 	if now != nil {
 		o.CurrentTime = now()
-	}
-	for _, between := range s.PeerCertificates[1:] {
-		o.Intermediates.AddCert(between)
 	}
 	byCommonName := !hasExtension(leaf, oidAlternativeNames) && commonNameMatches(leaf, host)
 	if byCommonName {
 		o.DNSName = ""
 	}
-	chains, err := leaf.Verify(o)
+	chains, err := certs.Verify(s, o)
 	if err != nil && t.systemToo {
 		o.Roots = nil
-		chains, err = leaf.Verify(o)
+		chains, err = certs.Verify(s, o)
 	}
-	if err == nil && byCommonName && slices.ContainsFunc(chains[0], func(c *x509.Certificate) bool { return hasExtension(c, oidNameConstraints) }) {
-		err = leaf.VerifyHostname(host) // name constraints do not cover common names
+	if err != nil || !byCommonName {
+		return err
 	}
-	if err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+
+	// Name constraints do not cover common names.
+	isConstrained := func(c *x509.Certificate) bool { return hasExtension(c, oidNameConstraints) }
+	if slices.ContainsFunc(chains[0], isConstrained) {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: leaf.VerifyHostname(host)}
 	}
 	return nil
 }

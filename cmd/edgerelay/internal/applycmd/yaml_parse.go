@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
 	"github.com/omnisales/edgerelay/sdk/client"

@@ -1,7 +1,6 @@
 package servecmd
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"reflect"
@@ -9,10 +8,9 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/yamlfile"
-	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // member is the value of a key in a configuration file.
@@ -23,34 +21,20 @@ type member struct {
 	merged bool // it is below the key <<
 }
 
-// readDocuments returns the members of each document.
-func readDocuments(text []byte) ([][]member, error) {
-	content := userinput.Trim(text)
-	blanks := text[:bytes.Index(text, content)]
-
-	documents, wrong := yamlfile.ParseLeniently(slices.Concat(blanks, content))
-	if wrong != nil || len(bytes.Trim(blanks, " \r\n")) > 0 { // the first line may be the only indented one
-		breaks := bytes.Repeat([]byte("\n"), bytes.Count(blanks, []byte("\n")))
-		var again *yamlfile.Mistake
-		if documents, again = yamlfile.ParseLeniently(slices.Concat(breaks, content)); again != nil {
-			wrong = cmp.Or(wrong, again)
-			return nil, notYAML(wrong.Line, wrong.Remedy+" ("+wrong.Reason+")")
-		}
+// readMembers returns the members of a configuration file.
+func readMembers(text []byte) ([]member, error) {
+	documents, wrong := yamlfile.Parse(text)
+	if wrong != nil {
+		return nil, notYAML(wrong.Line, wrong.Remedy+" ("+wrong.Reason+")")
 	}
 
-	all := make([][]member, len(documents))
-	for i, document := range documents {
-		if yamlfile.IsNull(document) {
-			continue
-		}
-
-		members, err := membersOf(document)
-		if err != nil {
-			return nil, err
-		}
-		all[i] = members
+	switch documents = slices.DeleteFunc(documents, yamlfile.IsNull); len(documents) {
+	case 0:
+		return nil, nil
+	case 1:
+		return membersOf(documents[0])
 	}
-	return all, nil
+	return nil, fmt.Errorf("line %d starts a second document; remove the --- before it", documents[1].Line)
 }
 
 // membersOf returns the members of a mapping in their order, including those that it merges with <<.

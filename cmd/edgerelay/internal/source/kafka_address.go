@@ -3,12 +3,9 @@ package source
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,7 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 const kafkaExample = "kafka://user:password@broker1:9093,broker2:9093?tls=true&sasl=scram-sha-512"
@@ -45,10 +44,15 @@ func parseKafkaAddress(text string, fromFlags *tls.Config) (a kafkaAddress, err 
 	}
 
 	at := strings.LastIndexByte(rest, '@')
-	hosts, query, _ := strings.Cut(rest[at+1:], "?")
-	hosts = strings.ReplaceAll(hosts, ","+scheme+"://", ",") // Heroku repeats the scheme
-	if a.brokers, err = parseBrokers(strings.TrimSuffix(hosts, "/")); err != nil {
-		return a, err
+	location, query, _ := strings.Cut(rest[at+1:], "?")
+	hosts, path := destination.CutHosts(location, scheme)
+	brokers, err := destination.ParseHosts(hosts, "9092", false)
+	if err != nil || path != "" {
+		return a, badKafkaAddress("must have brokers as host:port, joined by commas, with ports from 1 to 65535. " +
+			"Topics go into --topic")
+	}
+	for _, broker := range brokers {
+		a.brokers = append(a.brokers, broker.Addr)
 	}
 
 	parameters, err := parseKafkaParameters(query)
@@ -106,46 +110,12 @@ func parseKafkaTLS(parameters url.Values, config *tls.Config) (*tls.Config, erro
 	case mode == "true":
 		return cmp.Or(config, &tls.Config{}), nil
 	case mode == "verify-ca" && config != nil && config.RootCAs != nil: // anyone can get a certificate of a public CA
-		return withAnyHostName(config), nil
+		config = config.Clone()
+		certs.AcceptAnyHostName(config)
+		return config, nil
 	}
 	return nil, badKafkaAddress("must have tls=true, tls=verify-ca with --tls-ca, or tls=false without kafka+ssl, " +
 		"--tls-ca and --tls-cert")
-}
-
-// withAnyHostName returns a configuration that verifies everything about a certificate except the names in it.
-func withAnyHostName(config *tls.Config) *tls.Config {
-	config = config.Clone()
-	config.InsecureSkipVerify = true // VerifyConnection takes its place
-	config.VerifyConnection = func(state tls.ConnectionState) error {
-		chain := state.PeerCertificates
-		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
-		for _, certificate := range chain[1:] {
-			options.Intermediates.AddCert(certificate)
-		}
-
-		if _, err := chain[0].Verify(options); err != nil {
-			return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
-		}
-		return nil
-	}
-	return config
-}
-
-var brokerPattern = regexp.MustCompile(`^(?:([\w.-]+)|\[([[:xdigit:]:.]+)\])(?::(\d+))?$`)
-
-func parseBrokers(list string) (brokers []string, err error) {
-	for broker := range strings.SplitSeq(list, ",") {
-		parts := brokerPattern.FindStringSubmatch(strings.TrimSpace(broker))
-		if parts == nil {
-			return nil, badKafkaAddress("must have brokers as host:port, joined by commas. Topics go into --topic")
-		}
-		port, err := strconv.ParseUint(cmp.Or(parts[3], "9092"), 10, 16)
-		if err != nil || port == 0 {
-			return nil, badKafkaAddress("must have ports from 1 to 65535")
-		}
-		brokers = append(brokers, net.JoinHostPort(parts[1]+parts[2], strconv.FormatUint(port, 10)))
-	}
-	return brokers, nil
 }
 
 // parseLogin reads user:password. The mechanism has no default, because a guess could send the password in the clear.

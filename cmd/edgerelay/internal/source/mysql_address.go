@@ -3,7 +3,6 @@ package source
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"log/slog"
 	"net"
 	"net/url"
@@ -13,6 +12,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
+	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
@@ -161,15 +161,8 @@ func secureMySQL(config *driver.Config, a *address, files tlsFlags) error {
 	if versions := a.settings["tls-version"]; strings.Contains(versions, "1.3") && !strings.Contains(versions, "1.2") {
 		secure.MinVersion = tls.VersionTLS13
 	}
-	if secure.InsecureSkipVerify && secure.RootCAs != nil { // everything is verified except the name
-		secure.VerifyConnection = func(s tls.ConnectionState) error {
-			options := x509.VerifyOptions{Roots: secure.RootCAs, Intermediates: x509.NewCertPool()}
-			for _, c := range s.PeerCertificates[1:] {
-				options.Intermediates.AddCert(c)
-			}
-			_, err := s.PeerCertificates[0].Verify(options)
-			return err
-		}
+	if secure.InsecureSkipVerify && secure.RootCAs != nil {
+		certs.AcceptAnyHostName(secure)
 	}
 	return nil
 }

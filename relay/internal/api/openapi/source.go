@@ -8,7 +8,7 @@ import (
 	"embed"
 	"fmt"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 //go:generate go run ./generate ../../../..
