@@ -93,9 +93,8 @@ reference: ## Generate the manual's pages of commands and settings, the sample c
 	go generate ./relay/internal/api/openapi
 	go generate ./cmd/edgerelay/internal/buildinfo ./cmd/edgerelay/internal/program
 
-offered: ## Record the routes, flags, metrics, Go names and stored formats of a release, which later releases must keep
-	$(TEST) ./cmd/edgerelay/internal/program ./relay/internal/api ./relay/server/nodetest ./sdk \
-		./relay/internal/state/metastate ./relay/internal/state/partitionstate -run Offered -add-release
+offered: ## Record the stored formats of a release, which later releases must read
+	$(TEST) ./relay/internal/state/metastate ./relay/internal/state/partitionstate -run Offered -add-release
 
 plugins: ## Build the JavaScript engine and the plugins in testdata (needs Node.js and rustup; installs the rest with apt)
 	plugins/javascript/engine/build

@@ -123,12 +123,10 @@ func (c *Apply) plan(ctx context.Context, s *cli.Session, config *configuration)
 		config.mask.addRemovedTokens(plan.Steps)
 		err = config.limitDeletions(plan)
 	case !ok:
-	case cli.ReasonOf(e) == relay.ReasonNoRoute:
-		err = errors.New("the node has no route for apply; check the path of --server, or upgrade the node")
+	case e.Reason == relay.ReasonNoRoute:
+		err = errors.New("the node has no route for apply; check the path of --server")
 	case e.Status == http.StatusRequestEntityTooLarge:
 		err = fmt.Errorf("%w. Upload large modules with `edgerelay plugins push` first", err)
-	case cli.IsNewerField(e, "inbound"):
-		err = errors.New("the node is too old for inbound endpoints; upgrade it, or remove inbound from the files")
 	case e.Code == "invalid":
 		message := config.mask.message(e.Field, cli.InCommands(e.Message))
 		err = errors.New(config.locate(e.Field) + config.withPlaces(message, e.Field))

@@ -18,7 +18,7 @@ type streamsCmd struct {
 	Streams int         `default:"1000" help:"Open streams."`
 	Stalled int         `default:"20" help:"Streams that read nothing until everything is published."`
 	Rate    float64     `default:"1000" help:"Events per second."`
-	For     cli.Seconds `aliases:"seconds" default:"20s" help:"Duration of publishing."`
+	For     cli.Seconds `default:"20s" help:"Duration of publishing."`
 	DataDir string      `help:"Data directory. It is deleted at the end. Default: a temporary directory."`
 }
 

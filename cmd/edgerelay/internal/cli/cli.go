@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +32,7 @@ type Terminal struct {
 // Connection has the flags of every command that is a client of a running node.
 type Connection struct {
 	NodeFlags
-	Tenant string `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to act on. Only for admin keys."`
+	Tenant string `group:"connection" env:"EDGERELAY_TENANT" placeholder:"NAME" help:"Tenant to act on. Only for admin keys."`
 }
 
 // NodeFlags are the flags of a Connection without the tenant.
@@ -74,6 +75,10 @@ func (f *NodeFlags) BindSession(k *Parsed, t *Terminal, tenant string) error {
 
 // Client returns a client for a tenant. o has the options that are not flags.
 func (f *NodeFlags) Client(tenant string, o client.Options) (*client.Client, error) {
+	if os.Getenv("EDGERELAY_STORE") != "" { // ignoring it would select another tenant
+		return nil, userinput.Mistake("EDGERELAY_STORE is no longer read: unset it, and set EDGERELAY_TENANT")
+	}
+
 	if o.HTTP == nil {
 		transport, err := f.Transport()
 		if err != nil {

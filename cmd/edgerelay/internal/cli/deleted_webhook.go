@@ -48,7 +48,7 @@ func (s *Session) WebhookOrDeletedID(ctx context.Context, given string) (string,
 // findDeleted returns the deleted webhooks that have a name or id.
 func (s *Session) findDeleted(ctx context.Context, given string) ([]*client.DeletedWebhook, error) {
 	deleted, err := Collect(s.ListDeletedWebhooks(ctx, given))
-	if e, ok := errors.AsType[*client.Error](err); err != nil && (!ok || ReasonOf(e) != relay.ReasonNoRoute) {
+	if e, ok := errors.AsType[*client.Error](err); err != nil && (!ok || e.Reason != relay.ReasonNoRoute) {
 		return nil, err
 	}
 

@@ -40,7 +40,7 @@ func Execute(
 	exited := false // as after --help
 	for _, o := range []kong.Option{
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(t), kong.Writers(t.Out, t.Err),
-		kong.Exit(func(int) { exited = true }), kong.Resolvers(kong.ResolverFunc(resolveRenamedVariable)),
+		kong.Exit(func(int) { exited = true }),
 	} {
 		if err := o.Apply(parser); err != nil {
 			return err

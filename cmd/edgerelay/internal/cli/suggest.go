@@ -31,11 +31,7 @@ func (s *suggester) repeatFlags(k *Parsed, f *NodeFlags, tenant string) {
 		s.node = append(s.node, "--server-ca", f.ServerCA)
 	}
 
-	switch tenant := Unquote(tenant); {
-	case tenant == "":
-	case given("--store"):
-		s.tenant = []string{"--store", tenant}
-	default:
+	if tenant := Unquote(tenant); tenant != "" {
 		s.tenant = []string{"--tenant", tenant}
 	}
 }
@@ -51,8 +47,7 @@ var commandInText = regexp.MustCompile(`\bedgerelay( [a-z][a-z-]*){1,2}`)
 // a sentence doesn't show where its command ends.
 func (s *suggester) CompleteCommands(message string) string {
 	flags := s.node
-	namesTenant := strings.Contains(message, " --tenant ") || strings.Contains(message, " --store ")
-	if !namesTenant {
+	if !strings.Contains(message, " --tenant ") {
 		flags = slices.Concat(s.tenant, s.node)
 	}
 	if len(flags) == 0 {
@@ -84,7 +79,7 @@ func (s *suggester) clientCommand(words []string) int {
 
 		node = node.Children[child]
 		connects = connects || slices.ContainsFunc(node.Flags, func(f *kong.Flag) bool {
-			return f.Name == "tenant" && slices.Contains(f.Aliases, "store")
+			return slices.Contains(f.Envs, Variable("tenant"))
 		})
 		if node.Leaf() && connects {
 			return i + 2

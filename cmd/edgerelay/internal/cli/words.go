@@ -50,26 +50,7 @@ func FailureReason(responseCode int, err string) string {
 	return StripControl(reason)
 }
 
-// olderStates has the summaries for nodes that send only the name of a state, or only a status.
-var olderStates = map[string]string{
-	"retry_after": "delayed", "no_leader": "delayed", "retrying": "delayed", "limited": "delayed",
-	"slow_receiver": "delayed", "slow_plugins": "delayed",
-
-	"on_hold": "failing", "breaker_open": "failing", "login_needed": "failing", "key_blocked": "failing",
-	"plugin_stopped": "failing", "plugin_failing": "failing", "filter_failing": "failing", "at_sender": "failing",
-
-	"all_paused": "paused", "switched_off": "off", "disabled": "off",
-}
-
-// StateSummary returns active, delayed, failing, paused or off.
-func StateSummary(state client.WebhookState) string {
-	return cmp.Or(state.Summary, olderStates[state.Name], state.Name)
-}
-
-// StateOf returns the StateSummary of a webhook, and the reason for it.
+// StateOf returns active, delayed, failing, paused or off, and the reason for it.
 func StateOf(w *client.Webhook) (summary, reason string) {
-	if w.State.Name == "" {
-		return cmp.Or(olderStates[w.Status], w.Status), InCommands(strings.TrimPrefix(w.StatusReason, w.Status+": "))
-	}
-	return StateSummary(w.State), WithLocalTimes(w.State.Reason)
+	return w.State.Summary, WithLocalTimes(w.State.Reason)
 }

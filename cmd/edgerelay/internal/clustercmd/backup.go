@@ -83,8 +83,7 @@ func (c *clusterBackupCmd) Run(ctx context.Context, s *cli.Session) error {
 	warnUnreadable(s.Err, h.Unreadable)
 	if isFile && !h.NoEvents { // the reader of a pipe may still fail to store the backup
 		if _, err := s.ConfirmBackup(ctx, time.Unix(h.Time, 0)); err != nil {
-			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it, "+
-				"which is normal while a node runs an older version: %v\n", err)
+			fmt.Fprintf(s.Err, "warning: the backup is complete, but the cluster has not recorded it: %v\n", err)
 		}
 	}
 	if c.Dir != "" {

@@ -15,7 +15,7 @@ import (
 )
 
 // backupDir is the backups of one kind in a directory. Each kind has its own extension, so that a run never reads or
-// deletes the files of the other kind. That holds for the command of an older release too.
+// deletes the files of the other kind.
 type backupDir struct {
 	path      string
 	extension string

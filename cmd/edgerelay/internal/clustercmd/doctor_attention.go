@@ -64,7 +64,7 @@ func (c *tenantCheck) problemsOfOlderNode(ctx context.Context) error {
 			return err
 		}
 		c.add("webhook "+p.WebhookID, "warning", "%s (%s): %s %s",
-			p.WebhookName, cli.StateSummary(p.State), p.Message, p.State.Advice)
+			p.WebhookName, p.State.Summary, p.Message, p.State.Advice)
 	}
 
 	refused, err := c.GetRefusedEvents(ctx)

@@ -13,7 +13,7 @@ func TestVerbsOnTenants(t *testing.T) {
 		n := servertest.Start(t)
 		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 0, "acme")
 		clitest.Run(t, n.URL, "tenants", "create", "acme").Want(t, 1, "conflict")
-		clitest.Run(t, n.URL, "stores", "list").Want(t, 0, "NAME", "default", "acme")
+		clitest.Run(t, n.URL, "tenants", "list").Want(t, 0, "NAME", "default", "acme")
 		typo := clitest.Run(t, n.URL, "webhooks", "list", "--tenant", "acm").Want(t, 1, "edgerelay tenants list")
 		if strings.Contains(typo.Err, "--tenant acm") {
 			t.Errorf("the remedy repeats the mistake: %s", typo.Err)

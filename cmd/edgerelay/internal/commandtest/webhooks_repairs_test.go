@@ -49,7 +49,7 @@ func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 		for _, c := range [][2]string{
 			{"publish order.created --sample --tenant shop", "skipped"},
 			{"webhooks get other --tenant=shop", "erp"},
-			{"webhooks update erp --active --store shop", "queued 1"},
+			{"webhooks update erp --active --tenant shop", "queued 1"},
 			{"webhooks resend erp --waiting --tenant shop", "503"},
 			{"cluster pause", "resumed"},
 		} {

@@ -37,7 +37,7 @@ func TestResendAttemptsTheWaitingEventsThatItSelects(t *testing.T) {
 
 		status.Store(500)
 		time.AfterFunc(time.Minute, func() { status.Store(200) })
-		clitest.Run(t, n.URL, "webhooks", "update", id, "--retry", "guide", "--max-retries", "25").Want(t, 0)
+		clitest.Run(t, n.URL, "webhooks", "update", id, "--retry", "guide", "--max-attempts", "25").Want(t, 0)
 		clitest.Run(t, n.URL, "webhooks", "resend", id, "--missing", "--since", "1h", "--wait").Want(t, 0, "1 of 1")
 		if status.Load() != 200 {
 			t.Error("the command has ended before the event arrived")

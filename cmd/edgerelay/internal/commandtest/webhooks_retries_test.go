@@ -61,7 +61,7 @@ func TestDefaultRetry(t *testing.T) {
 			t.Errorf("after a change of its name: %+v", got)
 		}
 		clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--retry", "default").Want(t, 0, "8 attempts over about 1 hour")
-		clitest.Run(t, n.URL, "webhooks", "create", "--url", "https://example.com/h", "--events", "*", "--retry", "3d", "--max-retries", "5").Want(t, 0, "5 attempts over about")
+		clitest.Run(t, n.URL, "webhooks", "create", "--url", "https://example.com/h", "--events", "*", "--retry", "3d", "--max-attempts", "5").Want(t, 0, "5 attempts over about")
 		clitest.Run(t, n.URL, "webhooks", "create", "--url", "https://example.com/h", "--events", "*", "--retry", "4d").Want(t, 1, "retry.preset must be default, guide")
 	})
 }

@@ -21,7 +21,7 @@ func TestVerbsOnWebhooks(t *testing.T) {
 			return 200
 		})
 		var w struct{ ID, Secret, Name, Description string }
-		clitest.Run(t, n.URL, "webhooks", "create", "--url", rc.URL+"/h", "--events", "order.*,payment.received", "--max-retries", "1", "--header", "X-Team: a,b", "--description", "d", "-o", "json").Want(t, 0).JSON(t, &w)
+		clitest.Run(t, n.URL, "webhooks", "create", "--url", rc.URL+"/h", "--events", "order.*,payment.received", "--max-attempts", "1", "--header", "X-Team: a,b", "--description", "d", "-o", "json").Want(t, 0).JSON(t, &w)
 		if w.Name != strings.TrimPrefix(rc.URL, "http://") || !strings.HasPrefix(w.Secret, "whsec_") || w.Description != "d" {
 			t.Errorf("created %+v", w)
 		}

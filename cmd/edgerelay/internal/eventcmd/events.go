@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -34,7 +33,7 @@ type Events struct {
 
 type eventListCmd struct {
 	Event    string       `placeholder:"TYPE" help:"Only events of this type."`
-	Status   string       `enum:"delivered,waiting,failed,skipped,,pending,retrying,succeeded,filtered,cancelled,superseded,dead" default:"" placeholder:"STATUS" help:"Only events that are delivered, waiting, failed or skipped. With --webhook: at that webhook."`
+	Status   string       `enum:"delivered,waiting,failed,skipped," default:"" placeholder:"STATUS" help:"Only events that are delivered, waiting, failed or skipped. With --webhook: at that webhook."`
 	Webhook  string       `placeholder:"NAME|ID" help:"Only events for this webhook."`
 	Customer string       `placeholder:"ID" help:"Only events that name this customer."`
 	Ref      cli.NonEmpty `placeholder:"VALUE" help:"Only events with this reference, such as an order id."`
@@ -52,30 +51,17 @@ func (c *eventListCmd) Run(ctx context.Context, s *cli.Session) error {
 	}
 
 	f := client.EventFilter{
-		Event: c.Event, Status: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,
+		Event: c.Event, Summary: c.Status, WebhookID: webhook, Customer: c.Customer, Text: c.Text,
 		Since: c.Since.Time, Until: c.Until.Time, Limit: c.Limit,
 	}
-	if status, isSummary := nearestStatus[c.Status]; isSummary {
-		f.Summary = c.Status
-		f.Status = status
-	}
-
-	err = c.print(s, c.find(ctx, s, f))
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Field == "summary" {
-		if f.Summary == "waiting" || f.Summary == "skipped" {
-			s.Warn("this node is older than 0.5.0, so the list has only deliveries that are " + f.Status)
-		}
-		f.Summary = ""
-		return c.print(s, c.find(ctx, s, f))
-	}
-	return err
+	return c.print(s, c.find(ctx, s, f))
 }
 
 func (c *eventListCmd) print(s *cli.Session, events iter.Seq2[*client.Event, error]) error {
 	return cli.PrintList(s, events, c.Limit, func(e *client.Event) client.Answer { return e.Answer },
 		[]string{"ACCEPTED", "EVENT", "ID", "ORDERING KEY", "DELIVERIES", "REFERENCES"}, func(e *client.Event) []string {
 			status := countByStatus(e)
-			if c.Webhook != "" && nearestStatus[c.Status] != "" && !strings.Contains(status, c.Status) {
+			if c.Webhook != "" && !strings.Contains(status, c.Status) {
 				status += ", 1 " + c.Status // the row has no delivery to that webhook
 			}
 			return []string{
@@ -83,11 +69,6 @@ func (c *eventListCmd) print(s *cli.Session, events iter.Seq2[*client.Event, err
 				cli.OrDash(cli.References(e.References)),
 			}
 		})
-}
-
-// nearestStatus has a status for each summary, for nodes of 0.4.0.
-var nearestStatus = map[string]string{
-	"delivered": "succeeded", "waiting": "pending", "failed": "failed", "skipped": "filtered",
 }
 
 func (c *eventListCmd) find(ctx context.Context, s *cli.Session, f client.EventFilter) iter.Seq2[*client.Event, error] {

@@ -20,8 +20,6 @@ import (
 // Command imports event types and webhooks from other systems.
 type Command struct {
 	Remote cli.NodeFlags `embed:""`
-	// Each subcommand has its own flag for the tenant, because --tenant of outpost selects tenants of Outpost.
-	DefaultTenant string `name:"store" hidden:"" env:"EDGERELAY_TENANT,EDGERELAY_STORE"`
 
 	Svix    importSvixCmd    `cmd:"" help:"Import event types and endpoints from Svix. Applications become customers."`
 	Convoy  importConvoyCmd  `cmd:"" help:"Import event types and endpoints from Convoy. Owners become customers."`
@@ -33,9 +31,10 @@ func (Command) Help() string {
 	return `Creates the event types and webhooks that are missing, and never changes or deletes any. You can repeat an import at any time. A webhook with a setting that can't be imported is switched off. At the end the command lists these settings, and what to do about them. Every node has the details at /docs/moving.`
 }
 
-// AfterApply gives the subcommand its Session.
+// AfterApply gives the subcommand its Session. Each has its own flag for the tenant, because --tenant of outpost
+// selects tenants of Outpost.
 func (c *Command) AfterApply(k *cli.Parsed, t *cli.Terminal) error {
-	tenant := cmp.Or(c.Svix.Tenant, c.Convoy.Tenant, c.Outpost.IntoTenant, c.DefaultTenant)
+	tenant := cmp.Or(c.Svix.Tenant, c.Convoy.Tenant, c.Outpost.IntoTenant, os.Getenv(cli.Variable("tenant")))
 	return c.Remote.BindSession(k, t, tenant)
 }
 

@@ -148,10 +148,6 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
 		in.WebhookID = w.ID
 	}
 	run, err := s.TestPlugin(ctx, c.Name, in)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Field == "webhook_id" {
-		in.WebhookID = "" // a node of an earlier release doesn't know the field
-		run, err = s.TestPlugin(ctx, c.Name, in)
-	}
 	if err != nil {
 		return err
 	}

@@ -32,11 +32,8 @@ func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.Plugi
 		return nil, err
 	}
 	reason := cli.Explain(err).Error()
-	switch e.Code {
-	case client.CodeNotFound:
-		reason = "the node is older than this program; upgrade it"
-	case "too_large": // an older node accepts only small bodies for a route that it does not know
-		reason = "the module is larger than the node's --plugin-module-bytes, or the node is older than this program"
+	if e.Code == "too_large" {
+		reason = "the module is larger than the node's --plugin-module-bytes"
 	}
 	if c.Strict || c.DryRun {
 		return nil, errors.New("nothing was uploaded, because there is no preview: " + reason)

@@ -128,8 +128,7 @@ func (l *typedLine) read(word string) {
 func (l *typedLine) find(name string) *kong.Flag {
 	for _, level := range l.command.AllFlags(false) {
 		for _, f := range level {
-			isAlias := slices.ContainsFunc(f.Aliases, func(alias string) bool { return name == "--"+alias })
-			if name == "--"+f.Name || isAlias || f.Short != 0 && name == "-"+string(f.Short) {
+			if name == "--"+f.Name || f.Short != 0 && name == "-"+string(f.Short) {
 				return f
 			}
 		}
@@ -180,10 +179,9 @@ func (l *typedLine) values(v *kong.Value, prefix, before string) (all []string) 
 	switch {
 	case v.Enum != "":
 		for _, value := range v.EnumSlice() {
-			if value == "" { // former values follow
-				break
+			if value != "" {
+				add(value, "")
 			}
-			add(value, "")
 		}
 	case v.Name == "webhook":
 		fromNode(l.webhooks)
@@ -246,16 +244,8 @@ func (l *typedLine) client() (*client.Client, error) {
 		return os.Getenv(cli.Variable(flag))
 	}
 
-	tenant, given := l.given["tenant"]
-	if !given {
-		var err error
-		if tenant, err = cli.Getenv(cli.Variable("tenant"), cli.Variable("store")); err != nil {
-			return nil, err
-		}
-	}
-
 	node := cli.NodeFlags{Server: value("server"), ServerCA: value("server-ca"), APIKey: value("api-key")}
-	return node.Client(tenant, client.Options{Retries: -1})
+	return node.Client(value("tenant"), client.Options{Retries: -1})
 }
 
 func appendCandidate(all []string, prefix, name, help string) []string {

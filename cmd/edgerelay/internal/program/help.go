@@ -49,10 +49,8 @@ func findCommand(node *kong.Node, words []string) (*kong.Node, []string) {
 
 func subcommand(node *kong.Node, name string) *kong.Node {
 	for _, child := range node.Children {
-		for _, alias := range append([]string{child.Name}, child.Aliases...) {
-			if alias == name {
-				return child
-			}
+		if child.Name == name {
+			return child
 		}
 	}
 	return nil
@@ -76,7 +74,7 @@ func (helpAllFlag) BeforeReset(k *kong.Context) error {
 	return nil
 }
 
-// hideIrrelevant hides former names, and --config and --version for commands on which they have no effect.
+// hideIrrelevant hides --config and --version for commands on which they have no effect.
 func hideIrrelevant(k *kong.Context) {
 	selected := k.Selected()
 	for _, f := range k.Model.Flags {
@@ -87,7 +85,6 @@ func hideIrrelevant(k *kong.Context) {
 			f.Hidden = selected != nil
 		}
 	}
-	HideAliases(k.Model.Node)
 }
 
 // arrangeHelp removes subcommands from the group of their parent, and moves hidden commands into an existing group.
@@ -102,20 +99,6 @@ func arrangeHelp(k *kong.Kong) error {
 		}
 	}
 	return nil
-}
-
-// HideAliases removes the former names of commands and environment variables from the help that is being printed.
-func HideAliases(node *kong.Node) {
-	node.Aliases = nil
-	for _, f := range node.Flags {
-		if len(f.Tag.Envs) > 1 {
-			f.Tag.Envs = f.Tag.Envs[:1]
-		}
-	}
-
-	for _, child := range node.Children {
-		HideAliases(child)
-	}
 }
 
 // needsHelp reports whether the arguments are empty or name only a group of commands, such as webhooks.

@@ -54,7 +54,7 @@ type commands struct {
 	Keys       tenantcmd.Keys      `cmd:"" group:"manage" help:"Create, list and revoke API keys."`
 	Customers  tenantcmd.Customers `cmd:"" group:"manage" help:"List your customers."`
 	Portal     tenantcmd.Portal    `cmd:"" group:"manage" help:"Let customers manage their own webhooks."`
-	Tenants    tenantcmd.Tenants   `cmd:"" group:"manage" aliases:"stores" help:"Manage tenants and their settings."`
+	Tenants    tenantcmd.Tenants   `cmd:"" group:"manage" help:"Manage tenants and their settings."`
 	Export     applycmd.Export     `cmd:"" group:"manage" help:"Write a tenant's configuration to YAML files."`
 	Recipe     applycmd.Recipe     `cmd:"" group:"manage" help:"Write the files for apply that connect a service, such as Elasticsearch."`
 	Apply      applycmd.Apply      `cmd:"" group:"manage" help:"Make a tenant match YAML files."`

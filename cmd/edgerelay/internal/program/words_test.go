@@ -42,10 +42,8 @@ func TestEveryClientCommandTakesATenant(t *testing.T) {
 			continue
 		}
 
-		for _, flag := range []string{"--tenant=shop", "--store=shop"} {
-			if err := traceFlag(parser, command, flag); err != nil {
-				t.Errorf("%s: %v", command.Path(), err)
-			}
+		if err := traceFlag(parser, command, "--tenant=shop"); err != nil {
+			t.Errorf("%s: %v", command.Path(), err)
 		}
 	}
 }
@@ -114,33 +112,28 @@ func TestWaysToNameTheTenant(t *testing.T) {
 	svix := "import svix --file " + export
 	outpost := "import outpost --tenant acme --from " + server.URL
 
-	for _, c := range []struct{ line, variable, formerVariable string }{
-		{"webhooks list --tenant shop", "a", "b"},
-		{"webhooks --store shop list", "a", ""},
-		{"webhooks list", "shop", ""},
-		{"webhooks list", "", "shop"},
-		{"webhooks list", "shop", "shop"},
-		{svix + " --tenant shop", "", "b"},
-		{svix + " --store shop", "a", ""},
-		{outpost + " --into-tenant shop", "a", ""},
-		{outpost + " --store shop", "", ""},
-		{outpost, "shop", ""},
-		{outpost, "", "shop"},
+	for _, c := range []struct{ line, variable string }{
+		{"webhooks list --tenant shop", "a"},
+		{"webhooks list", "shop"},
+		{svix + " --tenant shop", "a"},
+		{svix, "shop"},
+		{outpost + " --into-tenant shop", "a"},
+		{outpost, "shop"},
 	} {
 		t.Setenv("EDGERELAY_TENANT", c.variable)
-		t.Setenv("EDGERELAY_STORE", c.formerVariable)
 		if got := clitest.Local(t, strings.Fields(c.line)...); !strings.Contains(got.Err, "got shop") {
 			t.Errorf("%+v: %s", c, got.Err)
 		}
 	}
 }
 
-func TestVariablesWithDifferentTenantsAreRefused(t *testing.T) {
+func TestRemovedVariableIsNotIgnored(t *testing.T) {
 	t.Setenv("EDGERELAY_SERVER", clitest.NoNode)
-	t.Setenv("EDGERELAY_TENANT", "a")
-	t.Setenv("EDGERELAY_STORE", "b")
+	t.Setenv("EDGERELAY_STORE", "shop")
 
-	clitest.Local(t, "webhooks", "list").Want(t, 2, `EDGERELAY_TENANT is "a", but EDGERELAY_STORE is "b"`)
+	for _, line := range []string{"webhooks list", "publish order.created", "import svix --from " + clitest.NoNode} {
+		clitest.Local(t, strings.Fields(line)...).Want(t, 2, "set EDGERELAY_TENANT")
+	}
 }
 
 // Every command that replaces a route exists.

@@ -3,7 +3,6 @@ package servecmd
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"regexp"
 	"strings"
@@ -24,9 +23,8 @@ type ConfigFile struct {
 	unknown []mistake         // keys that are not settings
 	used    map[string]bool   // flags whose value came from the file when a command line was parsed
 
-	firstTexts map[string]string // the values of its first document
-	nested     map[string]bool   // keys with a mapping or a list that their flag doesn't take
-	warnings   []mistake         // probable mistakes, with which the node still starts
+	nested   map[string]bool // keys with a mapping or a list that their flag doesn't take
+	warnings []mistake       // probable mistakes, with which the node still starts
 }
 
 // mistake is a mistake in a configuration file.
@@ -147,7 +145,7 @@ func serveModel() (*kong.Kong, map[string]*kong.Flag, error) {
 
 // parseConfig returns what a configuration file sets. It returns an error if the text is not YAML.
 func parseConfig(text []byte) (*ConfigFile, error) {
-	documents, err := readDocuments(text)
+	members, err := readMembers(text)
 	if err != nil {
 		return nil, err
 	}
@@ -160,23 +158,17 @@ func parseConfig(text []byte) (*ConfigFile, error) {
 		texts: map[string]string{}, lines: map[string]int{}, used: map[string]bool{}, nested: map[string]bool{},
 	}
 	lines := strings.Split(string(text), "\n")
-	for i, members := range documents {
-		for _, m := range members {
-			if f := flags[m.key]; f != nil {
-				c.set(f, m, lines[min(m.value.Line, len(lines))-1])
-				continue
-			}
-
-			message := "there is no flag " + m.key + suggestion(model, flags, m.key)
-			if m.key == removedSetting {
-				message = m.key + removedAdvice
-			}
-			c.unknown = append(c.unknown, mistake{m.line, message})
+	for _, m := range members {
+		if f := flags[m.key]; f != nil {
+			c.set(f, m, lines[min(m.value.Line, len(lines))-1])
+			continue
 		}
 
-		if i == 0 {
-			c.firstTexts = maps.Clone(c.texts)
+		message := "there is no flag " + m.key + suggestion(model, flags, m.key)
+		if m.key == removedSetting {
+			message = m.key + removedAdvice
 		}
+		c.unknown = append(c.unknown, mistake{m.line, message})
 	}
 	return c, nil
 }

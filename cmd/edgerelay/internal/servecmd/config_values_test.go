@@ -32,19 +32,14 @@ func settingArgs(t *testing.T, setting string) []string {
 	return []string{"serve", "--config", "node.yaml"}
 }
 
-func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
+func TestDataDirIsExpandedUnlessItsTextNamesData(t *testing.T) {
 	for setting, misread := range map[string]string{
-		"data-dir: ~/relay":                      "~/relay",
-		"data-dir: $HOME/relay":                  "$HOME/relay",
-		"data-dir: ${NOT_SET:-~}/relay":          "${NOT_SET:-~}/relay",
-		"data-dir: “~/relay”\u00a0\nzone: a":     "“~/relay”\u00a0",
-		"data-dir: ~/relay\u00a0\n":              "~/relay",
-		"zone: a\n---\ndata-dir: ~/relay":        "./data",
-		"zone: a\n...\ndata-dir: ~/relay":        "./data",
-		"data-dir: old\n---\ndata-dir: ~/relay":  "old",
-		"EDGERELAY_DATA_DIR=\"${HOME}/relay\"\r": "\"${HOME}/relay\"\r",
-		"EDGERELAY_DATA_DIR=~/relay # volume":    "~/relay # volume",
-		"--data-dir=~/relay":                     "~/relay",
+		"data-dir: ~/relay":                   "~/relay",
+		"data-dir: $HOME/relay":               "$HOME/relay",
+		"data-dir: ${NOT_SET:-~}/relay":       "${NOT_SET:-~}/relay",
+		"data-dir: “~/relay”\u00a0\nzone: a":  "“~/relay”\u00a0",
+		"EDGERELAY_DATA_DIR=~/relay # volume": "~/relay",
+		"--data-dir=~/relay":                  "~/relay",
 	} {
 		t.Run("", func(t *testing.T) {
 			home := inEmptyDirectory(t)
@@ -54,10 +49,7 @@ func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
 			}
 
 			clitest.WriteFile(t, filepath.Join(misread, "log/LOCK"), "")
-			if c, err := servecmd.ReadSettings(args); err != nil || c.DataDir != misread {
-				t.Fatalf("%q with data: %+v, %v", setting, c, err)
-			}
-			clitest.Local(t, append(args, "--print-config")...).Want(t, 0, "keeps using its data")
+			clitest.Local(t, append(args, "--print-config")...).Want(t, 2, "has data; move or rename it")
 
 			if err := os.Rename(misread, home+"/relay"); err != nil {
 				t.Fatal(err)
@@ -69,56 +61,51 @@ func TestDataDirIsExpandedUnlessTheMisreadOneHasData(t *testing.T) {
 	}
 }
 
-func TestUnclearDataDirIsRefusedUnlessItHasData(t *testing.T) {
-	for _, one := range []struct{ value, misread, want string }{
-		{"${NOT_SET}/relay", "${NOT_SET}/relay", "NOT_SET is empty or not set"},
-		{"\n  path: relay", "map[path:relay]", "write one value"},
-		{`"C:\temp"`, "C:\temp", "single quotes"},
-		{"$not_set/relay", "$not_set/relay", "not_set is empty or not set"},
-		{`""`, ".", "the path is empty"},
+func TestUnclearDataDirIsRefused(t *testing.T) {
+	for _, one := range []struct{ value, want string }{
+		{"${NOT_SET}/relay", "NOT_SET is empty or not set"},
+		{"\n  path: relay", "write one value"},
+		{`"C:\temp"`, "single quotes"},
+		{"$not_set/relay", "not_set is empty or not set"},
+		{`""`, "the path is empty"},
 	} {
 		inEmptyDirectory(t)
 		args := settingArgs(t, "data-dir: "+one.value)
 		clitest.Local(t, "config", "check", "node.yaml").Want(t, 1, "line 1: --data-dir", one.want)
 		clitest.Local(t, append(args, "--retention=1m")...).Want(t, 2, "line 1: --data-dir", one.want)
-
-		clitest.WriteFile(t, filepath.Join(one.misread, "log/LOCK"), "")
-		clitest.Local(t, "config", "check", "node.yaml").Want(t, 0, "keeps using its data")
 	}
 }
 
 func TestSettingIsReadAsMeantOrGetsAWarning(t *testing.T) {
 	t.Setenv("RACK", "west")
 	for setting, want := range map[string]string{
-		"---\nzone: a\n---\nretention: 30d": "retention: 30d #",
-		"  zone: a\n  retention: 30d":       "retention: 30d #",
-		"  zone: a\nretention: 30d":         "retention: 30d #",
-		"zone: eu-${RACK}":                  "zone: eu-west #",
-		"zone: ‘west’\u200b":                "zone: west #",
-		"max-streams: 0100":                 "max-streams: 100 #",
-		"join: a:1, b:2":                    "join: a:1,b:2 #",
-		`tls-cert: ""`:                      "tls-cert: #",
-		"EDGERELAY_RETENTION='30d' \r":      "retention: 30d #",
-		"EDGERELAY_RETENTION=":              "retention: 7d # default",
-		"EDGERELAY_MAX_IN_FLIGHT=":          "max-in-flight: # default",
-		"EDGERELAY_ADMIN_KEY_FILE=":         "is empty and has no effect",
-		"EDGERELAY_DATADIR=a":               "Did you mean EDGERELAY_DATA_DIR?",
-		"zone: a\n---\nzone: b":             "line 3: zone replaces the value in line 1",
-		"zone: a\n<<: {zone: b}":            "line 2: zone replaces the value in line 1",
-		"EDGERELAY_RETENTION=9d # 9 days":   "retention: 9d #",
-		"EDGERELAY_ZONE=rack # 2":           `zone: "rack # 2" #`,
-		"EDGERELAY_SMTP_FROM=A # B <a@b>":   `smtp-from: "A # B <a@b>" #`,
-		"smtp-from: $AVE A$AP <a@${RACK}>":  "smtp-from: $AVE A$AP <a@west> #",
-		"smtp-from: $RACK":                  "smtp-from: west #",
-		"smtp-url: ${RACK}://a:b$CD@e":      "smtp-url: west://***@e #",
-		"EDGERELAY_RETENTION=${NO:-}":       "retention: 7d #",
-		"max-in-flight: ${NO:-}":            "max-in-flight: #",
-		"admin-key-file: ${NO:-}":           "no file is used",
-		"--max-streams=0100":                "max-streams: 64 #",
-		"zone: rack #2":                     "# starts a comment",
-		"zone: !west":                       "starts with !",
-		"data-dir:":                         "data-dir has no value",
-		"smtp-url: smtp://a:$RACK@b":        "write ${NAME}",
+		"---\nretention: 30d\n---\n":       "retention: 30d #",
+		"  zone: a\n  retention: 30d":      "retention: 30d #",
+		"zone: eu-${RACK}":                 "zone: eu-west #",
+		"zone: ‘west’\u200b":               "zone: west #",
+		"max-streams: 0100":                "max-streams: 100 #",
+		"join: a:1, b:2":                   "join: a:1,b:2 #",
+		`tls-cert: ""`:                     "tls-cert: #",
+		"EDGERELAY_RETENTION='30d' \r":     "retention: 30d #",
+		"EDGERELAY_RETENTION=":             "retention: 7d # default",
+		"EDGERELAY_MAX_IN_FLIGHT=":         "max-in-flight: # default",
+		"EDGERELAY_ADMIN_KEY_FILE=":        "is empty and has no effect",
+		"EDGERELAY_DATADIR=a":              "Did you mean EDGERELAY_DATA_DIR?",
+		"zone: a\n<<: {zone: b}":           "line 2: zone replaces the value in line 1",
+		"EDGERELAY_RETENTION=9d # 9 days":  "retention: 9d #",
+		"EDGERELAY_ZONE=rack # 2":          `zone: "rack # 2" #`,
+		"EDGERELAY_SMTP_FROM=A # B <a@b>":  `smtp-from: "A # B <a@b>" #`,
+		"smtp-from: $AVE A$AP <a@${RACK}>": "smtp-from: $AVE A$AP <a@west> #",
+		"smtp-from: $RACK":                 "smtp-from: west #",
+		"smtp-url: ${RACK}://a:b$CD@e":     "smtp-url: west://***@e #",
+		"EDGERELAY_RETENTION=${NO:-}":      "retention: 7d #",
+		"max-in-flight: ${NO:-}":           "max-in-flight: #",
+		"admin-key-file: ${NO:-}":          "no file is used",
+		"--max-streams=0100":               "max-streams: 64 #",
+		"zone: rack #2":                    "# starts a comment",
+		"zone: !west":                      "starts with !",
+		"data-dir:":                        "data-dir has no value",
+		"smtp-url: smtp://a:$RACK@b":       "write ${NAME}",
 	} {
 		t.Run(setting, func(t *testing.T) {
 			inEmptyDirectory(t)
@@ -144,22 +131,6 @@ func TestUnsetVariableShowsNoPartOfAPassword(t *testing.T) {
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Error(err)
 	}
-}
-
-func TestCopyOfTheSecretKeyIsNotTakenForData(t *testing.T) {
-	inEmptyDirectory(t)
-	clitest.WriteFile(t, "secret.key", "key")
-
-	if c, err := servecmd.ReadSettings(settingArgs(t, "EDGERELAY_DATA_DIR=")); err != nil || c.DataDir != "./data" {
-		t.Errorf("%+v, %v", c, err)
-	}
-}
-
-func TestWarningSaysIfBothDirectoriesHaveData(t *testing.T) {
-	clitest.WriteFile(t, inEmptyDirectory(t)+"/relay/log/LOCK", "")
-	clitest.WriteFile(t, "~/relay/log/LOCK", "")
-
-	clitest.Local(t, "serve", "--data-dir=~/relay", "--print-config").Want(t, 0, "data-dir: ~/relay", "has data too")
 }
 
 func TestVariablesOfKubernetesAndClientsGetNoWarning(t *testing.T) {

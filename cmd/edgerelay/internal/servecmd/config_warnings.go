@@ -65,8 +65,9 @@ func (c *ConfigFile) warnOfValue(f *kong.Flag, text, source string) {
 	path, err := cli.FindPath(text)
 	isRelative := err == nil && path != "" && path != "-" && !filepath.IsAbs(path)
 	if isRelative && c.used[f.Name] && !isSameFile(filepath.Dir(c.path), ".") {
+		dir, _ := os.Getwd() // only for the message
 		c.warn(f, fmt.Sprintf("the path is relative to the working directory %q, not to the file; write the full path",
-			absolute(".")))
+			dir))
 	}
 }
 

@@ -38,7 +38,7 @@ type readerFlags struct {
 	Servers  []string `group:"connection" name:"server" env:"EDGERELAY_SERVER" default:"${server}" placeholder:"URL" help:"URLs of nodes (${default}). If one fails, the next is used."`
 	ServerCA string   `group:"connection" name:"server-ca" env:"EDGERELAY_SERVER_CA" type:"path" placeholder:"FILE" help:"CA certificates (PEM) to verify the nodes with, instead of the system's."`
 	APIKey   string   `group:"connection" name:"api-key" env:"EDGERELAY_API_KEY" placeholder:"KEY" help:"API key with the role send. Prefer the environment variable."`
-	Tenant   string   `group:"connection" aliases:"store" env:"EDGERELAY_TENANT,EDGERELAY_STORE" placeholder:"NAME" help:"Tenant to publish for. Only for admin keys."`
+	Tenant   string   `group:"connection" env:"EDGERELAY_TENANT" placeholder:"NAME" help:"Tenant to publish for. Only for admin keys."`
 }
 
 // AfterApply refuses an empty or repeated --tenant, which would publish for another tenant.

@@ -154,7 +154,7 @@ func refusesBody(e *client.Error) bool {
 }
 
 // checksTooSlow reports whether an event was refused because the events before it used up the batch's time for schemas.
-func checksTooSlow(e *client.Error) bool { return cli.ReasonOf(e) == relay.ReasonBatchTooCostly }
+func checksTooSlow(e *client.Error) bool { return e.Reason == relay.ReasonBatchTooCostly }
 
 // overtaken reports whether a later record with the ordering key of the first one was accepted. Only nodes
 // before 0.7.0 do that.

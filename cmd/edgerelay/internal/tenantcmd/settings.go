@@ -23,7 +23,7 @@ type tenantSettingsCmd struct {
 	NoCustomerPlugins bool         `help:"Remove all plugins of --customer-plugin."`
 	CustomerFilter    *string      `placeholder:"CEL" help:"Customers' webhooks get only the events that match this expression. An empty one removes it."`
 	Retry             string       `placeholder:"PRESET" help:"Retry schedule of webhooks that are created without one: ${presets}, or default for the node's own."`
-	MaxRetries        cli.Positive `name:"max-attempts" aliases:"max-retries" placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
+	MaxRetries        cli.Positive `name:"max-attempts" placeholder:"N" help:"Maximum attempts of these webhooks, including the first."`
 	PortalName        *string      `placeholder:"NAME" help:"Name of your company in the customer portal."`
 	PortalLogo        *string      `placeholder:"URL" help:"Logo in the portal: an https URL."`
 	PortalColor       *string      `placeholder:"#RRGGBB" help:"Color of buttons and links in the portal."`

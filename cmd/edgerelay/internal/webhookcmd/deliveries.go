@@ -52,7 +52,7 @@ func (c *webhookTestCmd) Run(ctx context.Context, s *cli.Session) error {
 
 type webhookLogsCmd struct {
 	ID           string   `arg:"" name:"webhook" help:"Name or id of the webhook."`
-	Status       string   `enum:"delivered,failed,skipped,,succeeded,filtered" default:"" placeholder:"STATUS" help:"Only attempts with this result: delivered, failed or skipped."`
+	Status       string   `enum:"delivered,failed,skipped," default:"" placeholder:"STATUS" help:"Only attempts with this result: delivered, failed or skipped."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type."`
 	EventID      string   `placeholder:"ID" help:"Only this event."`
 	ResponseCode int      `placeholder:"CODE" help:"Only attempts with this HTTP status."`

@@ -16,7 +16,7 @@ import (
 type webhookFailuresCmd struct {
 	ID           string   `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the failed deliveries by HTTP status and error."`
-	Status       string   `enum:"failed,waiting,delivered,dismissed,,replaying,replayed,dead" default:"" placeholder:"STATUS" help:"Only those that are still failed, were dismissed, or are waiting or delivered after a resend."`
+	Status       string   `enum:"failed,waiting,delivered,dismissed," default:"" placeholder:"STATUS" help:"Only those that are still failed, were dismissed, or are waiting or delivered after a resend."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`

@@ -275,7 +275,7 @@ type webhookFlags struct {
 	Method       *string           `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
 	Signature    string            `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
 	Retry        string            `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The preset guide is the schedule of the shop platform OmniSales."`
-	MaxRetries   cli.Positive      `name:"max-attempts" aliases:"max-retries" placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
+	MaxRetries   cli.Positive      `name:"max-attempts" placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
 	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (${retry_initial_delay_ms})."`
 	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (${retry_max_delay_ms})."`
 	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (${retry_multiplier})."`

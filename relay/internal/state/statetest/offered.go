@@ -1,6 +1,7 @@
 package statetest
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -12,19 +13,30 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay/internal/state"
-	"github.com/omnisales/edgerelay/relay/offeredtest"
 )
 
 // offeredFile lists the contents of the released formats. Each line starts with a format.
 const offeredFile = "testdata/offered.txt"
 
+var addRelease = flag.Bool("add-release", false, "add the formats of this checkout to "+offeredFile)
+
 // CheckOffered checks that no released format has gained or lost a struct, a field, a value or a kind of command.
 // Nodes of a release report that they know its format, so an addition to that format would be sent to them.
 func CheckOffered(t *testing.T, stored []any, introducedIn map[byte]int) {
 	now := formatContents(t, stored, introducedIn)
-	offeredtest.Check(t, offeredFile, now)
+	if *addRelease {
+		lines := slices.AppendSeq(readLines(t, offeredFile), maps.Keys(now))
+		slices.Sort(lines)
+		testcheck.NoError(t, os.WriteFile(offeredFile, []byte(strings.Join(slices.Compact(lines), "\n")+"\n"), 0o644))
+	}
 
 	released := readLines(t, offeredFile)
+	for _, line := range released {
+		if !now[line] {
+			t.Errorf("stored data has what this release lacks: %s", line)
+		}
+	}
+
 	next := nextFormat(t)
 	for _, line := range slices.Sorted(maps.Keys(now)) {
 		format, what := cutFormat(t, line)

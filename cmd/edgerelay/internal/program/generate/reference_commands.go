@@ -8,7 +8,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/program"
 )
 
 // commandsIntroduction has single quotes in the place of backticks.
@@ -35,7 +34,6 @@ const minSharedFlags = 3
 
 // commandPage returns the page with the commands and their help.
 func commandPage(root *kong.Node) string {
-	program.HideAliases(root)
 
 	var w commandWriter
 	w.WriteString(generated + strings.ReplaceAll(commandsIntroduction, "'", "`"))
