@@ -19,6 +19,7 @@ const (
 	module     = "github.com/omnisales/edgerelay/"
 	program    = "cmd/edgerelay"
 	commands   = program + "/internal/program"
+	benchmarks = program + "/benchmarks"
 	servecmd   = program + "/internal/servecmd"
 	server     = "relay/server"
 	servertest = "relay/server/servertest"
@@ -39,11 +40,11 @@ var wrappers = map[string][]string{
 	},
 	"github.com/valyala/fasthttp": {
 		api, api + "/web", api + "/webtest", api + "/probes", api + "/publishing", api + "/sessions",
-		api + "/inbounds", program + "/internal/bench", servertest,
+		api + "/inbounds", program + "/internal/bench", benchmarks, servertest,
 	},
 	"github.com/alecthomas/kong": {
 		commands, commands + "/generate", servecmd, program + "/internal/cli", program + "/internal/cli/clitest",
-		server, servertest,
+		benchmarks, server, servertest,
 	},
 	"github.com/wneessen/go-mail": {internal + "deliver/mail"},
 	"github.com/coreos/go-oidc":   {api + "/openid"},

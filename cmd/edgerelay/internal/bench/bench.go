@@ -37,9 +37,9 @@ type Command struct {
 	Program    string   `type:"existingfile" help:"Executable of the nodes, to measure another build. Default: this program."`
 }
 
-// resultRow has the measurements for one fan-out and batch size. A closed loop publishes as fast as it can. Then an
+// ResultRow has the measurements for one fan-out and batch size. A closed loop publishes as fast as it can. Then an
 // open loop publishes at a third of the rate that the closed loop reached.
-type resultRow struct {
+type ResultRow struct {
 	Fanout           int     `json:"fanout"`
 	Batch            int     `json:"batch"`
 	Plugin           bool    `json:"plugin"`
@@ -56,11 +56,11 @@ type resultRow struct {
 		EventsPerS float64 `json:"events_per_s"`
 		P50MS      float64 `json:"p50_ms"`
 		P99MS      float64 `json:"p99_ms"`
-		floorMS    float64 // of the p99, from the machine's own stalls
+		FloorMS    float64 `json:"-"` // of the p99, from the machine's own stalls
 	} `json:"open"`
 
-	answerP50MS  float64
-	coresPerNode float64
+	AnswerP50MS  float64 `json:"-"`
+	CoresPerNode float64 `json:"-"`
 }
 
 type throughputReport struct {
@@ -70,8 +70,8 @@ type throughputReport struct {
 	BareBefore float64        `json:"bare_before_per_s"`
 	BareAfter  float64        `json:"bare_after_per_s"`
 	BareCPU    float64        `json:"bare_client_cpu_us_per_request"`
-	Stalls     stallDetector  `json:"machine_still"` // in the open loops
-	Rows       []resultRow    `json:"rows"`
+	Stalls     StallDetector  `json:"machine_still"` // in the open loops
+	Rows       []ResultRow    `json:"rows"`
 	Orders     []ordersResult `json:"orders,omitempty"`
 	Pairs      []pairResult   `json:"pairs"`
 	Program    string         `json:"program,omitempty"` // of the nodes, if they are not of Version
@@ -84,7 +84,7 @@ func (c *Command) Run(ctx context.Context) error {
 		return err
 	}
 	defer b.Close()
-	report := throughputReport{Version: buildinfo.Version(), Cores: runtime.NumCPU(), Program: c.Program, Rows: []resultRow{}, Pairs: []pairResult{}}
+	report := throughputReport{Version: buildinfo.Version(), Cores: runtime.NumCPU(), Program: c.Program, Rows: []ResultRow{}, Pairs: []pairResult{}}
 	for _, name := range c.Loads {
 		switch name {
 		case "plain":
@@ -101,7 +101,7 @@ func (c *Command) Run(ctx context.Context) error {
 		}
 	}
 	if c.Output == "json" {
-		return printJSON(report)
+		return PrintJSON(report)
 	}
 	fmt.Printf("\n%s, %d cores. No delivery was lost, duplicated or wrongly signed.\n", cmp.Or(c.Program, "edgerelay "+report.Version), report.Cores)
 	report.printPlain()
@@ -115,7 +115,7 @@ func (c *Command) measurePlain(ctx context.Context, b *Runner, report *throughpu
 	if report.BareBefore, err = b.bare(ctx); err != nil {
 		return err
 	}
-	b.printf("bare limit: %.0f requests/s directly to the receiver\n", report.BareBefore)
+	b.Printf("bare limit: %.0f requests/s directly to the receiver\n", report.BareBefore)
 	for _, fanout := range c.Fanout {
 		for _, batch := range slices.Compact([]int{1, c.Batch}) {
 			rows, err := b.measure(ctx, fanout, batch)
@@ -123,7 +123,7 @@ func (c *Command) measurePlain(ctx context.Context, b *Runner, report *throughpu
 				return fmt.Errorf("fan-out %d, batch %d: %w", fanout, batch, err)
 			}
 			for _, row := range rows {
-				b.printf("fan-out %d, batch %d, plugin %t: %.0f accepted/s, %.0f delivered/s\n", fanout, batch, row.Plugin, row.AcceptedPerS, row.DeliveredPerS)
+				b.Printf("fan-out %d, batch %d, plugin %t: %.0f accepted/s, %.0f delivered/s\n", fanout, batch, row.Plugin, row.AcceptedPerS, row.DeliveredPerS)
 			}
 			report.Rows = append(report.Rows, rows...)
 		}
@@ -169,37 +169,37 @@ func (r *throughputReport) printPlain() {
 	}
 }
 
-// sampleText is in the body of the sample event that the load generator publishes.
-const sampleText = `"status":"pending"`
+// SampleText is in the body of the sample event that the load generator publishes.
+const SampleText = `"status":"pending"`
 
 // Runner sends loads to nodes, and measures them.
 type Runner struct {
 	cmd      *Command
-	receiver *child.Process
+	Receiver *child.Process
 	bareCPU  float64       // of the load generator, µs per request, summed over the runs
 	seed     atomic.Uint64 // of the last run, so that each run has other orders
-	Stalls   stallDetector
+	Stalls   StallDetector
 }
 
 // NewRunner returns a runner with a receiver of its own.
 func NewRunner(ctx context.Context, cmd *Command) (*Runner, error) {
 	receiver, err := child.Start(ctx, "bench-receiver")
-	return &Runner{cmd: cmd, receiver: receiver}, err
+	return &Runner{cmd: cmd, Receiver: receiver}, err
 }
 
 // Close stops the receiver.
-func (r *Runner) Close() { r.receiver.Stop() }
+func (r *Runner) Close() { r.Receiver.Stop() }
 
-func (r *Runner) printf(format string, args ...any) { fmt.Fprintf(os.Stderr, format, args...) }
+func (r *Runner) Printf(format string, args ...any) { fmt.Fprintf(os.Stderr, format, args...) }
 
-// start starts a node, or a cluster if the command asks for one.
-func (r *Runner) start(ctx context.Context, flags ...string) (*child.Cluster, error) {
-	flags = append(flags, debugFlags(r.cmd.DebugAddr)...)
-	return startNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
+// Start starts a node, or a cluster if the command asks for one.
+func (r *Runner) Start(ctx context.Context, flags ...string) (*child.Cluster, error) {
+	flags = append(flags, DebugFlags(r.cmd.DebugAddr)...)
+	return StartNodes(ctx, r.cmd.Program, r.cmd.DataDir, max(r.cmd.Nodes, 1), flags...)
 }
 
-// debugFlags returns the flags that give each node its own address for profiles, or none if address is empty.
-func debugFlags(address string) []string {
+// DebugFlags returns the flags that give each node its own address for profiles, or none if address is empty.
+func DebugFlags(address string) []string {
 	if address == "" {
 		return nil
 	}
@@ -207,7 +207,7 @@ func debugFlags(address string) []string {
 }
 
 // runLoad runs the load generator as a separate process.
-func runLoad(ctx context.Context, conns int, args ...string) (*loadResult, error) {
+func runLoad(ctx context.Context, conns int, args ...string) (*LoadResult, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -219,7 +219,7 @@ func runLoad(ctx context.Context, conns int, args ...string) (*loadResult, error
 	if err != nil {
 		return nil, fmt.Errorf("load: %w: %s", err, strings.TrimSpace(failure.String()))
 	}
-	sent := loadResult{CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
+	sent := LoadResult{CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
 	return &sent, json.Unmarshal(out, &sent)
 }
 
@@ -227,10 +227,10 @@ func runLoad(ctx context.Context, conns int, args ...string) (*loadResult, error
 // receiver. It returns requests per second.
 func (r *Runner) bare(ctx context.Context) (float64, error) {
 	const secret = "whsec_YmFyZSBsaW1pdCBiYXJlIGxpbWl0IGJhcmU="
-	if err := call(ctx, "POST", r.receiver.URL+"/phase", phaseSpec{Secrets: []string{secret}, Contains: sampleText}, nil); err != nil {
+	if err := Call(ctx, "POST", r.Receiver.URL+"/phase", PhaseSpec{Secrets: []string{secret}, Contains: SampleText}, nil); err != nil {
 		return 0, err
 	}
-	sent, err := runLoad(ctx, r.cmd.Conns, "--target", r.receiver.URL+"/bare", "--bare", secret, "--events", strconv.Itoa(r.cmd.Deliveries))
+	sent, err := runLoad(ctx, r.cmd.Conns, "--target", r.Receiver.URL+"/bare", "--bare", secret, "--events", strconv.Itoa(r.cmd.Deliveries))
 	if err != nil {
 		return 0, err
 	}
@@ -238,9 +238,9 @@ func (r *Runner) bare(ctx context.Context) (float64, error) {
 	return float64(sent.Accepted) / sent.Seconds, nil
 }
 
-// call sends a request to another process of the benchmark. in is its JSON body, and the JSON of the response goes
+// Call sends a request to another process of the benchmark. in is its JSON body, and the JSON of the response goes
 // to out. Both may be nil.
-func call(ctx context.Context, method, url string, in, out any) error {
+func Call(ctx context.Context, method, url string, in, out any) error {
 	var body bytes.Buffer
 	if in != nil {
 		if err := json.NewEncoder(&body).Encode(in); err != nil {
@@ -265,8 +265,8 @@ func call(ctx context.Context, method, url string, in, out any) error {
 	return json.NewDecoder(resp.Body).Decode(out)
 }
 
-// printJSON prints a report.
-func printJSON(report any) error {
+// PrintJSON prints a report.
+func PrintJSON(report any) error {
 	e := json.NewEncoder(os.Stdout)
 	e.SetIndent("", "  ")
 	return e.Encode(report)

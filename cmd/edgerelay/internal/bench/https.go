@@ -54,7 +54,7 @@ func (r *receiver) serveHTTPS() (out httpsReceivers, err error) {
 // like those of public hosts, so that the webhooks need no TLS settings.
 func (r *Runner) startHTTPS(ctx context.Context) (urls []string, forget func(), err error) {
 	var started httpsReceivers
-	if err := call(ctx, "POST", r.receiver.URL+"/https", nil, &started); err != nil {
+	if err := Call(ctx, "POST", r.Receiver.URL+"/https", nil, &started); err != nil {
 		return nil, nil, err
 	}
 	file, err := os.CreateTemp("", "edgerelay-bench-*.pem")

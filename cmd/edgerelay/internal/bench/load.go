@@ -49,14 +49,14 @@ type loadCmd struct {
 }
 
 // kilobyteOrder is the data of an event of 1 KB.
-var kilobyteOrder = `{"order_id":"ord_789",` + sampleText + `,"currency":"EUR","total":412.65,"paid":false,` +
+var kilobyteOrder = `{"order_id":"ord_789",` + SampleText + `,"currency":"EUR","total":412.65,"paid":false,` +
 	`"customer":{"id":"cus_4711","name":"Ada Lovelace","email":"ada@example.com","phone":"+44 20 7946 0958"},` +
 	`"shipping":{"street":"12 St James's Square","city":"London","postal_code":"SW1Y 4JH","country":"GB"},"items":[` +
 	strings.Repeat(`{"sku":"SKU-20481","title":"Stoneware mug, blue","quantity":2,"price":21.95},`, 8) +
 	`{"sku":"SKU-31007","title":"Linen tablecloth","quantity":1,"price":61.45}],"note":"Please ring twice."}`
 
-// loadResult is the result of the load generator, printed as JSON.
-type loadResult struct {
+// LoadResult is the result of the load generator, printed as JSON.
+type LoadResult struct {
 	StartUS  int64 // unix microseconds of the first request
 	Seconds  float64
 	Refused  int64 // requests that were repeated because they were refused or had an unknown outcome
@@ -114,13 +114,13 @@ func (c *loadCmd) Run(ctx context.Context) error {
 		}
 		work = l.workWithClient
 	}
-	if err := parallel(c.Conns, func(i int) error { return work(ctx, i) }); err != nil {
+	if err := Parallel(c.Conns, func(i int) error { return work(ctx, i) }); err != nil {
 		return err
 	}
 	all := slices.Concat(l.took...)
 	slices.Sort(all)
 	accepted := min(l.next.Load(), int64(c.Events))
-	out := loadResult{StartUS: l.start.UnixMicro(), Seconds: time.Since(l.start).Seconds(), Refused: l.refused.Load(), Accepted: accepted}
+	out := LoadResult{StartUS: l.start.UnixMicro(), Seconds: time.Since(l.start).Seconds(), Refused: l.refused.Load(), Accepted: accepted}
 	if n := len(all); n > 0 {
 		out.P50MS, out.P99MS = float64(all[n/2])/1000, float64(all[n*99/100])/1000
 	}
@@ -179,8 +179,8 @@ func (l *loadGenerator) work(ctx context.Context, conn int) error {
 	return ctx.Err()
 }
 
-func (l *loadGenerator) keys() keyLayout {
-	return keyLayout{Batch: l.cmd.Batch, Updates: l.cmd.Updates}
+func (l *loadGenerator) keys() KeyLayout {
+	return KeyLayout{Batch: l.cmd.Batch, Updates: l.cmd.Updates}
 }
 
 // workWithClient publishes one event at a time, as an application does.
@@ -223,7 +223,7 @@ func (l *loadGenerator) fill(req *fasthttp.Request, first, count int, due time.T
 			b = append(b, `"}`...)
 		}
 		if l.cmd.Updates > 0 {
-			b = fmt.Appendf(b, `,"ordering_key":"product-%d"`, l.keys().key(first+i))
+			b = fmt.Appendf(b, `,"ordering_key":"product-%d"`, l.keys().Key(first+i))
 		}
 		if l.cmd.Customer != "" {
 			b = fmt.Appendf(b, `,"customer":%q`, l.cmd.Customer)
@@ -247,9 +247,9 @@ func (l *loadGenerator) appendIDAndData(b []byte, seq int, due time.Time) []byte
 		return append(append(b, `","data":`...), l.data...)
 	}
 
-	b = appendRandomID(b, seq, due.UnixMicro())
-	random := rand.New(rand.NewPCG(l.cmd.Seed, scatter(seq)))
-	return shopEvents[l.cmd.Data].appendData(append(b, `","data":`...), random)
+	b = AppendRandomID(b, seq, due.UnixMicro())
+	random := rand.New(rand.NewPCG(l.cmd.Seed, Scatter(seq)))
+	return ShopEvents[l.cmd.Data].appendData(append(b, `","data":`...), random)
 }
 
 // fillBare writes a request that looks like a delivery, with its headers, body and signatures.

@@ -4,8 +4,10 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"io/fs"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,10 +17,10 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-// startNodes starts a node, or a cluster of size nodes, with a new data directory in parent. program is their
+// StartNodes starts a node, or a cluster of size nodes, with a new data directory in parent. program is their
 // executable, or "" for this program. It waits until each partition has three replicas and all nodes lead one, because
 // at first the founding nodes have replicas of all partitions. The caller has to remove the nodes.
-func startNodes(ctx context.Context, program, parent string, size int, flags ...string) (*child.Cluster, error) {
+func StartNodes(ctx context.Context, program, parent string, size int, flags ...string) (*child.Cluster, error) {
 	dir, err := os.MkdirTemp(parent, "edgerelay-bench-")
 	if err != nil {
 		return nil, err
@@ -37,31 +39,31 @@ func startNodes(ctx context.Context, program, parent string, size int, flags ...
 		for _, p := range now.Partitions {
 			leaders[p.Leader] = true
 		}
-		return len(leaders) == size && settled(now), nil
+		return len(leaders) == size && Settled(now), nil
 	})
 	if err != nil {
-		remove(nodes)
+		Remove(nodes)
 		return nil, err
 	}
 	return nodes, nil
 }
 
-// settled reports whether every partition has its planned replicas, and every open one its preferred leader.
-func settled(c *client.Cluster) bool {
+// Settled reports whether every partition has its planned replicas, and every open one its preferred leader.
+func Settled(c *client.Cluster) bool {
 	return !slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
 		awaitsLeader := p.Leader == "" || p.State == "open" && p.Leader != p.Replicas[0]
 		return p.Moving || len(p.Replicas) > 3 || p.State == "coming" || awaitsLeader
 	})
 }
 
-// remove stops the nodes and deletes their data.
-func remove(nodes *child.Cluster) {
+// Remove stops the nodes and deletes their data.
+func Remove(nodes *child.Cluster) {
 	nodes.Stop()
 	_ = os.RemoveAll(nodes.Dir) // a temporary directory that stays behind doesn't make the measurement fail
 }
 
-// publish runs the load generator with the given flags. Its requests go to the nodes in turn.
-func publish(ctx context.Context, nodes []*child.Process, conns, batch int, flags ...string) (*loadResult, error) {
+// Publish runs the load generator with the given flags. Its requests go to the nodes in turn.
+func Publish(ctx context.Context, nodes []*child.Process, conns, batch int, flags ...string) (*LoadResult, error) {
 	path := "/api/events"
 	if batch > 1 {
 		path += "/batch"
@@ -74,8 +76,8 @@ func publish(ctx context.Context, nodes []*child.Process, conns, batch int, flag
 	return runLoad(ctx, conns, flags...)
 }
 
-// readMetrics returns the metrics of a node, by name and labels.
-func readMetrics(ctx context.Context, node *child.Process) (map[string]float64, error) {
+// ReadMetrics returns the metrics of a node, by name and labels.
+func ReadMetrics(ctx context.Context, node *child.Process) (map[string]float64, error) {
 	req, err := http.NewRequestWithContext(ctx, "GET", node.URL+"/metrics", nil)
 	if err != nil {
 		return nil, err
@@ -98,4 +100,25 @@ func readMetrics(ctx context.Context, node *child.Process) (map[string]float64, 
 		}
 	}
 	return all, lines.Err()
+}
+
+// SizeOf returns the total size of the files in a directory. Files may appear and disappear while it runs.
+func SizeOf(dir string) (total int64, err error) {
+	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err != nil || d.IsDir() {
+			return err
+		}
+		info, err := d.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err == nil {
+			total += info.Size()
+		}
+		return err
+	})
+	return total, err
 }

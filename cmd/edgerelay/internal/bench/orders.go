@@ -32,7 +32,7 @@ func (r *Runner) measureOrders(ctx context.Context) (all []ordersResult, err err
 			return nil, fmt.Errorf("batch %d: %w", batch, err)
 		}
 
-		r.printf("orders, batch %d: %.0f accepted/s, %.0f delivered/s\n",
+		r.Printf("orders, batch %d: %.0f accepted/s, %.0f delivered/s\n",
 			batch, result.AcceptedPerS, result.DeliveredPerS)
 		all = append(all, *result)
 	}
@@ -41,16 +41,16 @@ func (r *Runner) measureOrders(ctx context.Context) (all []ordersResult, err err
 
 // deliverOrders runs a closed loop against new nodes.
 func (r *Runner) deliverOrders(ctx context.Context, batch int) (*ordersResult, error) {
-	nodes, err := r.start(ctx)
+	nodes, err := r.Start(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer remove(nodes)
+	defer Remove(nodes)
 
-	w := &workload{event: "order.created", data: "orders", row: resultRow{Batch: batch}}
-	w.expect.Contains = sampleText
-	fields := client.WebhookFields{Name: "bench", Events: []string{w.event}}
-	if err := w.subscribe(ctx, nodes.Nodes[0].Client(), fields, r.receiver.URL+"/h", orderWebhooks); err != nil {
+	w := &Workload{Event: "order.created", Data: "orders", Row: ResultRow{Batch: batch}}
+	w.Expect.Contains = SampleText
+	fields := client.WebhookFields{Name: "bench", Events: []string{w.Event}}
+	if err := w.Subscribe(ctx, nodes.Nodes[0].Client(), fields, r.Receiver.URL+"/h", orderWebhooks); err != nil {
 		return nil, err
 	}
 
@@ -59,30 +59,30 @@ func (r *Runner) deliverOrders(ctx context.Context, batch int) (*ordersResult, e
 	if _, _, err := r.Run(ctx, nodes, w, warmUp, batch, 0); err != nil {
 		return nil, err
 	}
-	if err := r.closed(ctx, nodes, w, orders); err != nil {
+	if err := r.Closed(ctx, nodes, w, orders); err != nil {
 		return nil, err
 	}
-	w.sum()
+	w.Sum()
 
 	nodes.Stop()
-	kept, err := keptBytes(nodes)
+	kept, err := KeptBytes(nodes)
 
 	return &ordersResult{
 		Batch:         batch,
-		AcceptedPerS:  w.row.AcceptedPerS,
-		DeliveredPerS: w.row.DeliveredPerS,
-		CPUUS:         w.cpu * 1e6 / w.events,
-		BytesWritten:  w.written / w.events,
+		AcceptedPerS:  w.Row.AcceptedPerS,
+		DeliveredPerS: w.Row.DeliveredPerS,
+		CPUUS:         w.CPU * 1e6 / w.Events,
+		BytesWritten:  w.written / w.Events,
 		BytesKept:     float64(kept) / float64(warmUp+orders),
 		PeakRSSMB:     w.peakMB,
 	}, err
 }
 
-// keptBytes returns the size of the nodes' state databases. It leaves out the raft log, which doesn't grow with the
+// KeptBytes returns the size of the nodes' state databases. It leaves out the raft log, which doesn't grow with the
 // data. The newest events count only after the nodes have stopped, because until then their rows are in memory.
-func keptBytes(nodes *child.Cluster) (total int64, err error) {
+func KeptBytes(nodes *child.Cluster) (total int64, err error) {
 	for i := range nodes.Nodes {
-		size, err := sizeOf(stateDir(nodes, i))
+		size, err := SizeOf(StateDir(nodes, i))
 		if err != nil {
 			return 0, err
 		}
@@ -91,7 +91,7 @@ func keptBytes(nodes *child.Cluster) (total int64, err error) {
 	return total, nil
 }
 
-func stateDir(nodes *child.Cluster, i int) string { return filepath.Join(nodes.DataDir(i), "state") }
+func StateDir(nodes *child.Cluster, i int) string { return filepath.Join(nodes.DataDir(i), "state") }
 
 func printOrders(all []ordersResult) {
 	if len(all) == 0 {

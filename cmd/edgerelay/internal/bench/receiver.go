@@ -31,19 +31,19 @@ type receiverCmd struct{}
 // hangTime is longer than the default timeout of an attempt.
 const hangTime = 35 * time.Second
 
-// phaseSpec is what the receiver has to expect. POST /phase starts a phase.
-type phaseSpec struct {
+// PhaseSpec is what the receiver has to expect. POST /phase starts a phase.
+type PhaseSpec struct {
 	Secrets  []string
 	Events   int
 	Contains string        // text that every body has to contain; {webhook} stands for the webhook's number
 	Delay    time.Duration // before each answer
 	Arrays   bool          // bodies are arrays of events
-	Keys     keyLayout     // the zero value: events may arrive in any order
+	Keys     KeyLayout     // the zero value: events may arrive in any order
 	Untimed  bool          // latencies are not recorded, so a delivery takes only one bit of memory
 }
 
-// receiverResult is what the receiver got in a phase. GET /phase returns it.
-type receiverResult struct {
+// ReceiverResult is what the receiver got in a phase. GET /phase returns it.
+type ReceiverResult struct {
 	Received int64 // deliveries to all webhooks, without duplicates
 	Doubled  int64
 	Early    int64 // arrived before the previous event of their ordering key
@@ -54,18 +54,18 @@ type receiverResult struct {
 }
 
 type receiver struct {
-	phase atomic.Pointer[phaseState]
+	phase atomic.Pointer[PhaseState]
 	poor  atomic.Int64 // requests to /poor
 }
 
-type phaseState struct {
+type PhaseState struct {
 	secrets []*webhook.Secret
-	events  int
+	Events  int
 	says    [][]byte // by webhook
 	delay   time.Duration
 	arrays  bool
-	keys    keyLayout
-	seen    [][]uint32 // bitmaps of events, by webhook
+	Keys    KeyLayout
+	Seen    [][]uint32 // bitmaps of events, by webhook
 	late    []uint32   // latencies in microseconds, in order of arrival; nil: not recorded
 
 	received, doubled, early, forged, last atomic.Int64
@@ -74,16 +74,16 @@ type phaseState struct {
 // Run serves until ctx ends.
 func (receiverCmd) Run(ctx context.Context) error {
 	r := &receiver{}
-	r.phase.Store(&phaseState{})
-	return listen(ctx, r.server().Serve)
+	r.phase.Store(&PhaseState{})
+	return Listen(ctx, r.server().Serve)
 }
 
 func (r *receiver) server() *fasthttp.Server {
 	return &fasthttp.Server{Handler: r.serve, NoDefaultServerHeader: true, NoDefaultDate: true}
 }
 
-// listen serves on a free port until ctx ends. It logs the address for the process that started this one.
-func listen(ctx context.Context, serve func(net.Listener) error) error {
+// Listen serves on a free port until ctx ends. It logs the address for the process that started this one.
+func Listen(ctx context.Context, serve func(net.Listener) error) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 	path := c.Path()
 	hook, ok := bytes.CutPrefix(path, []byte("/h/"))
 	if rest, flaky := bytes.CutPrefix(path, []byte("/f/")); flaky {
-		if seq, _, _ := parseEventID(string(c.Request.Header.Peek("webhook-id"))); seq%10 == 0 && string(c.Request.Header.Peek("X-Webhook-Attempt")) == "1" {
+		if seq, _, _ := ParseEventID(string(c.Request.Header.Peek("webhook-id"))); seq%10 == 0 && string(c.Request.Header.Peek("X-Webhook-Attempt")) == "1" {
 			c.SetStatusCode(fasthttp.StatusInternalServerError)
 			return
 		}
@@ -122,7 +122,7 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 		if p.arrays {
 			p.countArray(n, c.Request.Body())
 		} else {
-			p.count(n, string(c.Request.Header.Peek("webhook-id")))
+			p.Count(n, string(c.Request.Header.Peek("webhook-id")))
 		}
 		return
 	}
@@ -148,16 +148,16 @@ func (r *receiver) serve(c *fasthttp.RequestCtx) {
 			c.Error(err.Error(), fasthttp.StatusBadRequest)
 		}
 	default:
-		_ = json.NewEncoder(c).Encode(p.result()) // into memory
+		_ = json.NewEncoder(c).Encode(p.Result()) // into memory
 	}
 }
 
 func (r *receiver) startPhase(body []byte) error {
-	var phase phaseSpec
+	var phase PhaseSpec
 	if err := json.Unmarshal(body, &phase); err != nil {
 		return err
 	}
-	p := &phaseState{events: phase.Events, delay: phase.Delay, arrays: phase.Arrays, keys: phase.Keys}
+	p := &PhaseState{Events: phase.Events, delay: phase.Delay, arrays: phase.Arrays, Keys: phase.Keys}
 	if !phase.Untimed {
 		p.late = make([]uint32, phase.Events*len(phase.Secrets))
 	}
@@ -169,14 +169,14 @@ func (r *receiver) startPhase(body []byte) error {
 		}
 		p.secrets = append(p.secrets, s)
 		p.says = append(p.says, []byte(strings.ReplaceAll(phase.Contains, "{webhook}", strconv.Itoa(n))))
-		p.seen = append(p.seen, make([]uint32, (phase.Events+31)/32))
+		p.Seen = append(p.Seen, make([]uint32, (phase.Events+31)/32))
 	}
 	r.phase.Store(p)
 	return nil
 }
 
 // valid reports whether both signatures are valid and the body is the expected one.
-func (p *phaseState) valid(n int, req *fasthttp.Request) bool {
+func (p *PhaseState) valid(n int, req *fasthttp.Request) bool {
 	h, body, s := &req.Header, req.Body(), p.secrets[n]
 	at, err := strconv.ParseInt(string(h.Peek("webhook-timestamp")), 10, 64)
 	if err != nil {
@@ -189,7 +189,7 @@ func (p *phaseState) valid(n int, req *fasthttp.Request) bool {
 
 // countArray records the arrival of each event in a JSON array. It only searches for the ids, because a parser would
 // take much of the CPU time that the node needs.
-func (p *phaseState) countArray(n int, body []byte) {
+func (p *PhaseState) countArray(n int, body []byte) {
 	body, opened := bytes.CutPrefix(body, []byte(`[{"id":"`))
 	if !opened || !bytes.HasSuffix(body, []byte("}]")) {
 		p.forged.Add(1)
@@ -197,27 +197,27 @@ func (p *phaseState) countArray(n int, body []byte) {
 	}
 	for event := range bytes.SplitSeq(body, []byte(`},{"id":"`)) {
 		if id, rest, _ := bytes.Cut(event, []byte(`"`)); bytes.Contains(rest, p.says[n]) {
-			p.count(n, string(id))
+			p.Count(n, string(id))
 		} else {
 			p.forged.Add(1)
 		}
 	}
 }
 
-// count records the arrival of an event at a webhook.
-func (p *phaseState) count(n int, id string) {
-	seq, sent, err := parseEventID(id)
-	if err != nil || seq < 0 || seq >= p.events {
+// Count records the arrival of an event at a webhook.
+func (p *PhaseState) Count(n int, id string) {
+	seq, sent, err := ParseEventID(id)
+	if err != nil || seq < 0 || seq >= p.Events {
 		p.forged.Add(1)
 		return
 	}
 	bit := uint32(1) << (seq % 32)
-	if atomic.OrUint32(&p.seen[n][seq/32], bit)&bit != 0 {
+	if atomic.OrUint32(&p.Seen[n][seq/32], bit)&bit != 0 {
 		p.doubled.Add(1)
 		return
 	}
 
-	if before, ok := p.keys.previous(seq); ok && atomic.LoadUint32(&p.seen[n][before/32])&(1<<(before%32)) == 0 {
+	if before, ok := p.Keys.Previous(seq); ok && atomic.LoadUint32(&p.Seen[n][before/32])&(1<<(before%32)) == 0 {
 		p.early.Add(1)
 	}
 
@@ -229,9 +229,9 @@ func (p *phaseState) count(n int, id string) {
 	p.last.Store(now)
 }
 
-func (p *phaseState) result() receiverResult {
+func (p *PhaseState) Result() ReceiverResult {
 	n := p.received.Load()
-	out := receiverResult{
+	out := ReceiverResult{
 		Received: n, Doubled: p.doubled.Load(), Early: p.early.Load(), Forged: p.forged.Load(), LastUS: p.last.Load(),
 	}
 	if int(n) == len(p.late) && n > 0 { // sorted only once, when everything has arrived
@@ -253,9 +253,9 @@ func appendEventID(dst []byte, seq int, at int64) []byte {
 // idCipher scrambles ids. Its key is not a secret, and has a valid length.
 var idCipher, _ = aes.NewCipher(make([]byte, 16))
 
-// appendRandomID does the same as appendEventID, but encrypts the two numbers. To a node, such an id is as random as a
+// AppendRandomID does the same as appendEventID, but encrypts the two numbers. To a node, such an id is as random as a
 // UUID, and the receiver can still read it.
-func appendRandomID(dst []byte, seq int, at int64) []byte {
+func AppendRandomID(dst []byte, seq int, at int64) []byte {
 	var block [aes.BlockSize]byte
 	binary.BigEndian.PutUint64(block[:], uint64(seq))
 	binary.BigEndian.PutUint64(block[8:], uint64(at))
@@ -264,8 +264,8 @@ func appendRandomID(dst []byte, seq int, at int64) []byte {
 	return hex.AppendEncode(append(dst, "evt_"...), block[:])
 }
 
-// parseEventID returns the numbers in an id from appendEventID or appendRandomID.
-func parseEventID(id string) (seq int, at int64, err error) {
+// ParseEventID returns the numbers in an id from appendEventID or appendRandomID.
+func ParseEventID(id string) (seq int, at int64, err error) {
 	if digits, random := strings.CutPrefix(id, "evt_"); random {
 		block, err := hex.DecodeString(digits)
 		if err != nil || len(block) != aes.BlockSize {

@@ -24,14 +24,14 @@ func TestReceiverChecksEachEventOfAnArray(t *testing.T) {
 		"not an array":   {first, [3]int64{0, 0, 1}},
 	} {
 		var r receiver
-		phase, _ := json.Marshal(phaseSpec{Secrets: []string{secret}, Events: 2, Contains: sampleText, Arrays: true})
+		phase, _ := json.Marshal(PhaseSpec{Secrets: []string{secret}, Events: 2, Contains: SampleText, Arrays: true})
 		if err := r.startPhase(phase); err != nil {
 			t.Fatal(err)
 		}
 		var call fasthttp.RequestCtx
 		sign(&call.Request, r.phase.Load().secrets[0], []byte(c.body))
 		r.serve(&call)
-		if got := r.phase.Load().result(); [3]int64{got.Received, got.Doubled, got.Forged} != c.want {
+		if got := r.phase.Load().Result(); [3]int64{got.Received, got.Doubled, got.Forged} != c.want {
 			t.Errorf("%s: %+v, want %v", name, got, c.want)
 		}
 	}

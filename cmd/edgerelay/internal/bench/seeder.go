@@ -20,19 +20,19 @@ const seederConns = 64
 
 // Seeder fills a node over many connections.
 type Seeder struct {
-	node   *child.Process
-	client *fasthttp.HostClient
+	Node   *child.Process
+	Client *fasthttp.HostClient
 }
 
 // NewSeeder returns a seeder of a running node.
 func NewSeeder(node *child.Process) *Seeder {
-	return &Seeder{node: node, client: &fasthttp.HostClient{Addr: strings.TrimPrefix(node.URL, "http://"), MaxConns: seederConns, ReadTimeout: time.Minute}}
+	return &Seeder{Node: node, Client: &fasthttp.HostClient{Addr: strings.TrimPrefix(node.URL, "http://"), MaxConns: seederConns, ReadTimeout: time.Minute}}
 }
 
 // Parallel calls do with 0 to n-1, distributed over the connections.
 func (s *Seeder) Parallel(n int, do func(i int) error) error {
 	var next atomic.Int64
-	return parallel(seederConns, func(int) error {
+	return Parallel(seederConns, func(int) error {
 		for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
 			if err := do(i); err != nil {
 				return err
@@ -42,8 +42,8 @@ func (s *Seeder) Parallel(n int, do func(i int) error) error {
 	})
 }
 
-// parallel calls do with 0 to n-1 at the same time. It returns the first error when all calls have ended.
-func parallel(n int, do func(i int) error) error {
+// Parallel calls do with 0 to n-1 at the same time. It returns the first error when all calls have ended.
+func Parallel(n int, do func(i int) error) error {
 	var working errgroup.Group
 	for i := range n {
 		working.Go(func() error { return do(i) })
@@ -67,12 +67,12 @@ func (s *Seeder) Publish(n int, event func(i int) string) error {
 // Post sends a request, and repeats it while the node answers that it is overloaded.
 func (s *Seeder) Post(path string, body []byte) ([]byte, error) {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	req.SetRequestURI(s.node.URL + path)
+	req.SetRequestURI(s.Node.URL + path)
 	req.Header.SetMethod("POST")
 	req.Header.SetContentType("application/json")
 	req.SetBody(body)
 	for {
-		if err := s.client.Do(req, resp); err != nil {
+		if err := s.Client.Do(req, resp); err != nil {
 			return nil, err
 		}
 		switch code := resp.StatusCode(); {
@@ -89,7 +89,7 @@ func (s *Seeder) Post(path string, body []byte) ([]byte, error) {
 // WaitUntilAttempted waits until the metrics show that every delivery was attempted.
 func (s *Seeder) WaitUntilAttempted(ctx context.Context, deliveries int) error {
 	return poll.Until(ctx, func() (bool, error) {
-		all, err := readMetrics(ctx, s.node)
+		all, err := ReadMetrics(ctx, s.Node)
 		attempts := 0.0
 		for series, value := range all {
 			if strings.HasPrefix(series, "edgerelay_attempts_total") {

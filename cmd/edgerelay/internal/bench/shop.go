@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// shopEvents has the events of an invented shop, by the values of --data. Each event has different data, because
+// ShopEvents has the events of an invented shop, by the values of --data. Each event has different data, because
 // copies of one sample would compress to almost nothing.
-var shopEvents = map[string]struct {
-	eventType  string
+var ShopEvents = map[string]struct {
+	EventType  string
 	appendData func(b []byte, r *rand.Rand) []byte
 }{
 	"orders": {"order.created", AppendOrder},
@@ -29,7 +29,7 @@ func AppendOrder(b []byte, r *rand.Rand) []byte {
 	email := fmt.Sprintf("%s.%s%d@example.com", given, family, r.IntN(100))
 	placed := time.Unix(1_800_000_000+r.Int64N(3600), 0).UTC().Format(time.RFC3339)
 
-	b = fmt.Appendf(b, `{"order_id":"ord_%012d",`+sampleText+`,"email":"%s","created_at":"%s","updated_at":"%[3]s",`+
+	b = fmt.Appendf(b, `{"order_id":"ord_%012d",`+SampleText+`,"email":"%s","created_at":"%s","updated_at":"%[3]s",`+
 		`"closed_at":null,"currency":"EUR","prices_include_tax":true,"sales_channel":"online_store","note":null,`,
 		r.Int64N(1e12), email, placed)
 	b = fmt.Appendf(b, `"customer":{"id":"cus_%010d","email":"%s","previous_orders":%d,"newsletter":%t,"locale":"fr"},`,
@@ -68,7 +68,7 @@ func appendItem(b []byte, r *rand.Rand) (_ []byte, cents int) {
 
 	b = fmt.Appendf(b, `{"line_id":"lin_%012d","product_id":"prod_%08x","sku":"SKU-%06d","barcode":"376%010d",`+
 		`"product_name":"%s %s","brand":"%s","options":[{"name":"colour","value":"%s"},{"name":"size","value":"%d"}],`,
-		r.Int64N(1e12), scatter(product)>>32, product, scatter(product)%1e10, inventedName(product),
+		r.Int64N(1e12), Scatter(product)>>32, product, Scatter(product)%1e10, inventedName(product),
 		inventedName(product%701), inventedName(product%251), inventedName(product%17), 34+product%13)
 	b = fmt.Appendf(b, `"quantity":%d,"weight":{"value":%d,"unit":"g"},"unit_price":{"cents":%d,"currency":"EUR"},`+
 		`"discount":{"cents":0,"currency":"EUR"},"taxes":[{"name":"TVA","percent":20,"cents":%d,"currency":"EUR"}],`+
@@ -84,7 +84,7 @@ func inventedName(n int) string {
 	const consonants, vowels = "bcdfgjlmnprstvxz", "aeio"
 
 	name := make([]byte, 0, 8)
-	bits := scatter(n) >> 32
+	bits := Scatter(n) >> 32
 	for range 3 + n%2 {
 		name = append(name, consonants[bits%16], vowels[bits/16%4])
 		bits /= 64
@@ -94,5 +94,5 @@ func inventedName(n int) string {
 	return string(name)
 }
 
-// scatter returns a number that looks random, always the same for n.
-func scatter(n int) uint64 { return rand.NewPCG(uint64(n), 0).Uint64() }
+// Scatter returns a number that looks random, always the same for n.
+func Scatter(n int) uint64 { return rand.NewPCG(uint64(n), 0).Uint64() }

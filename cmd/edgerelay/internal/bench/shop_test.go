@@ -45,8 +45,8 @@ func TestRandomIDsAreScatteredAndTheReceiverReadsThem(t *testing.T) {
 
 	prefixes := map[string]bool{}
 	for want := range 200 {
-		id := string(appendRandomID(nil, want, due))
-		if seq, at, err := parseEventID(id); seq != want || at != due || err != nil {
+		id := string(AppendRandomID(nil, want, due))
+		if seq, at, err := ParseEventID(id); seq != want || at != due || err != nil {
 			t.Fatalf("%s is read as event %d at %d: %v", id, seq, at, err)
 		}
 		prefixes[id[:len("evt_0")]] = true

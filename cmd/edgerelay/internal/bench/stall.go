@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// stallDetector measures how long the whole machine stands still during open loops. This happens to virtual machines
+// StallDetector measures how long the whole machine stands still during open loops. This happens to virtual machines
 // that get less CPU time than they use. No program on such a machine can have a lower latency.
-type stallDetector struct {
+type StallDetector struct {
 	Watched   time.Duration `json:"watched_ns"`
 	Stood     time.Duration `json:"stood_ns"`
 	LongestMS float64       `json:"longest_ms"`
@@ -32,7 +32,7 @@ type stallCmd struct{}
 // Run prints the stalls that it found.
 func (stallCmd) Run(context.Context) error {
 	debug.SetGCPercent(-1)
-	var s stallDetector
+	var s StallDetector
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
@@ -43,8 +43,8 @@ func (stallCmd) Run(context.Context) error {
 	return json.NewEncoder(os.Stdout).Encode(s)
 }
 
-// watch measures stalls until the returned function is called. If the measurement can't run, it finds no stalls.
-func (s *stallDetector) watch() (end func()) {
+// Watch measures stalls until the returned function is called. If the measurement can't run, it finds no stalls.
+func (s *StallDetector) Watch() (end func()) {
 	s.P99MS = 0
 	self, err := os.Executable()
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *stallDetector) watch() (end func()) {
 	}
 	return func() {
 		stdin.Close()
-		var found stallDetector
+		var found StallDetector
 		if cmd.Wait() == nil && json.Unmarshal(out.Bytes(), &found) == nil {
 			s.Watched, s.Stood, s.LongestMS = s.Watched+found.Watched, s.Stood+found.Stood, max(s.LongestMS, found.LongestMS)
 			s.P99MS = found.P99MS
@@ -67,7 +67,7 @@ func (s *stallDetector) watch() (end func()) {
 	}
 }
 
-func (s *stallDetector) add(step time.Duration) {
+func (s *StallDetector) add(step time.Duration) {
 	s.Watched += step
 	if step > time.Millisecond {
 		s.Stood, s.LongestMS = s.Stood+step, max(s.LongestMS, step.Seconds()*1000)
@@ -76,7 +76,7 @@ func (s *stallDetector) add(step time.Duration) {
 }
 
 // p99 returns the wait that 1 % of the watched time exceeds. An event that is due during a stall waits for its end.
-func (s *stallDetector) p99() time.Duration {
+func (s *StallDetector) p99() time.Duration {
 	const step = 10 * time.Microsecond
 	return step * time.Duration(sort.Search(int(s.Stood/step), func(steps int) bool {
 		var longer time.Duration
@@ -88,7 +88,7 @@ func (s *stallDetector) p99() time.Duration {
 }
 
 // Print prints the stalls, if there were any.
-func (s *stallDetector) Print() {
+func (s *StallDetector) Print() {
 	if s.Stood > 0 {
 		fmt.Printf("\nThe machine itself stalled for %.1f %% of the open loops, at most for %.1f ms.\n", 100*s.Stood.Seconds()/s.Watched.Seconds(), s.LongestMS)
 	}

@@ -9,7 +9,7 @@ import (
 
 // run sleeps for 0.5 ms at a time on a real-time thread, which no other program can delay. If the process may not use
 // real-time scheduling, run finds no stalls.
-func (s *stallDetector) run(stop <-chan struct{}) {
+func (s *StallDetector) run(stop <-chan struct{}) {
 	runtime.LockOSThread() // never unlocked: the thread ends with the goroutine
 	if unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 1}, 0) != nil {
 		return

@@ -17,7 +17,7 @@ func TestP99OfTheMachine(t *testing.T) {
 		{"one long stall", []time.Duration{3 * ms, 30 * ms}, 20 * ms},
 		{"several stalls", []time.Duration{8 * ms, 8 * ms, 8 * ms, 8 * ms, 8 * ms}, 6 * ms},
 	} {
-		var s stallDetector
+		var s StallDetector
 		for _, stall := range c.stalls {
 			s.add(stall)
 		}

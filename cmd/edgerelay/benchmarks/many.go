@@ -1,9 +1,10 @@
-package bench
+package main
 
 import (
 	"context"
 	"fmt"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -23,7 +24,7 @@ type manyCmd struct {
 // Run prints a row for each number of webhooks and kind of event. A closed loop measures the throughput. Then an open
 // loop runs at half of that rate.
 func (c *manyCmd) Run(ctx context.Context) error {
-	b, err := NewRunner(ctx, &Command{Conns: c.Conns, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
+	b, err := bench.NewRunner(ctx, &bench.Command{Conns: c.Conns, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
 	if err != nil {
 		return err
 	}
@@ -38,34 +39,34 @@ func (c *manyCmd) Run(ctx context.Context) error {
 	return nil
 }
 
-func (c *manyCmd) measure(ctx context.Context, b *Runner, webhooks int) error {
-	nodes, err := b.start(ctx)
+func (c *manyCmd) measure(ctx context.Context, b *bench.Runner, webhooks int) error {
+	nodes, err := b.Start(ctx)
 	if err != nil {
 		return err
 	}
-	defer remove(nodes)
+	defer bench.Remove(nodes)
 	api := nodes.Nodes[0].Client()
-	first, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "on no channel", URL: b.receiver.URL + "/h/0", Events: []string{"order.created"}})
+	first, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "on no channel", URL: b.Receiver.URL + "/h/0", Events: []string{"order.created"}})
 	if err != nil {
 		return err
 	}
-	f := NewSeeder(nodes.Nodes[0])
+	f := bench.NewSeeder(nodes.Nodes[0])
 	err = f.Parallel(webhooks, func(i int) error { // the receiver checks only one secret, so all webhooks share it
-		_, err := f.Post("/api/webhooks", fmt.Appendf(nil, `{"name":"webhook %d","url":"%s/h/0","events":["order.created"],"channels":["c%d"],"secret":"%s"}`, i, b.receiver.URL, i, first.Secret))
+		_, err := f.Post("/api/webhooks", fmt.Appendf(nil, `{"name":"webhook %d","url":"%s/h/0","events":["order.created"],"channels":["c%d"],"secret":"%s"}`, i, b.Receiver.URL, i, first.Secret))
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for _, w := range []*workload{{}, {channels: webhooks}} {
+	for _, w := range []*bench.Workload{{}, {Channels: webhooks}} {
 		to := "one more; these do not match"
-		if w.channels > 0 {
+		if w.Channels > 0 {
 			to = "one of them, by Zipf's law"
 			if err := api.DeleteWebhook(ctx, first.ID); err != nil {
 				return err
 			}
 		}
-		w.event, w.row.Batch, w.expect = "order.created", 1, phaseSpec{Secrets: []string{first.Secret}, Contains: sampleText}
+		w.Event, w.Row.Batch, w.Expect = "order.created", 1, bench.PhaseSpec{Secrets: []string{first.Secret}, Contains: bench.SampleText}
 		if err := c.row(ctx, b, nodes, w, webhooks, to); err != nil {
 			return err
 		}
@@ -73,15 +74,15 @@ func (c *manyCmd) measure(ctx context.Context, b *Runner, webhooks int) error {
 	return nil
 }
 
-func (c *manyCmd) row(ctx context.Context, b *Runner, nodes *child.Cluster, w *workload, webhooks int, to string) error {
+func (c *manyCmd) row(ctx context.Context, b *bench.Runner, nodes *child.Cluster, w *bench.Workload, webhooks int, to string) error {
 	if _, _, err := b.Run(ctx, nodes, w, max(c.Events/10, 1), 1, 0); err != nil {
 		return err
 	}
-	if err := b.closed(ctx, nodes, w, c.Events); err != nil {
+	if err := b.Closed(ctx, nodes, w, c.Events); err != nil {
 		return err
 	}
-	w.sum()
-	sent, seen, err := b.Run(ctx, nodes, w, max(c.Events/2, 1), 1, w.row.AcceptedPerS/2)
+	w.Sum()
+	sent, seen, err := b.Run(ctx, nodes, w, max(c.Events/2, 1), 1, w.Row.AcceptedPerS/2)
 	if err != nil {
 		return err
 	}
@@ -89,6 +90,6 @@ func (c *manyCmd) row(ctx context.Context, b *Runner, nodes *child.Cluster, w *w
 	if err != nil {
 		return err
 	}
-	fmt.Printf("| %d | %s | %.0f | %.1f ms | %.1f ms | %.1f ms | %.1f ms | %.0f MB |\n", webhooks, to, w.row.AcceptedPerS, w.row.AnswerP99MS, sent.P50MS, sent.P99MS, seen.P99MS, float64(after.RSS)/(1<<20))
+	fmt.Printf("| %d | %s | %.0f | %.1f ms | %.1f ms | %.1f ms | %.1f ms | %.0f MB |\n", webhooks, to, w.Row.AcceptedPerS, w.Row.AnswerP99MS, sent.P50MS, sent.P99MS, seen.P99MS, float64(after.RSS)/(1<<20))
 	return nil
 }

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 )
 
 // scaleCmd compares clusters of several sizes on one machine. In its last measurement, each node is limited to a share
@@ -49,7 +51,7 @@ func (c *scaleCmd) Run(ctx context.Context) error {
 	}
 	defer os.RemoveAll(dir)
 
-	b, err := NewRunner(ctx, &Command{Conns: connsPerNode})
+	b, err := bench.NewRunner(ctx, &bench.Command{Conns: connsPerNode})
 	if err != nil {
 		return err
 	}
@@ -59,7 +61,7 @@ func (c *scaleCmd) Run(ctx context.Context) error {
 	for _, s := range clusters {
 		defer s.nodes.Stop()
 	}
-	if err := parallel(len(clusters), func(i int) error { return clusters[i].build(ctx, c.Stored) }); err != nil {
+	if err := bench.Parallel(len(clusters), func(i int) error { return clusters[i].build(ctx, c.Stored) }); err != nil {
 		return err
 	}
 
@@ -71,15 +73,15 @@ func (c *scaleCmd) Run(ctx context.Context) error {
 		}
 
 		load := loads[0]
-		load.data = "orders"
-		load.conns = connsPerNode * s.size
+		load.Data = "orders"
+		load.Conns = connsPerNode * s.size
 		all = append(all, &contender{name: s.String(), nodes: s.nodes, load: load})
 	}
 	return c.measure(ctx, b, all)
 }
 
 // measure limits the CPU last, because the pauses of a limited node would dominate its latency.
-func (c *scaleCmd) measure(ctx context.Context, b *Runner, all []*contender) error {
+func (c *scaleCmd) measure(ctx context.Context, b *bench.Runner, all []*contender) error {
 	fmt.Printf("%d cores, %v between nodes. Single orders with ids go to all nodes in turn. Fan-out %d.\n"+
 		"Medians of %d rounds. In parentheses: the last row divided by this one.\n",
 		runtime.NumCPU(), c.Delay, c.Fanout, c.Rounds)
@@ -108,7 +110,7 @@ func (c *scaleCmd) measure(ctx context.Context, b *Runner, all []*contender) err
 }
 
 // compare lets the clusters take turns at a rate, or at full load if it is 0, and prints a table.
-func (c *scaleCmd) compare(ctx context.Context, b *Runner, all []*contender, rate float64, columns ...figure) error {
+func (c *scaleCmd) compare(ctx context.Context, b *bench.Runner, all []*contender, rate float64, columns ...figure) error {
 	for _, x := range all {
 		x.slices = nil
 		x.events = warmUpPerNode * len(x.nodes.Nodes)

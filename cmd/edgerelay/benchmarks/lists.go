@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
@@ -26,18 +27,18 @@ type listsCmd struct {
 
 // Run fills a node and measures each list.
 func (c *listsCmd) Run(ctx context.Context) error {
-	b, err := NewRunner(ctx, &Command{DataDir: c.DataDir})
+	b, err := bench.NewRunner(ctx, &bench.Command{DataDir: c.DataDir})
 	if err != nil {
 		return err
 	}
 	defer b.Close()
-	nodes, err := b.start(ctx)
+	nodes, err := b.Start(ctx)
 	if err != nil {
 		return err
 	}
-	defer remove(nodes)
-	f := &listMeter{Seeder: NewSeeder(nodes.Nodes[0])}
-	if err := f.webhooks(c.Webhooks, b.receiver.URL); err != nil {
+	defer bench.Remove(nodes)
+	f := &listMeter{Seeder: bench.NewSeeder(nodes.Nodes[0])}
+	if err := f.webhooks(c.Webhooks, b.Receiver.URL); err != nil {
 		return fmt.Errorf("create webhooks: %w", err)
 	}
 	if err := f.events(c.Events, c.Webhooks); err != nil {
@@ -67,7 +68,7 @@ func (c *listsCmd) Run(ctx context.Context) error {
 
 // listMeter fills a node and measures its lists.
 type listMeter struct {
-	*Seeder
+	*bench.Seeder
 	ids   []string // of the webhooks
 	shown *strings.Replacer
 }
@@ -183,7 +184,7 @@ func (l *listMeter) cursors(path string) (cursors []string, err error) {
 }
 
 func (l *listMeter) page(path string) (rows []json.RawMessage, next string, err error) {
-	status, body, err := l.client.Get(nil, l.node.URL+path)
+	status, body, err := l.Client.Get(nil, l.Node.URL+path)
 	if err != nil {
 		return nil, "", err
 	}

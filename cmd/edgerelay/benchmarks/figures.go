@@ -1,27 +1,29 @@
-package bench
+package main
 
 import (
 	"fmt"
 	"strings"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 )
 
 // figure is a column in a comparison of contenders.
 type figure struct {
 	name, format string
-	of           func(*resultRow) float64
+	of           func(*bench.ResultRow) float64
 }
 
 var (
-	deliveredPerS  = figure{"delivered/s", "%.0f", func(r *resultRow) float64 { return r.DeliveredPerS }}
-	cpuPerDelivery = figure{"node CPU per delivery", "%.1f µs", func(r *resultRow) float64 { return r.CPUPerDeliveryUS }}
-	coresPerNode   = figure{"cores used by a node", "%.3f", func(r *resultRow) float64 { return r.coresPerNode }}
-	bytesWritten   = figure{"written per delivery", "%.0f B", func(r *resultRow) float64 { return r.BytesPerDelivery }}
-	nodeRSS        = figure{"RSS of a node", "%.0f MB", func(r *resultRow) float64 { return r.RSSMB }}
-	answerP50      = figure{"202 p50", "%.1f ms", func(r *resultRow) float64 { return r.answerP50MS }}
-	answerP99      = figure{"202 p99", "%.1f ms", func(r *resultRow) float64 { return r.AnswerP99MS }}
-	deliveryP50    = figure{"delivery p50", "%.1f ms", func(r *resultRow) float64 { return r.Open.P50MS }}
-	deliveryP99    = figure{"p99", "%.1f ms", func(r *resultRow) float64 { return r.Open.P99MS }}
-	machineP99     = figure{"p99 of the machine", "%.1f ms", func(r *resultRow) float64 { return r.Open.floorMS }}
+	deliveredPerS  = figure{"delivered/s", "%.0f", func(r *bench.ResultRow) float64 { return r.DeliveredPerS }}
+	cpuPerDelivery = figure{"node CPU per delivery", "%.1f µs", func(r *bench.ResultRow) float64 { return r.CPUPerDeliveryUS }}
+	coresPerNode   = figure{"cores used by a node", "%.3f", func(r *bench.ResultRow) float64 { return r.CoresPerNode }}
+	bytesWritten   = figure{"written per delivery", "%.0f B", func(r *bench.ResultRow) float64 { return r.BytesPerDelivery }}
+	nodeRSS        = figure{"RSS of a node", "%.0f MB", func(r *bench.ResultRow) float64 { return r.RSSMB }}
+	answerP50      = figure{"202 p50", "%.1f ms", func(r *bench.ResultRow) float64 { return r.AnswerP50MS }}
+	answerP99      = figure{"202 p99", "%.1f ms", func(r *bench.ResultRow) float64 { return r.AnswerP99MS }}
+	deliveryP50    = figure{"delivery p50", "%.1f ms", func(r *bench.ResultRow) float64 { return r.Open.P50MS }}
+	deliveryP99    = figure{"p99", "%.1f ms", func(r *bench.ResultRow) float64 { return r.Open.P99MS }}
+	machineP99     = figure{"p99 of the machine", "%.1f ms", func(r *bench.ResultRow) float64 { return r.Open.FloorMS }}
 )
 
 // values returns the figure of each round after the warm-up.

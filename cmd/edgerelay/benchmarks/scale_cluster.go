@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -18,7 +19,7 @@ const (
 	growthTimeout = 5 * time.Minute
 )
 
-// scaleCluster is a cluster of bench-scale.
+// scaleCluster is a cluster of scaleCmd.
 type scaleCluster struct {
 	nodes          *child.Cluster
 	founders, size int
@@ -42,7 +43,7 @@ func (c *scaleCmd) plan(dir string) (all []*scaleCluster) {
 		add(min(size, growthStep), size)
 	}
 
-	all[len(all)-1].nodes.Flags = debugFlags(c.DebugAddr)
+	all[len(all)-1].nodes.Flags = bench.DebugFlags(c.DebugAddr)
 	return all
 }
 
@@ -68,7 +69,7 @@ func (s *scaleCluster) build(ctx context.Context, orders int) error {
 		}
 
 		flags := []string{"--data=orders", fmt.Sprint("--events=", orders), fmt.Sprint("--seed=", size)}
-		if _, err := publish(ctx, s.nodes.Nodes, 2, 100, flags...); err != nil {
+		if _, err := bench.Publish(ctx, s.nodes.Nodes, 2, 100, flags...); err != nil {
 			return err
 		}
 	}
@@ -124,5 +125,5 @@ func (s *scaleCluster) hasGrown(ctx context.Context) (bool, error) {
 		_, err := api.Repartition(ctx, chosen)
 		return false, err
 	}
-	return len(leaders) == size && s.open%size == 0 && settled(now), nil
+	return len(leaders) == size && s.open%size == 0 && bench.Settled(now), nil
 }

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -34,7 +35,7 @@ type besideCmd struct {
 // variant is one side of the comparison. A node with a backlog is kept for all rounds. Any other node is new in each
 // round, so that one round doesn't affect the next.
 type variant struct {
-	workload
+	bench.Workload
 	troubled bool
 	nodes    *child.Cluster
 	p50, p99 float64 // sums over the rounds
@@ -42,7 +43,7 @@ type variant struct {
 
 // Run prints the results of both sides and their ratio.
 func (c *besideCmd) Run(ctx context.Context) error {
-	b, err := NewRunner(ctx, &Command{Conns: c.Conns, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
+	b, err := bench.NewRunner(ctx, &bench.Command{Conns: c.Conns, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
 	if err != nil {
 		return err
 	}
@@ -51,7 +52,7 @@ func (c *besideCmd) Run(ctx context.Context) error {
 	defer func() {
 		for _, s := range []*variant{without, with} {
 			if s.nodes != nil {
-				remove(s.nodes)
+				bench.Remove(s.nodes)
 			}
 		}
 	}()
@@ -66,55 +67,55 @@ func (c *besideCmd) Run(ctx context.Context) error {
 		c.Healthy, c.Hanging, c.Refusing, c.Failing, c.Backlog, c.Customers, c.Rounds)
 	fmt.Println("| | delivered/s to healthy receivers | p50 at a third of that | p99 | node CPU per delivery | RSS |\n| --- | ---: | ---: | ---: | ---: | ---: |")
 	for _, s := range []*variant{without, with} {
-		s.sum()
+		s.Sum()
 		n := float64(c.Rounds)
-		s.row.Open.P50MS, s.row.Open.P99MS = s.p50/n, s.p99/n
-		fmt.Printf("| %s | %.0f | %.1f ms | %.1f ms | %.0f µs | %.0f MB |\n", map[bool]string{false: "without", true: "with"}[s.troubled], s.row.DeliveredPerS, s.row.Open.P50MS, s.row.Open.P99MS, s.row.CPUPerDeliveryUS, s.row.RSSMB)
+		s.Row.Open.P50MS, s.Row.Open.P99MS = s.p50/n, s.p99/n
+		fmt.Printf("| %s | %.0f | %.1f ms | %.1f ms | %.0f µs | %.0f MB |\n", map[bool]string{false: "without", true: "with"}[s.troubled], s.Row.DeliveredPerS, s.Row.Open.P50MS, s.Row.Open.P99MS, s.Row.CPUPerDeliveryUS, s.Row.RSSMB)
 	}
-	fmt.Printf("\nhealthy receivers keep %.1f %% of their throughput, and their p99 is %.2f times as long\n", 100*with.row.DeliveredPerS/without.row.DeliveredPerS, with.row.Open.P99MS/without.row.Open.P99MS)
+	fmt.Printf("\nhealthy receivers keep %.1f %% of their throughput, and their p99 is %.2f times as long\n", 100*with.Row.DeliveredPerS/without.Row.DeliveredPerS, with.Row.Open.P99MS/without.Row.Open.P99MS)
 	b.Stalls.Print()
 	return nil
 }
 
-func (c *besideCmd) runRound(ctx context.Context, b *Runner, s, without *variant) error {
+func (c *besideCmd) runRound(ctx context.Context, b *bench.Runner, s, without *variant) error {
 	events := max(c.Deliveries/c.Healthy, 1)
 	if s.nodes == nil {
 		if err := c.prepare(ctx, b, s); err != nil {
 			return err
 		}
-		if _, _, err := b.Run(ctx, s.nodes, &s.workload, max(events/10, 1), 1, 0); err != nil { // warm-up
+		if _, _, err := b.Run(ctx, s.nodes, &s.Workload, max(events/10, 1), 1, 0); err != nil { // warm-up
 			return err
 		}
 	}
-	if err := b.closed(ctx, s.nodes, &s.workload, events); err != nil {
+	if err := b.Closed(ctx, s.nodes, &s.Workload, events); err != nil {
 		return err
 	}
-	rate := without.events / without.arriving / 3
-	_, seen, err := b.Run(ctx, s.nodes, &s.workload, max(events/3, 1), 1, rate)
+	rate := without.Events / without.Arriving / 3
+	_, seen, err := b.Run(ctx, s.nodes, &s.Workload, max(events/3, 1), 1, rate)
 	if err != nil {
 		return err
 	}
-	b.printf("with failing receivers: %t; p99 %.1f ms at %.0f events/s\n", s.troubled, seen.P99MS, rate)
+	b.Printf("with failing receivers: %t; p99 %.1f ms at %.0f events/s\n", s.troubled, seen.P99MS, rate)
 	s.p50, s.p99 = s.p50+seen.P50MS, s.p99+seen.P99MS
 	if c.Backlog == 0 && c.Customers == 0 {
-		remove(s.nodes)
+		bench.Remove(s.nodes)
 		s.nodes = nil
 	}
 	return nil
 }
 
 // prepare starts the node of one side and creates its webhooks.
-func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err error) {
-	if s.nodes, err = b.start(ctx); err != nil {
+func (c *besideCmd) prepare(ctx context.Context, b *bench.Runner, s *variant) (err error) {
+	if s.nodes, err = b.Start(ctx); err != nil {
 		return err
 	}
 	api := s.nodes.Nodes[0].Client()
-	s.event, s.row.Batch, s.expect = "order.created", 1, phaseSpec{Contains: sampleText}
+	s.Event, s.Row.Batch, s.Expect = "order.created", 1, bench.PhaseSpec{Contains: bench.SampleText}
 	if c.Customers > 0 {
-		s.customer = "well"
+		s.Customer = "well"
 	}
-	fields := client.WebhookFields{Name: "well", Events: []string{s.event}, Customer: s.customer}
-	err = s.subscribe(ctx, api, fields, b.receiver.URL+"/h", c.Healthy)
+	fields := client.WebhookFields{Name: "well", Events: []string{s.Event}, Customer: s.Customer}
+	err = s.Subscribe(ctx, api, fields, b.Receiver.URL+"/h", c.Healthy)
 	if err != nil || !s.troubled {
 		return err
 	}
@@ -122,17 +123,17 @@ func (c *besideCmd) prepare(ctx context.Context, b *Runner, s *variant) (err err
 	if err != nil {
 		return err
 	}
-	for address, n := range map[string]int{b.receiver.URL + "/hang": c.Hanging, closed: c.Refusing, b.receiver.URL + "/500": c.Failing} {
+	for address, n := range map[string]int{b.Receiver.URL + "/hang": c.Hanging, closed: c.Refusing, b.Receiver.URL + "/500": c.Failing} {
 		for range n {
-			if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "in trouble", URL: address, Events: []string{s.event}}); err != nil {
+			if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "in trouble", URL: address, Events: []string{s.Event}}); err != nil {
 				return err
 			}
 		}
 	}
-	if err := c.addCustomers(ctx, s.nodes.Nodes[0], b.receiver.URL, closed); err != nil || c.Backlog == 0 {
+	if err := c.addCustomers(ctx, s.nodes.Nodes[0], b.Receiver.URL, closed); err != nil || c.Backlog == 0 {
 		return err
 	}
-	if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "far behind", URL: b.receiver.URL + "/hang", Events: []string{"customer.deleted"}}); err != nil {
+	if _, err := api.CreateWebhook(ctx, client.WebhookFields{Name: "far behind", URL: b.Receiver.URL + "/hang", Events: []string{"customer.deleted"}}); err != nil {
 		return err
 	}
 	return c.publishBacklog(ctx, s.nodes.Nodes[0])
@@ -166,7 +167,7 @@ func (c *besideCmd) addCustomers(ctx context.Context, node *child.Process, recei
 		}
 	}
 	return poll.Until(ctx, func() (bool, error) { // like the backlog, they are measured once they are on disk
-		m, err := readMetrics(ctx, node)
+		m, err := bench.ReadMetrics(ctx, node)
 		return m["edgerelay_window_events"] < 1000, err
 	})
 }
@@ -183,11 +184,11 @@ func closedAddress() (string, error) {
 // publishBacklog publishes the backlog, and waits until all of it is on disk.
 func (c *besideCmd) publishBacklog(ctx context.Context, node *child.Process) error {
 	event := fmt.Sprintf(`{"event":"customer.deleted","data":{"text":%q}}`, strings.Repeat("x", 900))
-	if err := NewSeeder(node).Publish(c.Backlog, func(int) string { return event }); err != nil {
+	if err := bench.NewSeeder(node).Publish(c.Backlog, func(int) string { return event }); err != nil {
 		return err
 	}
 	return poll.Until(ctx, func() (bool, error) {
-		m, err := readMetrics(ctx, node)
+		m, err := bench.ReadMetrics(ctx, node)
 		if err == nil && m["edgerelay_deliveries_pending"] < float64(c.Backlog) {
 			err = errors.New("the backlog differs from what was published")
 		}

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"bufio"
@@ -15,9 +15,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 )
 
-// listenCmd runs the stream readers of bench-streams in a separate process. GET / returns what they received. POST /
+// listenCmd runs the stream readers of streamsCmd in a separate process. GET / returns what they received. POST /
 // lets the stalled readers continue.
 type listenCmd struct {
 	Target  string `required:""`
@@ -69,7 +71,7 @@ func (c *listenCmd) Run(ctx context.Context) error {
 	}
 	server := &http.Server{Handler: b, ReadHeaderTimeout: time.Second}
 	defer server.Close()
-	return listen(ctx, server.Serve)
+	return bench.Listen(ctx, server.Serve)
 }
 
 func (l *streamListener) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -185,7 +187,7 @@ func (s *streamReader) read() error {
 func (s *streamReader) message(data []byte) error {
 	s.last = append(s.last[:0], s.id...)
 	id, _, _ := bytes.Cut(data, []byte(`"`))
-	n, due, err := parseEventID(string(id))
+	n, due, err := bench.ParseEventID(string(id))
 	if err != nil || n >= s.b.cmd.Events {
 		return fmt.Errorf("received an event that was not published: %q", data)
 	}

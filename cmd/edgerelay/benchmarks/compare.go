@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
@@ -31,9 +32,9 @@ type compareCmd struct {
 type contender struct {
 	name   string
 	nodes  *child.Cluster
-	load   *workload
-	events int         // of the next slice
-	slices []resultRow // the first one is the warm-up
+	load   *bench.Workload
+	events int               // of the next slice
+	slices []bench.ResultRow // the first one is the warm-up
 }
 
 // Run prints the median of each figure, and the median of its ratio to the first contender in the same round. It fails
@@ -42,7 +43,7 @@ func (c *compareCmd) Run(ctx context.Context) error {
 	if min(slices.Min(append(c.Nodes, 1)), c.Fanout, c.Batch, c.Conns, c.Rounds) < 1 || c.Slice <= 0 {
 		return errors.New("--nodes, --fanout, --batch, --conns, --rounds and --slice must be greater than 0")
 	}
-	b, err := NewRunner(ctx, &Command{Conns: c.Conns, Deliveries: 20_000})
+	b, err := bench.NewRunner(ctx, &bench.Command{Conns: c.Conns, Deliveries: 20_000})
 	if err != nil {
 		return err
 	}
@@ -50,11 +51,11 @@ func (c *compareCmd) Run(ctx context.Context) error {
 	var all []*contender
 	for _, program := range c.Programs {
 		for _, size := range c.Nodes {
-			nodes, err := startNodes(ctx, program, c.DataDir, size)
+			nodes, err := bench.StartNodes(ctx, program, c.DataDir, size)
 			if err != nil {
 				return fmt.Errorf("%s: %w", program, err)
 			}
-			defer remove(nodes)
+			defer bench.Remove(nodes)
 			x := &contender{name: program, nodes: nodes, events: max(2000/c.Fanout, 1)}
 			if err := c.prepare(ctx, b, x); err != nil {
 				return fmt.Errorf("%s: %w", program, err)
@@ -71,7 +72,7 @@ func (c *compareCmd) Run(ctx context.Context) error {
 }
 
 // takeTurns gives each contender a warm-up, and a slice in every round.
-func (c *compareCmd) takeTurns(ctx context.Context, b *Runner, all []*contender) error {
+func (c *compareCmd) takeTurns(ctx context.Context, b *bench.Runner, all []*contender) error {
 	order := slices.Clone(all)
 	for range 1 + c.Rounds {
 		for _, x := range order {
@@ -85,7 +86,7 @@ func (c *compareCmd) takeTurns(ctx context.Context, b *Runner, all []*contender)
 }
 
 // prepare limits the CPU of the contender's nodes, and creates its webhooks.
-func (c *compareCmd) prepare(ctx context.Context, b *Runner, x *contender) error {
+func (c *compareCmd) prepare(ctx context.Context, b *bench.Runner, x *contender) error {
 	if c.CPU > 0 {
 		if err := x.nodes.LimitCPU(c.CPU); err != nil {
 			return err
@@ -97,29 +98,29 @@ func (c *compareCmd) prepare(ctx context.Context, b *Runner, x *contender) error
 	}
 	x.load = loads[0]
 	if c.Orders {
-		x.load.data = "orders"
+		x.load.Data = "orders"
 	} else {
-		x.load.pad = c.Pad
+		x.load.Pad = c.Pad
 	}
 	return nil
 }
 
 // measure adds a slice to the contender. Its duration follows from the speed of the one before.
-func (c *compareCmd) measure(ctx context.Context, b *Runner, x *contender) error {
+func (c *compareCmd) measure(ctx context.Context, b *bench.Runner, x *contender) error {
 	if c.Rate > 0 {
 		x.events = max(int(c.Rate*c.Slice.Seconds()), 1)
 	}
 	w := *x.load
 	began := time.Now()
-	seen, err := b.observe(ctx, x.nodes, &w, x.events, c.Rate)
+	seen, err := b.Observe(ctx, x.nodes, &w, x.events, c.Rate)
 	if err != nil {
 		return err
 	}
-	w.sum()
-	w.row.Open.P50MS, w.row.Open.P99MS, w.row.Open.floorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
-	w.row.coresPerNode = w.cpu / time.Since(began).Seconds() / float64(len(x.nodes.Nodes))
-	x.slices = append(x.slices, w.row)
-	x.events = max(int(w.row.AcceptedPerS*c.Slice.Seconds()), 1)
+	w.Sum()
+	w.Row.Open.P50MS, w.Row.Open.P99MS, w.Row.Open.FloorMS = seen.P50MS, seen.P99MS, b.Stalls.P99MS
+	w.Row.CoresPerNode = w.CPU / time.Since(began).Seconds() / float64(len(x.nodes.Nodes))
+	x.slices = append(x.slices, w.Row)
+	x.events = max(int(w.Row.AcceptedPerS*c.Slice.Seconds()), 1)
 	return nil
 }
 

@@ -1,16 +1,15 @@
-package bench
+package main
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -37,19 +36,19 @@ const soakSamples = 30
 
 // Run prints samples while it runs. It fails if a delivery was lost or the resource usage keeps growing.
 func (c *soakCmd) Run(ctx context.Context) error {
-	b, err := NewRunner(ctx, &Command{Conns: 16, DataDir: c.DataDir})
+	b, err := bench.NewRunner(ctx, &bench.Command{Conns: 16, DataDir: c.DataDir})
 	if err != nil {
 		return err
 	}
 	defer b.Close()
-	nodes, err := b.start(ctx, "--retention-bytes", strconv.FormatInt(c.RetentionBytes, 10))
+	nodes, err := b.Start(ctx, "--retention-bytes", strconv.FormatInt(c.RetentionBytes, 10))
 	if err != nil {
 		return err
 	}
-	defer remove(nodes)
-	w := &workload{event: "order.created", pad: c.Pad, expect: phaseSpec{Contains: sampleText}}
-	api, fields := nodes.Nodes[0].Client(), client.WebhookFields{Name: "soak", Events: []string{w.event}}
-	err = errors.Join(w.subscribe(ctx, api, fields, b.receiver.URL+"/h", c.Webhooks), w.subscribe(ctx, api, fields, b.receiver.URL+"/f", 1))
+	defer bench.Remove(nodes)
+	w := &bench.Workload{Event: "order.created", Pad: c.Pad, Expect: bench.PhaseSpec{Contains: bench.SampleText}}
+	api, fields := nodes.Nodes[0].Client(), client.WebhookFields{Name: "soak", Events: []string{w.Event}}
+	err = errors.Join(w.Subscribe(ctx, api, fields, b.Receiver.URL+"/h", c.Webhooks), w.Subscribe(ctx, api, fields, b.Receiver.URL+"/f", 1))
 	if err != nil {
 		return err
 	}
@@ -95,33 +94,12 @@ func soakOf(ctx context.Context, nodes *child.Cluster) (s soakSample, err error)
 	if err != nil {
 		return s, err
 	}
-	disk, err := sizeOf(nodes.Dir)
+	disk, err := bench.SizeOf(nodes.Dir)
 	if err != nil {
 		return s, err
 	}
-	m, err := readMetrics(ctx, nodes.Nodes[0])
+	m, err := bench.ReadMetrics(ctx, nodes.Nodes[0])
 	return soakSample{rss: float64(usage.RSS) / (1 << 20), goroutines: m["go_goroutines"], files: float64(len(files)), disk: float64(disk) / (1 << 20), pend: m["edgerelay_deliveries_pending"]}, err
-}
-
-// sizeOf returns the total size of the files in a directory. Files may appear and disappear while it runs.
-func sizeOf(dir string) (total int64, err error) {
-	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil || d.IsDir() {
-			return err
-		}
-		info, err := d.Info()
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err == nil {
-			total += info.Size()
-		}
-		return err
-	})
-	return total, err
 }
 
 // judge compares the last third of the samples with the third before it.

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
@@ -42,14 +43,14 @@ type streamsReport struct {
 
 // Run measures once.
 func (c *streamsCmd) Run(ctx context.Context) error {
-	nodes, err := startNodes(ctx, "", c.DataDir, 1, "--max-streams", strconv.Itoa(c.Streams))
+	nodes, err := bench.StartNodes(ctx, "", c.DataDir, 1, "--max-streams", strconv.Itoa(c.Streams))
 	if err != nil {
 		return err
 	}
-	defer remove(nodes)
+	defer bench.Remove(nodes)
 	node := nodes.Nodes[0]
 	events := int(c.Rate * float64(c.For))
-	readers, err := child.Start(ctx, "bench-listen", "--target", node.URL, "--streams", strconv.Itoa(c.Streams), "--stalled", strconv.Itoa(c.Stalled), "--events", strconv.Itoa(events))
+	readers, err := child.Start(ctx, "listen", "--target", node.URL, "--streams", strconv.Itoa(c.Streams), "--stalled", strconv.Itoa(c.Stalled), "--events", strconv.Itoa(events))
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func (c *streamsCmd) Run(ctx context.Context) error {
 	if err := c.resume(ctx, node, readers, &report); err != nil {
 		return err
 	}
-	return printJSON(report)
+	return bench.PrintJSON(report)
 }
 
 // publish runs the load generator, and waits until the healthy readers have received everything.
@@ -74,7 +75,7 @@ func (c *streamsCmd) publish(ctx context.Context, node, readers *child.Process, 
 	begun := time.Now()
 	sent := make(chan error, 1)
 	go func() {
-		s, err := publish(ctx, []*child.Process{node}, 16, 1, "--events", strconv.Itoa(report.Events), "--rate", strconv.FormatFloat(c.Rate, 'f', 1, 64))
+		s, err := bench.Publish(ctx, []*child.Process{node}, 16, 1, "--events", strconv.Itoa(report.Events), "--rate", strconv.FormatFloat(c.Rate, 'f', 1, 64))
 		if err == nil {
 			report.AnswerP99MS = s.P99MS
 		}
@@ -101,7 +102,7 @@ func (c *streamsCmd) publish(ctx context.Context, node, readers *child.Process, 
 // resume lets the stalled readers read, and waits until they have received everything.
 func (c *streamsCmd) resume(ctx context.Context, node, readers *child.Process, report *streamsReport) error {
 	begun := time.Now()
-	if err := call(ctx, "POST", readers.URL, nil, nil); err != nil {
+	if err := bench.Call(ctx, "POST", readers.URL, nil, nil); err != nil {
 		return err
 	}
 	seen, err := c.until(ctx, node, readers, report, int64(c.Streams)*int64(report.Events))
@@ -120,7 +121,7 @@ func (c *streamsCmd) until(ctx context.Context, node, readers *child.Process, re
 	progress := time.Now()
 	err := poll.Until(ctx, func() (bool, error) {
 		before := seen.Messages
-		if err := call(ctx, "GET", readers.URL, nil, &seen); err != nil {
+		if err := bench.Call(ctx, "GET", readers.URL, nil, &seen); err != nil {
 			return false, err
 		}
 		u, err := node.Usage()

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -84,7 +85,7 @@ func (c *filledCmd) Run(ctx context.Context) (err error) {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go keepUncached(ctx, stateDir(nodes, 0))
+	go keepUncached(ctx, bench.StateDir(nodes, 0))
 
 	if c.Rounds > 0 {
 		if err := c.compare(ctx, node); err != nil {
@@ -132,7 +133,7 @@ func (c *filledCmd) publish(ctx context.Context, node *countedNode, limit int) (
 	if err != nil {
 		return turn{}, err
 	}
-	sent, err := publish(ctx, node.Nodes, c.Conns, c.Batch, "--event", shopEvents[c.Data].eventType, "--data", c.Data,
+	sent, err := bench.Publish(ctx, node.Nodes, c.Conns, c.Batch, "--event", bench.ShopEvents[c.Data].EventType, "--data", c.Data,
 		"--seed", strconv.Itoa(node.events), "--events", strconv.Itoa(limit), "--for", c.Slice.String())
 	if err != nil {
 		return turn{}, err
@@ -203,11 +204,11 @@ func (c *filledCmd) measureNewNode(ctx context.Context, filled *countedNode) (tu
 	}
 	defer resume()
 
-	nodes, err := startNodes(ctx, c.Program, filled.Dir, 1)
+	nodes, err := bench.StartNodes(ctx, c.Program, filled.Dir, 1)
 	if err != nil {
 		return turn{}, err
 	}
-	defer remove(nodes)
+	defer bench.Remove(nodes)
 
 	node := &countedNode{Cluster: nodes}
 	t, err := c.publish(ctx, node, math.MaxInt)
@@ -226,12 +227,12 @@ func (n *countedNode) awaitReady(ctx context.Context) error {
 	defer cancel()
 
 	return poll.Until(ctx, func() (bool, error) {
-		return call(ctx, "GET", n.Nodes[0].URL+"/readyz", nil, nil) == nil, nil
+		return bench.Call(ctx, "GET", n.Nodes[0].URL+"/readyz", nil, nil) == nil, nil
 	})
 }
 
 func (n *countedNode) keptPerEvent() (float64, error) {
-	kept, err := keptBytes(n.Cluster)
+	kept, err := bench.KeptBytes(n.Cluster)
 	return float64(kept) / float64(n.events), err
 }
 
@@ -262,7 +263,7 @@ func (n *countedNode) findOldestOrder(ctx context.Context, filter string) (time.
 			Data       []struct{ ID string }
 			NextCursor string `json:"next_cursor"`
 		}
-		if err := call(ctx, "GET", n.Nodes[0].URL+"/api/events?"+query.Encode(), nil, &page); err != nil {
+		if err := bench.Call(ctx, "GET", n.Nodes[0].URL+"/api/events?"+query.Encode(), nil, &page); err != nil {
 			return 0, err
 		}
 

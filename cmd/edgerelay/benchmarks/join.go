@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 )
 
@@ -21,13 +22,13 @@ type joinCmd struct {
 
 // Run prints the latency of accepted publishes before, during and after the join.
 func (c *joinCmd) Run(ctx context.Context) error {
-	nodes, err := startNodes(ctx, "", c.DataDir, 3)
+	nodes, err := bench.StartNodes(ctx, "", c.DataDir, 3)
 	if err != nil {
 		return err
 	}
-	defer remove(nodes)
+	defer bench.Remove(nodes)
 	const pad = 48 << 10
-	if _, err := publish(ctx, nodes.Nodes, 4, 20, "--events", strconv.FormatInt(c.Bytes/pad*3/4, 10), "--pad", strconv.Itoa(pad)); err != nil {
+	if _, err := bench.Publish(ctx, nodes.Nodes, 4, 20, "--events", strconv.FormatInt(c.Bytes/pad*3/4, 10), "--pad", strconv.Itoa(pad)); err != nil {
 		return err
 	}
 
@@ -70,14 +71,14 @@ func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[le
 type joinPhase struct {
 	name  string
 	p99   []float64
-	still stallDetector
+	still bench.StallDetector
 }
 
 // measure publishes at the configured rate the given number of times, and adds the p99 latencies to p.
 func (c *joinCmd) measure(ctx context.Context, nodes *child.Cluster, p *joinPhase, times int) error {
-	defer p.still.watch()()
+	defer p.still.Watch()()
 	for range times {
-		sent, err := publish(ctx, nodes.Nodes[:2], 4, 1, "--events", strconv.Itoa(int(c.For.Seconds()*float64(c.Rate))), "--rate", strconv.Itoa(c.Rate))
+		sent, err := bench.Publish(ctx, nodes.Nodes[:2], 4, 1, "--events", strconv.Itoa(int(c.For.Seconds()*float64(c.Rate))), "--rate", strconv.Itoa(c.Rate))
 		if err != nil {
 			return err
 		}
@@ -98,5 +99,5 @@ func joined(ctx context.Context, nodes *child.Cluster) (bool, error) {
 			held++
 		}
 	}
-	return held == len(now.Partitions) && settled(now), nil
+	return held == len(now.Partitions) && bench.Settled(now), nil
 }

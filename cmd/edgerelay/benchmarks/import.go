@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 )
@@ -35,8 +36,8 @@ type importCmd struct {
 
 // importResult has the measurements of one program in one cluster size.
 type importResult struct {
-	sent    *loadResult
-	seen    receiverResult
+	sent    *bench.LoadResult
+	seen    bench.ReceiverResult
 	lost    int64 // deliveries of the import
 	orders  orderResult
 	cpu     time.Duration // of all nodes
@@ -73,19 +74,19 @@ func (c *importCmd) Run(ctx context.Context) error {
 
 // runProgram measures an import on new nodes.
 func (c *importCmd) runProgram(ctx context.Context, program string, size int) (*importResult, error) {
-	r, err := NewRunner(ctx, &Command{Program: program, Nodes: size, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
+	r, err := bench.NewRunner(ctx, &bench.Command{Program: program, Nodes: size, DataDir: c.DataDir, DebugAddr: c.DebugAddr})
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
 
-	nodes, err := r.start(ctx, c.NodeFlag...)
+	nodes, err := r.Start(ctx, c.NodeFlag...)
 	if err != nil {
 		return nil, err
 	}
-	defer remove(nodes)
+	defer bench.Remove(nodes)
 
-	if err := c.subscribe(ctx, nodes, r.receiver.URL); err != nil {
+	if err := c.subscribe(ctx, nodes, r.Receiver.URL); err != nil {
 		return nil, err
 	}
 
@@ -95,32 +96,32 @@ func (c *importCmd) runProgram(ctx context.Context, program string, size int) (*
 	}
 	defer orders.close()
 
-	r.printf("the import starts\n")
-	return c.measure(ctx, nodes, r.receiver.URL, orders)
+	r.Printf("the import starts\n")
+	return c.measure(ctx, nodes, r.Receiver.URL, orders)
 }
 
-func (c *importCmd) keys() keyLayout {
+func (c *importCmd) keys() bench.KeyLayout {
 	if !c.Ordered {
-		return keyLayout{}
+		return bench.KeyLayout{}
 	}
-	return keyLayout{Batch: c.Batch, Updates: c.Updates}
+	return bench.KeyLayout{Batch: c.Batch, Updates: c.Updates}
 }
 
 // subscribe creates the webhooks of the import, and tells the receiver what to expect.
 func (c *importCmd) subscribe(ctx context.Context, nodes *child.Cluster, receiver string) error {
-	s := &side{nodes: nodes, ordered: c.Ordered}
-	s.event = shopEvents["stock"].eventType
-	s.expect = phaseSpec{Events: c.Events, Contains: `"sku":"SKU-`, Keys: c.keys(), Untimed: true}
+	s := &bench.Side{Nodes: nodes, Ordered: c.Ordered}
+	s.Event = bench.ShopEvents["stock"].EventType
+	s.Expect = bench.PhaseSpec{Events: c.Events, Contains: `"sku":"SKU-`, Keys: c.keys(), Untimed: true}
 	if c.Script {
-		if err := pairs["script"].change(ctx, s); err != nil {
+		if err := bench.Pairs["script"].Change(ctx, s); err != nil {
 			return err
 		}
 	}
 
-	if err := s.createWebhooks(ctx, []string{receiver}, c.Fanout); err != nil {
+	if err := s.CreateWebhooks(ctx, []string{receiver}, c.Fanout); err != nil {
 		return err
 	}
-	return call(ctx, "POST", receiver+"/phase", s.expect, nil)
+	return bench.Call(ctx, "POST", receiver+"/phase", s.Expect, nil)
 }
 
 // measure publishes the import, and publishes orders until the import is delivered.
@@ -134,11 +135,11 @@ func (c *importCmd) measure(
 
 	result := &importResult{}
 	missingUpdates := func() (int64, error) {
-		err := call(ctx, "GET", receiver+"/phase", nil, &result.seen)
+		err := bench.Call(ctx, "GET", receiver+"/phase", nil, &result.seen)
 		return int64(c.Events*c.Fanout) - result.seen.Received, err
 	}
 	err = orders.publishDuring(ctx, c.Rate, func(ctx context.Context) (err error) {
-		result.sent, err = publish(ctx, nodes.Nodes, c.Conns, c.Batch, "--event", shopEvents["stock"].eventType,
+		result.sent, err = bench.Publish(ctx, nodes.Nodes, c.Conns, c.Batch, "--event", bench.ShopEvents["stock"].EventType,
 			"--data=stock", fmt.Sprint("--events=", c.Events), fmt.Sprint("--updates=", c.keys().Updates))
 		if err != nil {
 			return err

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/bench"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/child"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/poll"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -128,9 +129,9 @@ func (s *orderStream) publish(ctx context.Context, due time.Time) error {
 	s.mu.Unlock()
 
 	order := client.NewEvent{
-		ID:    string(appendRandomID(nil, seq, 0)), // without a time, it differs from the ids of the load generator
+		ID:    string(bench.AppendRandomID(nil, seq, 0)), // without a time, it differs from the ids of the load generator
 		Event: "order.created",
-		Data:  json.RawMessage(AppendOrder(nil, rand.New(rand.NewPCG(0, scatter(seq))))),
+		Data:  json.RawMessage(bench.AppendOrder(nil, rand.New(rand.NewPCG(0, bench.Scatter(seq))))),
 	}
 	return poll.Until(ctx, func() (bool, error) {
 		_, err := s.apis[seq%len(s.apis)].Publish(ctx, order)
@@ -156,7 +157,7 @@ func isRefusal(err error) bool {
 
 func (s *orderStream) receive(c *fasthttp.RequestCtx) {
 	now := time.Now()
-	seq, _, err := parseEventID(string(c.Request.Header.Peek("webhook-id")))
+	seq, _, err := bench.ParseEventID(string(c.Request.Header.Peek("webhook-id")))
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
