@@ -317,7 +317,7 @@ func (h *hostile) request(r *hostileRoute) (*http.Request, []byte) {
 	req := &http.Request{Method: method, URL: &url.URL{Path: path, RawQuery: query.Encode()}, Header: http.Header{}}
 	req.Header.Set("Authorization", "Bearer "+servertest.AdminKey)
 	for h.often(15) {
-		req.Header.Set(pick(h, "Idempotency-Key", "X-Request-Id", "Edgerelay-Store", "Accept-Encoding", "Authorization", "Origin", "X-Forwarded-For", "Sec-Fetch-Site", "Accept", "Connection"), strings.Map(printable, h.word()))
+		req.Header.Set(pick(h, "Idempotency-Key", "X-Request-Id", "Edgerelay-Tenant", "Accept-Encoding", "Authorization", "Origin", "X-Forwarded-For", "Sec-Fetch-Site", "Accept", "Connection"), strings.Map(printable, h.word()))
 	}
 	if len(r.bodies) == 0 && h.often(90) {
 		return req, nil

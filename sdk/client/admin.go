@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"iter"
@@ -85,7 +84,7 @@ type Settings struct {
 	// Signature is the additional signature of webhooks that have none of their own. It has no Secret.
 	Signature *Signature `json:"signature"`
 
-	// BuiltInEventTypes is false if the tenant has only its own event types. Older servers leave it nil.
+	// BuiltInEventTypes is false if the tenant has only its own event types.
 	BuiltInEventTypes *bool `json:"built_in_event_types"`
 }
 
@@ -156,11 +155,7 @@ type NewKey struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
 	// Tenant is the tenant that the key belongs to; "" for an admin key.
-	Tenant string `json:"-"`
-	// Store is the former name of Tenant.
-	//
-	// Deprecated: Use Tenant.
-	Store     string    `json:"store,omitzero"`
+	Tenant    string    `json:"tenant,omitzero"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 }
 
@@ -171,7 +166,6 @@ func (c *Client) ListKeys(ctx context.Context) iter.Seq2[*Key, error] {
 
 // CreateKey creates a key. Only this response contains Key.Key.
 func (c *Client) CreateKey(ctx context.Context, k NewKey) (*Key, error) {
-	k.Store = cmp.Or(k.Tenant, k.Store)
 	return one[Key](ctx, c, call{method: http.MethodPost, path: "/api/keys"}, k)
 }
 

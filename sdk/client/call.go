@@ -318,7 +318,7 @@ func (c *Client) request(ctx context.Context, k call) (*http.Request, error) {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}
 	if c.tenant != "" {
-		req.Header.Set("Edgerelay-Store", c.tenant)
+		req.Header.Set("Edgerelay-Tenant", c.tenant)
 	}
 	setIfMatch(req)
 	setAskFirst(req)

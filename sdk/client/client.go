@@ -37,10 +37,6 @@ type Options struct {
 	Key string
 	// Tenant selects a tenant for an admin key. Other keys belong to one tenant.
 	Tenant string
-	// Store is the former name of Tenant.
-	//
-	// Deprecated: Use Tenant.
-	Store string
 	// HTTP sends the requests. Default: a new client. Leave its Timeout at 0, because it would end a Stream. Calls are
 	// limited by Timeout below.
 	HTTP *http.Client
@@ -78,11 +74,7 @@ type Client struct {
 
 // New returns a Client. It sends no request.
 func New(opt Options) (*Client, error) {
-	tenant := cmp.Or(opt.Tenant, opt.Store)
-	if opt.Store != "" && opt.Store != tenant {
-		return nil, errors.New("the options Tenant and Store name different tenants; set only Tenant")
-	}
-	if strings.ContainsAny(opt.Key+tenant, "\r\n") {
+	if strings.ContainsAny(opt.Key+opt.Tenant, "\r\n") {
 		return nil, errors.New("the key and the tenant must be one line each")
 	}
 	urls, err := parseServers(cmp.Or(opt.Server, DefaultServer))
@@ -90,7 +82,7 @@ func New(opt Options) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{
-		servers: &servers{urls: urls}, key: opt.Key, tenant: tenant,
+		servers: &servers{urls: urls}, key: opt.Key, tenant: opt.Tenant,
 		http: opt.HTTP, timeout: opt.Timeout, retries: opt.Retries, idle: time.Minute,
 	}
 	if c.http == nil {
@@ -147,7 +139,7 @@ type Answer struct {
 	RequestID string
 	// Date is the node's time, in seconds. It is zero if the response does not have it.
 	Date time.Time
-	// ETag is the version of a single resource, for IfMatch. It is empty in lists, and from older releases.
+	// ETag is the version of a single resource, for IfMatch. It is empty in lists.
 	ETag string
 }
 

@@ -117,7 +117,7 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 					t.Errorf("sent %s", s.got[0].body)
 				}
 				for _, g := range s.got {
-					if g.body != s.got[0].body || g.header.Get("Authorization") != "Bearer secret" || g.header.Get("Edgerelay-Store") != "acme" || g.header.Get("Idempotency-Key") != "" {
+					if g.body != s.got[0].body || g.header.Get("Authorization") != "Bearer secret" || g.header.Get("Edgerelay-Tenant") != "acme" || g.header.Get("Idempotency-Key") != "" {
 						t.Errorf("a try was %s with %v", g.body, g.header)
 					}
 				}
@@ -234,12 +234,6 @@ func TestPushProgress(t *testing.T) {
 			t.Errorf("told %v", told)
 		}
 	})
-}
-
-func TestOptionsThatNameTwoTenantsAreRefused(t *testing.T) {
-	if _, err := New(Options{Tenant: "a", Store: "b"}); err == nil {
-		t.Error("they are accepted")
-	}
 }
 
 // asError returns the *Error in err, or nil.

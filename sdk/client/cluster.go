@@ -27,10 +27,10 @@ type Cluster struct {
 	ExceededShares []ExceededShare `json:"exceeded_shares"`
 	// LastBackupAt is when the last confirmed backup began; nil if there is none.
 	LastBackupAt *time.Time `json:"last_backup_at"`
-	// SecretKeyID identifies the key in secret.key that encrypts secrets. Older servers leave it empty.
+	// SecretKeyID identifies the key in secret.key that encrypts secrets.
 	SecretKeyID string `json:"secret_key_id"`
 	// Findings has the results of the server's checks. Availability says in a sentence whether events are accepted, and
-	// whether another node may fail. Servers up to 0.4.0 leave both empty.
+	// whether another node may fail.
 	Findings     []ClusterFinding `json:"findings"`
 	Availability string           `json:"availability"`
 }
@@ -88,10 +88,9 @@ type Node struct {
 	WithoutJoin bool          `json:"without_join"` // it was started without --join
 	Drained     bool          `json:"drained"`      // an operator has asked that it leads nothing
 	Problems    []NodeProblem `json:"problems"`
-	// Settings has the settings that must be the same on all nodes, by flag. It is empty if the node is unreachable or
-	// runs an older version.
+	// Settings has the settings that must be the same on all nodes, by flag. It is empty if the node is unreachable.
 	Settings map[string]string `json:"settings"`
-	// Usage is nil if the node is unreachable, has just started or runs an older version.
+	// Usage is nil if the node is unreachable or has just started.
 	Usage *NodeUsage `json:"usage"`
 }
 
@@ -278,7 +277,6 @@ func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 }
 
 // BackupWithoutEvents is like Backup, but leaves out events and their deliveries. Don't call ConfirmBackup for it.
-// Servers up to 0.4.0 refuse it with an Error whose Field is no_events.
 func (c *Client) BackupWithoutEvents(ctx context.Context) (io.ReadCloser, error) {
 	return c.backup(ctx, url.Values{"no_events": {"true"}})
 }

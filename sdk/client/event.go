@@ -183,7 +183,6 @@ type EventFilter struct {
 	Since, Until time.Time
 	Limit        int // maximum number of results; 0: no limit
 	// Summary is delivered, waiting, failed or skipped. It replaces Status, and also finds events without a delivery.
-	// Servers up to 0.4.0 refuse it with an Error whose Field is summary.
 	Summary string
 }
 
@@ -193,7 +192,7 @@ func (c *Client) ListEvents(ctx context.Context, f EventFilter) iter.Seq2[*Event
 }
 
 func (f EventFilter) query() url.Values {
-	return filters("event", f.Event, "status", wireStatus(f.Status), "webhook_id", f.WebhookID, "customer", f.Customer,
+	return filters("event", f.Event, "status", f.Status, "webhook_id", f.WebhookID, "customer", f.Customer,
 		"summary", f.Summary, "text", f.Text, "since", stamp(f.Since), "until", stamp(f.Until))
 }
 

@@ -42,10 +42,9 @@ type Outage struct {
 	AtLeast     bool      `json:"at_least"`   // there are more than Deliveries
 	Since       time.Time `json:"since"`      // when the first of them failed permanently
 	Until       time.Time `json:"until"`
-	Schedule    string    `json:"schedule"`     // the webhook's retry schedule, such as "3 attempts over about 3 seconds"
-	LongerRetry string    `json:"longer_retry"` // Deprecated: It is always "".
-	AutoReplay  bool      `json:"auto_replay"`  // the webhook's setting
-	Automatic   int       `json:"automatic"`    // how many of Deliveries are sent again by themselves
+	Schedule    string    `json:"schedule"`    // the webhook's retry schedule, such as "3 attempts over about 3 seconds"
+	AutoReplay  bool      `json:"auto_replay"` // the webhook's setting
+	Automatic   int       `json:"automatic"`   // how many of Deliveries are sent again by themselves
 }
 
 // ListOutages lists the webhooks that lost deliveries because their receivers were unavailable. Replayed failures do
@@ -70,16 +69,8 @@ type FailureFilter struct {
 }
 
 func (f *FailureFilter) query() url.Values {
-	return filters("status", wireStatus(f.Status), "event", f.Event, "response_code", code(f.ResponseCode),
+	return filters("status", f.Status, "event", f.Event, "response_code", code(f.ResponseCode),
 		"error", f.Error, "since", stamp(f.Since), "until", stamp(f.Until))
-}
-
-// wireStatus returns the status of a delivery in the word that nodes of every release understand.
-func wireStatus(status string) string {
-	if status == "failed" {
-		return "dead"
-	}
-	return status
 }
 
 // FindFailures lists the selected failures of a webhook's dead-letter queue, newest first.

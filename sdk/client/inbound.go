@@ -26,9 +26,6 @@ type Inbound struct {
 	Plugin       *InboundPlugin `json:"plugin"`
 	KeptRequests int            `json:"kept_requests"` // see RetryInbound
 
-	// Deprecated: It is empty from version 0.7.0 on, in which all endpoints build the same events.
-	Compatibility string `json:"compatibility"`
-
 	PreviousSecretExpiresAt time.Time       `json:"previous_secret_expires_at"` // zero: only one secret is valid
 	LastRequest             *InboundRequest `json:"last_request"`               // nil: none since the nodes started
 	CreatedAt               time.Time       `json:"created_at"`
@@ -65,9 +62,6 @@ type InboundFields struct {
 	// OnFailedTrial says what happens if a new Plugin fails on a request that the endpoint accepts now. save, the
 	// default, gives a warning. reject saves nothing, and the error has CodeTrialFailed.
 	OnFailedTrial string `json:"on_failed_trial,omitzero"`
-
-	// Deprecated: Nodes refuse a release here from version 0.7.0 on.
-	Compatibility *string `json:"compatibility,omitzero"`
 }
 
 // InboundRequest is a request that an inbound endpoint received.

@@ -9,8 +9,7 @@ import (
 // WebhookState says whether the events of a webhook arrive, and if not, why.
 type WebhookState struct {
 	Name     string    `json:"name"`     // such as active, on_hold or retry_after
-	Summary  string    `json:"summary"`  // active delayed failing paused off; "" from nodes before 0.5.0
-	Label    string    `json:"label"`    // show Summary and Reason instead
+	Summary  string    `json:"summary"`  // active delayed failing paused off
 	Severity string    `json:"severity"` // ok notice problem
 	Reason   string    `json:"reason"`   // a sentence for people
 	Advice   string    `json:"advice"`   // what happens next, or what helps

@@ -51,7 +51,7 @@ type Erasure struct {
 	TypesWithoutReferences []string `json:"types_without_references"`
 	// OtherFields counts the events that EraseOptions.Field has left out, by the reference that has the value.
 	OtherFields map[string]int `json:"other_fields,omitempty"`
-	// Deliveries has the deliveries that the erasure cancels. Nodes before 0.5.0 don't report them.
+	// Deliveries has the deliveries that the erasure cancels.
 	Deliveries []CancelledDeliveries `json:"deliveries,omitempty"`
 }
 

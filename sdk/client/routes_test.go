@@ -178,11 +178,11 @@ func TestMethodsSendTheDocumentedRequests(t *testing.T) {
 		`PUT /api/event-types/a.b {"description":"d","schema":{"type":"object"}}`: func(ctx context.Context, c *Client) error {
 			return second(c.PutEventType(ctx, "a.b", EventTypeFields{Description: "d", Schema: json.RawMessage(`{"type":"object"}`)}))
 		},
-		`DELETE /api/event-types/a.b `:   func(ctx context.Context, c *Client) error { return c.DeleteEventType(ctx, "a.b") },
-		`GET /api/stores?limit=100 `:     func(ctx context.Context, c *Client) error { return drain(c.ListTenants(ctx)) },
-		`POST /api/stores {"name":"eu"}`: func(ctx context.Context, c *Client) error { return second(c.CreateTenant(ctx, "eu")) },
-		`GET /api/keys?limit=100 `:       func(ctx context.Context, c *Client) error { return drain(c.ListKeys(ctx)) },
-		`POST /api/keys {"name":"ci","role":"publish","store":"eu"}`: func(ctx context.Context, c *Client) error {
+		`DELETE /api/event-types/a.b `:    func(ctx context.Context, c *Client) error { return c.DeleteEventType(ctx, "a.b") },
+		`GET /api/tenants?limit=100 `:     func(ctx context.Context, c *Client) error { return drain(c.ListTenants(ctx)) },
+		`POST /api/tenants {"name":"eu"}`: func(ctx context.Context, c *Client) error { return second(c.CreateTenant(ctx, "eu")) },
+		`GET /api/keys?limit=100 `:        func(ctx context.Context, c *Client) error { return drain(c.ListKeys(ctx)) },
+		`POST /api/keys {"name":"ci","role":"publish","tenant":"eu"}`: func(ctx context.Context, c *Client) error {
 			return second(c.CreateKey(ctx, NewKey{Name: "ci", Role: "publish", Tenant: "eu"}))
 		},
 		`DELETE /api/keys/k `:       func(ctx context.Context, c *Client) error { return c.RevokeKey(ctx, "k") },

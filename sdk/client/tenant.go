@@ -7,8 +7,6 @@ import (
 	"time"
 )
 
-// Requests call a tenant a store, because nodes of every release understand that word.
-
 // Tenant has its own webhooks, events and keys, and no access to those of other tenants.
 type Tenant struct {
 	Answer `json:"-"`
@@ -20,54 +18,21 @@ type Tenant struct {
 
 // ListTenants lists the tenants. It needs an admin key.
 func (c *Client) ListTenants(ctx context.Context) iter.Seq2[*Tenant, error] {
-	return list[Tenant](ctx, c, "/api/stores", nil, 0)
+	return list[Tenant](ctx, c, "/api/tenants", nil, 0)
 }
 
 // CreateTenant creates a tenant. It needs an admin key.
 func (c *Client) CreateTenant(ctx context.Context, name string) (*Tenant, error) {
-	return one[Tenant](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, map[string]string{"name": name})
+	return one[Tenant](ctx, c, call{method: http.MethodPost, path: "/api/tenants"}, map[string]string{"name": name})
 }
 
 // CreateTenantWithoutBuiltInTypes is CreateTenant for a tenant that has only the event types that it defines.
 func (c *Client) CreateTenantWithoutBuiltInTypes(ctx context.Context, name string) (*Tenant, error) {
 	body := map[string]any{"name": name, "built_in_event_types": false}
-	return one[Tenant](ctx, c, call{method: http.MethodPost, path: "/api/stores"}, body)
+	return one[Tenant](ctx, c, call{method: http.MethodPost, path: "/api/tenants"}, body)
 }
 
 // DeleteTenant deletes a tenant with its webhooks, event types, plugins and keys. It needs an admin key.
 func (c *Client) DeleteTenant(ctx context.Context, name string) error {
-	return c.Do(ctx, http.MethodDelete, "/api/stores/"+segment(name), nil, nil)
-}
-
-// Store is the former name of Tenant.
-//
-// Deprecated: Use Tenant.
-type Store = Tenant
-
-// ListStores is the former name of ListTenants.
-//
-// Deprecated: Use ListTenants.
-func (c *Client) ListStores(ctx context.Context) iter.Seq2[*Tenant, error] {
-	return c.ListTenants(ctx)
-}
-
-// CreateStore is the former name of CreateTenant.
-//
-// Deprecated: Use CreateTenant.
-func (c *Client) CreateStore(ctx context.Context, name string) (*Tenant, error) {
-	return c.CreateTenant(ctx, name)
-}
-
-// CreateStoreWithoutBuiltInTypes is the former name of CreateTenantWithoutBuiltInTypes.
-//
-// Deprecated: Use CreateTenantWithoutBuiltInTypes.
-func (c *Client) CreateStoreWithoutBuiltInTypes(ctx context.Context, name string) (*Tenant, error) {
-	return c.CreateTenantWithoutBuiltInTypes(ctx, name)
-}
-
-// DeleteStore is the former name of DeleteTenant.
-//
-// Deprecated: Use DeleteTenant.
-func (c *Client) DeleteStore(ctx context.Context, name string) error {
-	return c.DeleteTenant(ctx, name)
+	return c.Do(ctx, http.MethodDelete, "/api/tenants/"+segment(name), nil, nil)
 }

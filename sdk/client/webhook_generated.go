@@ -87,7 +87,7 @@ type Webhook struct {
 	Secret        string       `json:"secret"`
 	PublicKey     string       `json:"public_key"`
 	Quarantined   []Quarantine `json:"quarantined"`
-	State         WebhookState `json:"state"`  // zero from nodes of older releases
+	State         WebhookState `json:"state"`
 	Status        string       `json:"status"` // active paused disabled failing breaker_open
 	StatusReason  string       `json:"status_reason"`
 	NextAttemptAt string       `json:"next_attempt_at"` // set with breaker_open

@@ -106,7 +106,7 @@ func (d *drift) compare(name string, to *route, item, operation object) {
 	}
 	query := slices.Clone(to.query)
 	if !to.public {
-		query = append(query, "store", "tenant")
+		query = append(query, "tenant")
 	}
 	var variables []string
 	for segment := range strings.SplitSeq(to.path, "/") {

@@ -126,7 +126,7 @@ func (r *call) checkQuery() error {
 	var seen []string
 	for name, value := range r.QueryArgs().All() {
 		n := string(name)
-		namesTenant := (n == "tenant" || n == "store") && !r.route.public
+		namesTenant := n == "tenant" && !r.route.public
 		switch {
 		case !namesTenant && !slices.Contains(r.route.query, n):
 			return r.route.unknownParameter(decode.Shorten(n))
@@ -143,7 +143,7 @@ func (r *call) checkQuery() error {
 }
 
 func (r *route) unknownParameter(name string) error {
-	known := slices.DeleteFunc(slices.Clone(r.query), func(name string) bool { return name == "all_stores" }) // an alias
+	known := slices.Clone(r.query)
 	if !r.public {
 		known = append(known, "tenant")
 	}

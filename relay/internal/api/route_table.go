@@ -103,9 +103,7 @@ func (t *routeTable) findURI(method string, u *fasthttp.URI) (map[string]*route,
 
 // endInName has the paths that are followed by a name that users choose. If the rest is not a route, all of it is the
 // name, for the methods that take one.
-var endInName = []string{
-	"/api/event-types/", "/api/plugins/", "/api/tenants/", "/api/stores/", "/api/keys/", "/api/cluster/nodes/",
-}
+var endInName = []string{"/api/event-types/", "/api/plugins/", "/api/tenants/", "/api/keys/", "/api/cluster/nodes/"}
 
 // find returns the path's routes by method, or nil if the path does not exist.
 func (t *routeTable) find(path string) (map[string]*route, variables) {

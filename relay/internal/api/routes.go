@@ -1,6 +1,8 @@
 package api
 
 import (
+	"strings"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/audit"
@@ -222,7 +224,7 @@ func routes(opt *Options, s *resources) []route {
 			role: support, body: web.SmallBody, types: asJSON, audit: "failures.replay"},
 		{method: "GET", path: "/api/jobs", handler: onAllWebhooks(s.jobs, jobs.Handler.List), role: read, query: paged},
 		{method: "GET", path: "/api/stats", handler: on(s.stats, stats.Handler.Totals),
-			role: read, query: []string{"window", "since", "until", "all_tenants", "all_stores"}},
+			role: read, query: []string{"window", "since", "until", "all_tenants"}},
 		{method: "GET", path: "/api/outages", handler: on(s.problems, problems.Handler.ListOutages),
 			role: read, query: append(paged, "webhook_id")},
 		{method: "GET", path: "/api/problems", handler: on(s.problems, problems.Handler.List),
@@ -320,12 +322,6 @@ func routes(opt *Options, s *resources) []route {
 			role: admin, body: web.SmallBody, types: asJSON, audit: "store.create"},
 		{method: "DELETE", path: "/api/tenants/{id}", handler: on(s.tenants, tenants.Handler.Delete),
 			role: admin, audit: "store.delete"},
-		{method: "GET", path: "/api/stores", handler: on(s.tenants, tenants.Handler.List),
-			role: admin, query: append(paged, "text")},
-		{method: "POST", path: "/api/stores", handler: on(s.tenants, tenants.Handler.Create),
-			role: admin, body: web.SmallBody, types: asJSON, audit: "store.create"},
-		{method: "DELETE", path: "/api/stores/{id}", handler: on(s.tenants, tenants.Handler.Delete),
-			role: admin, audit: "store.delete"},
 		{method: "GET", path: "/api/customers", handler: on(s.customers, customers.Handler.List),
 			role: read, query: append(paged, "text", "status")},
 		{method: "GET", path: "/api/portal-links", handler: on(s.portal, portal.Handler.ListLinks),
@@ -356,6 +352,17 @@ func routes(opt *Options, s *resources) []route {
 		{method: "DELETE", path: "/api/event-types/{id}", handler: on(s.eventTypes, eventtypes.Handler.Delete),
 			role: manage, audit: "event_type.delete"},
 	}
+}
+
+// storeRoutes returns the routes of tenants under the path that the Go client of 0.6.0 calls. They are not documented.
+func storeRoutes(public []route) (copies []route) {
+	for _, to := range public {
+		if rest, ok := strings.CutPrefix(to.path, "/api/tenants"); ok {
+			to.path = "/api/stores" + rest
+			copies = append(copies, to)
+		}
+	}
+	return copies
 }
 
 // sessionRoutes returns the routes that only the admin UI uses. Programs send their key instead.

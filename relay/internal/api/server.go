@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"sync/atomic"
 
 	"github.com/valyala/fasthttp"
@@ -43,7 +44,7 @@ func New(opt Options) *Server {
 
 	public := routes(&opt, s.resources)
 	s.resources.pages.document = openAPI(public)
-	s.routes = newRouteTable(append(public, sessionRoutes(s.resources)...))
+	s.routes = newRouteTable(slices.Concat(public, storeRoutes(public), sessionRoutes(s.resources)))
 
 	s.requests = share.Gate{Resource: relay.ResourceRequests, Refusals: opt.Refusals}
 	s.http = s.newHTTPServer()

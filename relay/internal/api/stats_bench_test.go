@@ -70,7 +70,7 @@ func BenchmarkStats(b *testing.B) {
 		opt.Cluster = notPaused{}
 		s := New(opt)
 
-		for _, query := range []string{"window=24h", "window=7d", "window=24h&all_stores=true", "window=7d&all_stores=true"} {
+		for _, query := range []string{"window=24h", "window=7d", "window=24h&all_tenants=true", "window=7d&all_tenants=true"} {
 			b.Run(query, func(b *testing.B) { measureGet(b, s, "/api/stats?"+query) })
 		}
 	})

@@ -20,7 +20,7 @@ func newTenant(t *testing.T, n *servertest.Node, name string) *tenant {
 	admin := servertest.Key{Key: servertest.AdminKey}.Header()
 	n.Must(t, 201, "POST", "/api/tenants", fmt.Sprintf(`{"name":%q}`, name), admin)
 	var key servertest.Key
-	request := fmt.Sprintf(`{"name":"k","role":"manage","store":%q}`, name)
+	request := fmt.Sprintf(`{"name":"k","role":"manage","tenant":%q}`, name)
 	n.Must(t, 201, "POST", "/api/keys", request, admin).Into(t, &key)
 
 	own := &tenant{name: name, header: key.Header(), receiver: newReceiver(t)}

@@ -105,7 +105,7 @@ func openShop(t *testing.T, n *servertest.Node, name string) *shop {
 		oddType: "order.created", oddTotal: "150", oddID: "odd",
 	}
 	n.Must(t, 201, "POST", "/api/tenants", `{"name":"`+name+`"}`, asOperator)
-	s.admin(201, "POST", "/api/keys", `{"name":"checkout","role":"publish","store":"`+name+`"}`).Into(t, &s.key)
+	s.admin(201, "POST", "/api/keys", `{"name":"checkout","role":"publish","tenant":"`+name+`"}`).Into(t, &s.key)
 
 	url := servertest.NewServer(t, s).URL
 	orders := `{"name":"Orders","url":"` + url + `","events":["order.*"],"filter":"data.total > 100"}`

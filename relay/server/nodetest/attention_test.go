@@ -66,7 +66,7 @@ func TestOnlyOperatorsSeeStrangersAndNotForLong(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, mine, theirs := servertest.StartWithTenants(t)
 		var reader servertest.Key
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","store":"default"}`, asOperator).
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","tenant":"default"}`, asOperator).
 			Into(t, &reader)
 
 		n.Must(t, 401, "POST", "/api/events?tenant=mine", servertest.Order, "Authorization: Bearer erk_guess")

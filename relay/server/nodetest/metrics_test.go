@@ -50,9 +50,9 @@ func TestMetricsAnswerWhatIsWrong(t *testing.T) {
 
 		var root, own, other servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"a","role":"read","store":"default"}`, root.Header()).Into(t, &own)
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"b","role":"read","store":"blue"}`, root.Header()).Into(t, &other)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"a","role":"read","tenant":"default"}`, root.Header()).Into(t, &own)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"b","role":"read","tenant":"blue"}`, root.Header()).Into(t, &other)
 		if text := n.Metrics(t, own.Header()); !strings.Contains(text, paused.ID) {
 			t.Error("a store does not see its own webhooks")
 		}

@@ -187,14 +187,14 @@ func TestTenantGetsHalfOfTheStreams(t *testing.T) {
 	servertest.OnOneNode(t, servertest.LimitPerNode)
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--max-streams", "20")
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"other"}`)
 		for range 10 {
 			n.OpenStream(t, "")
 		}
 		if r := n.Ask(t, "GET", "/api/events/stream", ""); r.Status != 503 {
 			t.Errorf("one more stream: %d %s", r.Status, r.Raw)
 		}
-		n.OpenStream(t, "", "Edgerelay-Store: other")
+		n.OpenStream(t, "", "Edgerelay-Tenant: other")
 		wantExceeded(t, n, "default//streams")
 	})
 }

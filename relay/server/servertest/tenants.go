@@ -38,8 +38,8 @@ func StartWithTenants(t testing.TB) (n *Node, mine, theirs string) {
 	admin := Key{Key: AdminKey}.Header()
 	create := func(tenant string) string {
 		var k Key
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"`+tenant+`"}`, admin)
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"manage","store":"`+tenant+`"}`, admin).Into(t, &k)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"`+tenant+`"}`, admin)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"manage","tenant":"`+tenant+`"}`, admin).Into(t, &k)
 		return k.Header()
 	}
 	return n, create("mine"), create("theirs")

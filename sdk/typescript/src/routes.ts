@@ -2,7 +2,7 @@
 
 import {Caller, path, type CallOptions} from './call.js';
 import type {
-  Attempt, Audit, Cluster, Concern, ConfirmBackupRequest, CreateKeyRequest, CreatePortalLinkRequest, CreateStoreRequest,
+  Attempt, Audit, Cluster, Concern, ConfirmBackupRequest, CreateKeyRequest, CreatePortalLinkRequest,
   CreateTenantRequest, CustomerSummary, DeletedWebhook, Delivery, DismissAllFailuresRequest, DismissFailuresRequest,
   Dismissed, DismissedEvents, DryRun, EraseEventDataQuery, EraseEventsRequest, Erasure, Event, EventType, Expiry,
   Failure, FailureCause, FilterTrial, GetEventQuery, GetStatsQuery, GetTotalsQuery, GiveUpDeliveryRequest, Inbound,
@@ -10,14 +10,14 @@ import type {
   ListAllFailureCausesQuery, ListAllFailuresQuery, ListAttemptsQuery, ListAuditQuery, ListConcernsQuery,
   ListCustomersQuery, ListDeletedWebhooksQuery, ListEventTypesQuery, ListEventsQuery, ListExpiriesQuery,
   ListFailureCausesQuery, ListFailuresQuery, ListOutagesQuery, ListPortalLinksQuery, ListProblemsQuery, ListQuery,
-  ListStoresQuery, ListTenantsQuery, ListWebhooksQuery, NewWebhook, Outage, Plan, PlanConfigurationRequest, Plugin,
-  PluginPreview, PluginWithCompileMs, PortalLink, PortalLinkWithUrl, Preview, PreviewEventTypeRequest,
-  PreviewPluginQuery, Problem, PushPluginQuery, PutEventTypeRequest, RefusedEvents, RemoveNodeQuery, Repair,
-  RepairClusterRequest, RepartitionClusterRequest, ReplayAllFailuresRequest, ReplayFailuresRequest, Replayed,
-  ResendEventsRequest, ResendUnsentEventsRequest, Retention, RetryInboundRequest, RetryPreset, RotateSecretKeyRequest,
-  RotateSecretRequest, SchemaPreview, SecretKeys, SetLeaderZonesRequest, SetReplicasRequest, SkipDeliveriesRequest,
-  Skipped, Stats, Store, StoreSettings, TestCodeRequest, TestFilterRequest, TestPluginRequest, TestWebhookRequest,
-  Totals, TransferPartitionRequest, Tried, UnsentEvents, Verification, VerifyClusterRequest, Webhook, WebhookChange,
+  ListTenantsQuery, ListWebhooksQuery, NewWebhook, Outage, Plan, PlanConfigurationRequest, Plugin, PluginPreview,
+  PluginWithCompileMs, PortalLink, PortalLinkWithUrl, Preview, PreviewEventTypeRequest, PreviewPluginQuery, Problem,
+  PushPluginQuery, PutEventTypeRequest, RefusedEvents, RemoveNodeQuery, Repair, RepairClusterRequest,
+  RepartitionClusterRequest, ReplayAllFailuresRequest, ReplayFailuresRequest, Replayed, ResendEventsRequest,
+  ResendUnsentEventsRequest, Retention, RetryInboundRequest, RetryPreset, RotateSecretKeyRequest, RotateSecretRequest,
+  SchemaPreview, SecretKeys, SetLeaderZonesRequest, SetReplicasRequest, SkipDeliveriesRequest, Skipped, Stats, Store,
+  StoreSettings, TestCodeRequest, TestFilterRequest, TestPluginRequest, TestWebhookRequest, Totals,
+  TransferPartitionRequest, Tried, UnsentEvents, Verification, VerifyClusterRequest, Webhook, WebhookChange,
   WebhookWithSecret
 } from './types.js';
 
@@ -1127,32 +1127,5 @@ export class Routes extends Caller {
    */
   testFilter(id: string, body?: TestFilterRequest, options?: CallOptions): Promise<FilterTrial> {
     return this.one('POST', path`/api/webhooks/${id}/filter/test`, {body}, options);
-  }
-
-  /**
-   * List tenants.
-   *
-   * The former name of `/api/tenants`.
-   */
-  listStores(query?: ListStoresQuery, options?: CallOptions): AsyncGenerator<Store> {
-    return this.list('/api/stores', query, options);
-  }
-
-  /**
-   * Create a tenant.
-   *
-   * The former name of `/api/tenants`.
-   */
-  createStore(body: CreateStoreRequest, options?: CallOptions): Promise<Store> {
-    return this.one('POST', '/api/stores', {body}, options);
-  }
-
-  /**
-   * Delete a tenant.
-   *
-   * The former name of `/api/tenants/{id}`.
-   */
-  deleteStore(id: string, options?: CallOptions): Promise<void> {
-    return this.delete(path`/api/stores/${id}`, {}, options);
   }
 }

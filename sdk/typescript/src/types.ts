@@ -298,15 +298,13 @@ export interface Cluster {
   meta_leader: string | null;
   nodes: Node[];
   partitions: Partition[];
-  /** The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0. */
+  /** The results of the checks that `edgerelay doctor` and the admin UI show. */
   findings?: ClusterFinding[];
-  /**
-   * A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0.
-   */
+  /** A sentence that says whether events are accepted, and whether another node may fail. */
   availability?: string;
   /** How many replicas each partition has if there are enough nodes. */
   replicas: 3 | 5;
-  /** The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0. */
+  /** The zones whose nodes lead; empty if all nodes do. */
   leader_zones?: string[];
   /**
    * When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
@@ -378,8 +376,6 @@ export interface CreateKeyRequest {
    * tenant.
    */
   tenant?: string | null;
-  /** The former name of `tenant`. */
-  store?: string | null;
   /** When the key expires; null for never. */
   expires_at?: string | Date | number | null;
 }
@@ -388,12 +384,6 @@ export interface CreatePortalLinkRequest {
   customer: string;
   /** When the link expires, at most 30 days from now; by default in a day. */
   expires_at?: string | Date | number | null;
-}
-
-export interface CreateStoreRequest {
-  name: string;
-  /** False creates the tenant without the built-in event types. It is one of the tenant's settings. */
-  built_in_event_types?: boolean | null;
 }
 
 export interface CreateTenantRequest {
@@ -819,8 +809,6 @@ export interface GetTotalsQuery {
   until?: string | Date | number;
   /** Adds up all tenants. It needs the role `admin`. */
   all_tenants?: boolean;
-  /** The former name of `all_tenants`. */
-  all_stores?: boolean;
 }
 
 export interface GiveUpDeliveryRequest {
@@ -1465,13 +1453,6 @@ export interface ListQuery {
   limit?: number;
 }
 
-export interface ListStoresQuery {
-  /** Maximum number of results. By default all. */
-  limit?: number;
-  /** Only tenants whose name contains this text, ignoring case. At most 200 bytes. */
-  text?: string;
-}
-
 export interface ListTenantsQuery {
   /** Maximum number of results. By default all. */
   limit?: number;
@@ -1736,7 +1717,7 @@ export interface Node {
   disk_free_bytes: number | null;
   /** Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events. */
   disk_short: boolean;
-  /** The partitions that the node leads accept no events. Missing up to version 0.5.0. */
+  /** The partitions that the node leads accept no events. */
   disk_full?: boolean;
   /** The nodes to which this node has no connection. */
   cannot_reach: string[];
@@ -1749,10 +1730,10 @@ export interface Node {
    */
   clock_offset_ms: number | null;
   /**
-   * The state of the node's clock; null if the node runs an older version. `agreed`: the majority of the nodes has the
-   * same time. `off`: this node differs by more than a minute; it uses the time of the others and gives up its
-   * leaderships. `disputed`: no majority has the same time, and no expired data is deleted until one has. `alone`:
-   * there is no other node to compare with.
+   * The state of the node's clock; null if it is unknown. `agreed`: the majority of the nodes has the same time. `off`:
+   * this node differs by more than a minute; it uses the time of the others and gives up its leaderships. `disputed`:
+   * no majority has the same time, and no expired data is deleted until one has. `alone`: there is no other node to
+   * compare with.
    * `unconfirmed`: the clock has jumped, and it is unknown whether the old or the new time is right. Data is kept
    * longer: a single node deletes nothing by the new time for a day. If the time is right now, confirm it with `POST
    * /api/cluster/confirm-clock`.
@@ -1760,7 +1741,7 @@ export interface Node {
   clock: 'starting' | 'alone' | 'agreed' | 'off' | 'disputed' | 'unconfirmed' | null;
   /** Why the node that answered has no connection to this one; null if it has one. */
   connection_error: string | null;
-  /** The certificates that the node uses; empty if it uses none or runs an older version. */
+  /** The certificates that the node uses; empty if it uses none. */
   certificates: Certificate[];
   /**
    * The nodes whose certificates this node would reject at the next connection, because their CA is not in its
@@ -1774,14 +1755,11 @@ export interface Node {
   without_join: boolean;
   /** An operator has asked that the node leads nothing. */
   drained: boolean;
-  /** What is wrong with the node; empty if it is unreachable or runs an older version. */
+  /** What is wrong with the node; empty if it is unreachable. */
   problems: NodeProblem[];
-  /**
-   * The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or runs
-   * an older version.
-   */
+  /** The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable. */
   settings: Record<string, string>;
-  /** Null if the node is unreachable, has just started or runs an older version. */
+  /** Null if the node is unreachable or has just started. */
   usage?: NodeUsage | null;
 }
 
@@ -1871,7 +1849,7 @@ export interface Outage {
   until: string;
   /** The webhook's retry schedule. */
   schedule: string;
-  /** Always null. */
+  /** Always null. Clients that were generated for 0.6.0 require the field. */
   longer_retry: string | null;
   /** The webhook's `auto_replay`. It applies to outages that begin after it was set. */
   auto_replay: boolean;
@@ -1896,9 +1874,9 @@ export interface Partition {
   lag: number;
   /** True while replicas are being moved, added or removed, or are catching up. */
   moving: boolean;
-  /** The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0. */
+  /** The running nodes whose replicas can't stand in for another one yet. */
   behind?: string[];
-  /** How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0. */
+  /** How many replicas vote; 0 if unknown. A new replica votes once it is copied. */
   voters?: number;
   /** Progress of copying the replica's data. */
   arrived_percent: number | null;
@@ -3641,7 +3619,7 @@ export interface WebhookState {
    * something needs repair. `paused`: events wait. `off`: new events are skipped.
    */
   summary: StateSummary;
-  /** Show `summary` and `reason` instead. */
+  /** Show `summary` and `reason` instead. Clients that were generated for 0.6.0 require the field. */
   label: string;
   /**
    * `notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the

@@ -79,7 +79,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	for _, in := range get("/api/inbound", "/api/inbound") {
 		get("/api/inbound/{id}", "/api/inbound/"+in["id"].(string))
 	}
-	for _, path := range []string{"/api/stores", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links", "/api/customers", "/api/failures", "/api/jobs"} {
+	for _, path := range []string{"/api/tenants", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links", "/api/customers", "/api/failures", "/api/jobs"} {
 		get(path, path+"?limit=200")
 	}
 	for _, path := range []string{"/api/tenants", "/api/retry-presets", "/api/settings", "/api/failures/causes", "/api/stats"} {
@@ -174,9 +174,9 @@ func startFullCluster(t *testing.T) *fullCluster {
 	var root servertest.Key
 	create("/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
 	s.header = root.Header()
-	for _, key := range []string{`{"name":"shop","role":"publish","store":"blue"}`, `{"name":"gone","role":"read"}`} {
+	for _, key := range []string{`{"name":"shop","role":"publish","tenant":"blue"}`, `{"name":"gone","role":"read"}`} {
 		if strings.Contains(key, "blue") {
-			create("/api/stores", `{"name":"blue"}`)
+			create("/api/tenants", `{"name":"blue"}`)
 		}
 		create("/api/keys", key)
 	}

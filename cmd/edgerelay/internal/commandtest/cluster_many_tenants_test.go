@@ -19,7 +19,7 @@ func BenchmarkManyTenants(b *testing.B) {
 	n := servertest.StartOnDisk(b, b.TempDir(), "--admin-key-file", servertest.AdminKeyFile(b), "--log-level", "error")
 	b.Setenv("EDGERELAY_API_KEY", servertest.AdminKey)
 	call := func(b *testing.B, tenant, method, path, body string) (id string) {
-		resp, text := n.Fetch(b, method, path, body, "Content-Type: application/json", "Edgerelay-Store: "+tenant,
+		resp, text := n.Fetch(b, method, path, body, "Content-Type: application/json", "Edgerelay-Tenant: "+tenant,
 			servertest.Key{Key: servertest.AdminKey}.Header())
 		if resp.StatusCode >= 300 {
 			b.Fatalf("%s %s: %s", method, path, text)
@@ -50,7 +50,7 @@ func BenchmarkManyTenants(b *testing.B) {
 	for _, size := range []int{1000, 10_000} {
 		for ; tenants < size; tenants++ {
 			name := fmt.Sprint("shop-", tenants)
-			call(b, "default", "POST", "/api/stores", `{"name":"`+name+`"}`)
+			call(b, "default", "POST", "/api/tenants", `{"name":"`+name+`"}`)
 			call(b, name, "POST", "/api/keys", key)
 			call(b, name, "POST", "/api/portal-links", link)
 			call(b, name, "POST", "/api/webhooks", webhook)
@@ -61,14 +61,14 @@ func BenchmarkManyTenants(b *testing.B) {
 			do   func(*testing.B)
 		}{
 			{"tenant", func(b *testing.B) {
-				call(b, "default", "POST", "/api/stores", `{"name":"new"}`)
-				call(b, "default", "DELETE", "/api/stores/new", "")
+				call(b, "default", "POST", "/api/tenants", `{"name":"new"}`)
+				call(b, "default", "DELETE", "/api/tenants/new", "")
 			}},
 			{"key", createAndDelete("/api/keys", key)},
 			{"link", createAndDelete("/api/portal-links", link)},
 			{"webhook", createAndDelete("/api/webhooks", webhook)},
 			{"publish", func(b *testing.B) { call(b, "shop-1", "POST", "/api/events", servertest.Order) }},
-			{"list-tenants", list("/api/stores")},
+			{"list-tenants", list("/api/tenants")},
 			{"list-keys", list("/api/keys")},
 			{"list-links", list("/api/portal-links")},
 			{"list-webhooks", list("/api/webhooks")},

@@ -19,13 +19,13 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 		const root = "Authorization: Bearer " + servertest.AdminKey
 		var k, admin servertest.Key
 		var w servertest.Created
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"checkout","role":"publish","store":"mine"}`, root).Into(t, &k)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"checkout","role":"publish","tenant":"mine"}`, root).Into(t, &k)
 		n.Must(t, 200, "DELETE", "/api/keys/"+k.ID, "", root)
 		n.Must(t, 404, "DELETE", "/api/keys/"+k.ID, "", root)
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`, root, "Edgerelay-Store: mine").Into(t, &admin)
-		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"https://a.example/?token=s3cret","events":["*"],"headers":{"Authorization":"s3cret"}}`, root, "Edgerelay-Store: mine").Into(t, &w)
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"timeout_seconds":9}`, root, "Edgerelay-Store: mine")
-		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/secret/rotate", "", root, "Edgerelay-Store: mine")
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`, root, "Edgerelay-Tenant: mine").Into(t, &admin)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"https://a.example/?token=s3cret","events":["*"],"headers":{"Authorization":"s3cret"}}`, root, "Edgerelay-Tenant: mine").Into(t, &w)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"timeout_seconds":9}`, root, "Edgerelay-Tenant: mine")
+		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/secret/rotate", "", root, "Edgerelay-Tenant: mine")
 		entries := func(store string) (all []string) {
 			a := n.Must(t, 200, "GET", "/api/audit"+store, "", root)
 			if strings.Contains(a.Raw, "s3cret") || strings.Contains(a.Raw, "whsec_") || strings.Contains(a.Raw, k.Key) {
@@ -45,14 +45,14 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 			}
 			return all
 		}
-		if got, want := entries("?store=mine"), []string{"webhook.rotate_secret mine", "webhook.change mine timeout_seconds: 30 → 9", "webhook.create mine",
+		if got, want := entries("?tenant=mine"), []string{"webhook.rotate_secret mine", "webhook.change mine timeout_seconds: 30 → 9", "webhook.create mine",
 			"key.delete mine name: was checkout; role: was send; store: was mine", "key.create mine", "key.create mine", "store.create mine"}; !slices.Equal(got, want) {
 			t.Errorf("mine has %q", got)
 		}
-		if got, want := entries("?store=theirs"), []string{"key.create theirs", "store.create theirs"}; !slices.Equal(got, want) {
+		if got, want := entries("?tenant=theirs"), []string{"key.create theirs", "store.create theirs"}; !slices.Equal(got, want) {
 			t.Errorf("theirs has %q", got)
 		}
-		if got := entries("?store=default"); len(got) != 0 {
+		if got := entries("?tenant=default"); len(got) != 0 {
 			t.Errorf("default has %q", got)
 		}
 		if got := entries(""); len(got) != 10 || !slices.Contains(got, "key.create ") {

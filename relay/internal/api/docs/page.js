@@ -58,7 +58,7 @@ function members(schema, depth = 0) {
   let s = flat(schema);
   if (s.type === "array") s = flat(s.items);
   if (s.anyOf) s = { ...s.anyOf.map(flat).find((one) => one.properties || one.items), ...s };
-  const properties = Object.entries(s.properties ?? {}).filter(([, property]) => !property.deprecated);
+  const properties = Object.entries(s.properties ?? {});
   if (!properties.length || depth > 6) return null;
   return h("dl", {}, properties.map(([name, property]) => row(name, property, s.required?.includes(name), depth)));
 }
@@ -120,7 +120,7 @@ function answer(status, response) {
 }
 
 function section(path, method, operation, shared) {
-  const parameters = [...(shared ?? []), ...(operation.parameters ?? [])].map(resolve).filter((p) => !p.deprecated);
+  const parameters = [...(shared ?? []), ...(operation.parameters ?? [])].map(resolve);
   const body = resolve(operation.requestBody);
   const places = { path: "Path", query: "Query", header: "Headers" };
   return h("section", { id: operation.operationId, "aria-label": operation.summary },
@@ -153,7 +153,7 @@ function draw() {
     for (const [path, item] of Object.entries(doc.paths)) {
       for (const method of methods) {
         const operation = item[method];
-        if (!operation?.tags.includes(tag.name) || operation.deprecated) continue;
+        if (!operation?.tags.includes(tag.name)) continue;
         main.append(section(path, method, operation, item.parameters));
         links.push(h("li", { "data-text": `${method} ${path} ${operation.summary} ${operation.description ?? ""}`.toLowerCase() },
           h("a", { href: "#" + operation.operationId }, h("span", { class: "verb " + method }, method.toUpperCase()), h("span", {}, operation.summary))));

@@ -111,7 +111,7 @@ func (h Handler) readField(k *relay.Key, key string, raw []byte) error {
 		err := decode.String(raw, key, &role, 20)
 		k.Role = relay.RoleNamed(role)
 		return err
-	case "tenant", "store":
+	case "tenant", "store": // the Go client of 0.6.0 sends store
 		if string(raw) == "null" {
 			return nil
 		}

@@ -1,9 +1,7 @@
 paths:
   /api/tenants:
-    x-former-path: '/api/stores'
     get:
       operationId: listTenants
-      x-former-id: listStores
       tags: [Access]
       summary: List tenants
       description: Lists all tenants by name.
@@ -19,7 +17,6 @@ paths:
               schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, maxItems: 200, items: {$ref: '#/components/schemas/Store'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
     post:
       operationId: createTenant
-      x-former-id: createStore
       tags: [Access]
       summary: Create a tenant
       description: "A tenant has its own webhooks, events, event types, plugins and API keys, and can't see those of other tenants."
@@ -44,12 +41,10 @@ paths:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {$ref: '#/components/schemas/Store'}}}
               example: {success: true, data: {name: blue, created_at: '2025-01-16T10:30:00Z'}}
   /api/tenants/{id}:
-    x-former-path: '/api/stores/{id}'
     parameters:
       - {name: id, in: path, required: true, description: The tenant's name., schema: {type: string, minLength: 1}, example: blue}
     delete:
       operationId: deleteTenant
-      x-former-id: deleteStore
       tags: [Access]
       summary: Delete a tenant
       description: "Deletes the tenant with its webhooks, event types, plugins and API keys, and cancels its waiting deliveries. Its events can no longer be read, and are deleted at the end of their retention. If the request fails, repeat it. The tenant `default` can't be deleted."
@@ -198,7 +193,6 @@ paths:
                 name: {type: string, minLength: 1, maxLength: 200, pattern: '\S', description: Who or what uses the key.}
                 role: {$ref: '#/components/schemas/Role'}
                 tenant: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], description: "The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every tenant."}
-                store: {anyOf: [{$ref: '#/components/schemas/StoreName'}, {type: 'null'}], deprecated: true, description: The former name of `tenant`.}
                 expires_at: {anyOf: [{$ref: '#/components/schemas/TimeOrSeconds'}, {type: 'null'}], description: "When the key expires; null for never."}
             example: {name: checkout, role: send}
       responses:

@@ -233,10 +233,10 @@ components:
         meta_leader: {type: [string, 'null'], description: "The leader of the metadata group, which stores webhooks, API keys, event types and plugins."}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
-        findings: {type: array, items: {$ref: '#/components/schemas/ClusterFinding'}, description: "The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0."}
-        availability: {type: string, description: "A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0."}
+        findings: {type: array, items: {$ref: '#/components/schemas/ClusterFinding'}, description: "The results of the checks that `edgerelay doctor` and the admin UI show."}
+        availability: {type: string, description: "A sentence that says whether events are accepted, and whether another node may fail."}
         replicas: {type: integer, enum: [3, 5], description: "How many replicas each partition has if there are enough nodes."}
-        leader_zones: {type: array, items: {type: string}, description: "The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0."}
+        leader_zones: {type: array, items: {type: string}, description: "The zones whose nodes lead; empty if all nodes do."}
         deliveries_paused_since: {type: [string, 'null'], format: date-time, description: "When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a restored cluster this is the time of the backup."}
         deleted_failures: {type: array, items: {$ref: '#/components/schemas/DeletedFailures'}, description: "Failed or skipped deliveries that were deleted although nobody had resent them, for each reason that occurred in the last day."}
         exceeded_shares: {type: array, items: {$ref: '#/components/schemas/ExceededShare'}, description: "The tenants and customers that wanted more than their share of a resource in the last ten minutes. At most 500, with tenants first."}
@@ -301,7 +301,7 @@ components:
         voters: {type: integer, minimum: 0, description: The number of raft groups in which the node votes.}
         disk_free_bytes: {type: [integer, 'null'], minimum: 0}
         disk_short: {type: boolean, description: "Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events."}
-        disk_full: {type: boolean, description: "The partitions that the node leads accept no events. Missing up to version 0.5.0."}
+        disk_full: {type: boolean, description: "The partitions that the node leads accept no events."}
         cannot_reach: {type: array, items: {type: string}, description: The nodes to which this node has no connection.}
         leaving: {type: boolean, description: True while the node is being removed.}
         clock_offset_ms: {type: [integer, 'null'], description: "Difference between this node's clock and the majority of the nodes; negative if this node is behind, null if unknown. The node corrects differences of more than 2000 ms by itself, but you should still synchronize the clock with NTP."}
@@ -309,16 +309,16 @@ components:
           type: [string, 'null']
           enum: [starting, alone, agreed, 'off', disputed, unconfirmed, null]
           description: |
-            The state of the node's clock; null if the node runs an older version. `agreed`: the majority of the nodes has the same time. `off`: this node differs by more than a minute; it uses the time of the others and gives up its leaderships. `disputed`: no majority has the same time, and no expired data is deleted until one has. `alone`: there is no other node to compare with.
+            The state of the node's clock; null if it is unknown. `agreed`: the majority of the nodes has the same time. `off`: this node differs by more than a minute; it uses the time of the others and gives up its leaderships. `disputed`: no majority has the same time, and no expired data is deleted until one has. `alone`: there is no other node to compare with.
             `unconfirmed`: the clock has jumped, and it is unknown whether the old or the new time is right. Data is kept longer: a single node deletes nothing by the new time for a day. If the time is right now, confirm it with `POST /api/cluster/confirm-clock`.
         connection_error: {type: [string, 'null'], description: "Why the node that answered has no connection to this one; null if it has one."}
-        certificates: {type: array, items: {$ref: '#/components/schemas/Certificate'}, description: "The certificates that the node uses; empty if it uses none or runs an older version."}
+        certificates: {type: array, items: {$ref: '#/components/schemas/Certificate'}, description: "The certificates that the node uses; empty if it uses none."}
         distrusts: {type: array, items: {type: string}, description: "The nodes whose certificates this node would reject at the next connection, because their CA is not in its `--cluster-ca`."}
         without_join: {type: boolean, description: "The node was started without `--join`. If it loses its disk while the other nodes are down, it can't find its cluster again."}
         drained: {type: boolean, description: "An operator has asked that the node leads nothing."}
-        problems: {type: array, items: {$ref: '#/components/schemas/NodeProblem'}, description: "What is wrong with the node; empty if it is unreachable or runs an older version."}
-        settings: {type: object, additionalProperties: {type: string}, description: "The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or runs an older version."}
-        usage: {oneOf: [{$ref: '#/components/schemas/NodeUsage'}, {type: 'null'}], description: "Null if the node is unreachable, has just started or runs an older version."}
+        problems: {type: array, items: {$ref: '#/components/schemas/NodeProblem'}, description: "What is wrong with the node; empty if it is unreachable."}
+        settings: {type: object, additionalProperties: {type: string}, description: "The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable."}
+        usage: {oneOf: [{$ref: '#/components/schemas/NodeUsage'}, {type: 'null'}], description: "Null if the node is unreachable or has just started."}
       example: {id: node-1, address: '10.0.0.1:7070', api_address: '10.0.0.1:8080', version: v1.0.0, status: ready, zone: eu-1, leaders: 2, voters: 4, disk_free_bytes: 52613349376, disk_short: false, cannot_reach: [], leaving: false, clock_offset_ms: 3, clock: agreed, connection_error: null, certificates: [{name: api, expires_at: '2027-03-01T00:00:00Z', renew_by: '2027-01-30T00:00:00Z', error: null}], distrusts: [], without_join: false, drained: false, problems: [], settings: {retention: 7d}}
     NodeUsage:
       type: object
@@ -381,8 +381,8 @@ components:
         backlog_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published; null if there is none or it is unknown."}
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
         moving: {type: boolean, description: "True while replicas are being moved, added or removed, or are catching up."}
-        behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."}
-        voters: {type: integer, minimum: 0, description: "How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0."}
+        behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet."}
+        voters: {type: integer, minimum: 0, description: "How many replicas vote; 0 if unknown. A new replica votes once it is copied."}
         arrived_percent: {type: [integer, 'null'], minimum: 0, maximum: 100, description: "Progress of copying the replica's data."}
         state: {enum: [open, closed, coming], description: "`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`: not open yet."}
         majority_lost: {oneOf: [{$ref: '#/components/schemas/LostPartition'}, {type: 'null'}], description: "Null unless too few replicas are available to elect a leader. Start the missing nodes, or use `POST /api/cluster/repair` if their disks are lost."}

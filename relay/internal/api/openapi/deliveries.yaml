@@ -51,7 +51,6 @@ paths:
         - {$ref: '#/components/parameters/StatsSince'}
         - {$ref: '#/components/parameters/StatsUntil'}
         - {name: all_tenants, in: query, description: "Adds up all tenants. It needs the role `admin`.", schema: {type: boolean, default: false}}
-        - {name: all_stores, in: query, deprecated: true, description: The former name of `all_tenants`., schema: {type: boolean}}
       responses:
         "200":
           description: The statistics.
@@ -745,7 +744,7 @@ components:
         since: {$ref: '#/components/schemas/Milliseconds', description: When the first of these deliveries finally failed.}
         until: {$ref: '#/components/schemas/Milliseconds', description: When the last of these deliveries finally failed.}
         schedule: {type: string, description: "The webhook's retry schedule.", examples: [3 attempts over about 3 seconds]}
-        longer_retry: {type: [string, 'null'], deprecated: true, description: "Always null."}
+        longer_retry: {type: [string, 'null'], deprecated: true, description: "Always null. Clients that were generated for 0.6.0 require the field."}
         auto_replay: {type: boolean, description: "The webhook's `auto_replay`. It applies to outages that begin after it was set."}
         automatic: {type: integer, minimum: 0, description: "How many of `deliveries` are sent again by themselves when the receiver works."}
     Problem:

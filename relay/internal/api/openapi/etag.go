@@ -7,12 +7,12 @@ import (
 
 // editablePaths have an ETag in their responses, and take If-Match in changes.
 var editablePaths = []string{
-	"/api/webhooks/{id}", "/api/webhooks/{id}/secret/rotate", "/api/settings", "/api/tenants/{id}", "/api/stores/{id}",
+	"/api/webhooks/{id}", "/api/webhooks/{id}/secret/rotate", "/api/settings", "/api/tenants/{id}",
 	"/api/event-types/{id}", "/api/inbound/{id}", "/api/plugins/{name}", "/api/plugins/{name}/module",
 }
 
 // creatingPaths have an ETag in the response to POST.
-var creatingPaths = []string{"/api/webhooks", "/api/tenants", "/api/stores", "/api/inbound"}
+var creatingPaths = []string{"/api/webhooks", "/api/tenants", "/api/inbound"}
 
 // addETag describes the headers ETag and If-Match, if the route has them.
 func (r Route) addETag(doc, operation *Object) {

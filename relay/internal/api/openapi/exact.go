@@ -46,7 +46,6 @@ func (r Route) addParameters(operation *Object) {
 	parameters := append(operation.List("parameters"), Ref("parameters", "RequestId"))
 	if !r.Public {
 		parameters = append(parameters, Ref("parameters", "TenantHeader"), Ref("parameters", "Tenant"))
-		parameters = append(parameters, Ref("parameters", "StoreHeader"), Ref("parameters", "Store"))
 	}
 	if r.IdempotencyKey {
 		parameters = append(parameters, Ref("parameters", "IdempotencyKey"))

@@ -16,8 +16,6 @@ components:
       description: "Your id for this request: 1 to 128 characters of `A-Za-z0-9-_.:+/=@`. If it is missing or invalid, the server generates one."
       schema: {type: string}
       example: checkout-4711
-    StoreHeader: {name: Edgerelay-Store, in: header, deprecated: true, description: The former name of Edgerelay-Tenant., schema: {$ref: '#/components/schemas/StoreName'}}
-    Store: {name: store, in: query, deprecated: true, description: The former name of tenant., schema: {$ref: '#/components/schemas/StoreName'}}
     TenantHeader:
       name: Edgerelay-Tenant
       in: header

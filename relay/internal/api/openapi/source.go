@@ -29,7 +29,6 @@ func Source() (*Object, error) {
 	}
 
 	addToWebhook(doc, settings)
-	addFormerPaths(doc.At("paths"))
 	return doc, nil
 }
 

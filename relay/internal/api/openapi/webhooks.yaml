@@ -305,7 +305,7 @@ components:
       properties:
         name: {$ref: '#/components/schemas/StateName'}
         summary: {$ref: '#/components/schemas/StateSummary'}
-        label: {type: string, deprecated: true, description: Show `summary` and `reason` instead., examples: [Waiting]}
+        label: {type: string, deprecated: true, description: "Show `summary` and `reason` instead. Clients that were generated for 0.6.0 require the field.", examples: [Waiting]}
         severity: {enum: [ok, notice, problem], description: "`notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the webhook."}
         reason: {type: [string, 'null'], description: A sentence for people. Null if there is nothing to say., examples: ['Deliveries wait until 2025-01-16T05:10:00Z, as the receiver asked.']}
         advice: {type: [string, 'null'], description: "What happens next, or what helps."}

@@ -68,12 +68,12 @@ func TestPluginMetrics(t *testing.T) {
 		n := servertest.Start(t, servertest.AllowLoopback...)
 		var root, blue servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"read","store":"blue"}`, root.Header()).Into(t, &blue)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"read","tenant":"blue"}`, root.Header()).Into(t, &blue)
 		n.Pushed(t, "ours", "echo", root.Header())
-		n.Pushed(t, "theirs", "echo", root.Header(), "Edgerelay-Store: blue")
+		n.Pushed(t, "theirs", "echo", root.Header(), "Edgerelay-Tenant: blue")
 		rc := servertest.Receive(t, servertest.OK)
-		for plugin, headers := range map[string][]string{"ours": {root.Header()}, "theirs": {root.Header(), "Edgerelay-Store: blue"}} {
+		for plugin, headers := range map[string][]string{"ours": {root.Header()}, "theirs": {root.Header(), "Edgerelay-Tenant: blue"}} {
 			n.Must(t, 200, "POST", "/api/plugins/"+plugin+"/test", "", headers...) // a dry run is not counted
 			n.Must(t, 201, "POST", "/api/webhooks", `{"name":"w","url":"`+rc.URL+`","events":["*"],"plugins":[{"name":"`+plugin+`"}]}`, headers...)
 			n.Must(t, 202, "POST", "/api/events", servertest.Order, headers...)

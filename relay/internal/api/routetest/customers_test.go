@@ -76,8 +76,8 @@ func TestCustomersAreThoseWithWebhooksOrValidLinks(t *testing.T) {
 		rc.Wait(t, 3)
 		var root servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/portal-links?store=other", `{"customer":"foreign"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"other"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/portal-links?tenant=other", `{"customer":"foreign"}`, root.Header())
 		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"new"}`, root.Header())
 		n.Must(t, 201, "POST", "/api/portal-links",
 			fmt.Sprintf(`{"customer":"expired","expires_at":%d}`, time.Now().Unix()+5), root.Header())
@@ -87,7 +87,7 @@ func TestCustomersAreThoseWithWebhooksOrValidLinks(t *testing.T) {
 			"?limit=1":        "[{Blue 1 0 0}]",
 			"?text=bL":        "[{Blue 1 0 0}]",
 			"?status=problem": "[{green 2 1 0}]",
-			"?store=other":    "[{foreign 0 0 1}]",
+			"?tenant=other":   "[{foreign 0 0 1}]",
 		} {
 			var rows []struct {
 				ID                 string
@@ -167,14 +167,14 @@ func TestCustomersSeeOnlyTheirOwn(t *testing.T) {
 		callers := []caller{{"another customer", green, own.ID}, {"an unknown key", "Authorization: Bearer none", own.ID}}
 		var other servertest.Created
 		var namesake madeLink
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`, root.Header())
-		inOther := []string{root.Header(), "Edgerelay-Store: other"}
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"other"}`, root.Header())
+		inOther := []string{root.Header(), "Edgerelay-Tenant: other"}
 		n.Must(t, 201, "POST", "/api/portal-links", `{"customer":"blue"}`, inOther...).Into(t, &namesake)
 		_, text, _ := strings.Cut(namesake.URL, "#")
 		n.Must(t, 201, "POST", "/api/webhooks", create, "Authorization: Bearer "+text).Into(t, &other)
 		callers = append(callers, caller{"its namesake in another tenant", "Authorization: Bearer " + text, other.ID})
 		for _, role := range relay.Roles {
-			body := fmt.Sprintf(`{"name":"k","role":%q,"store":"other"}`, role)
+			body := fmt.Sprintf(`{"name":"k","role":%q,"tenant":"other"}`, role)
 			switch role {
 			case relay.RoleAdmin:
 				continue // it may see everything
@@ -442,18 +442,18 @@ func TestDeleteStore(t *testing.T) {
 		n := servertest.Start(t)
 		var root, key servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		blue := []string{root.Header(), "Edgerelay-Store: blue"}
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"shop","role":"manage","store":"blue"}`, root.Header()).Into(t, &key)
+		blue := []string{root.Header(), "Edgerelay-Tenant: blue"}
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"shop","role":"manage","tenant":"blue"}`, root.Header()).Into(t, &key)
 		n.Must(t, 200, "PUT", "/api/event-types/a.b", `{"description":"d"}`, blue...)
 		for range 3 {
 			n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"https://a.example/","events":["a.b"],"paused":true}`, blue...)
 		}
 		n.Must(t, 202, "POST", "/api/events", `{"event":"a.b","data":{},"id":"e1"}`, blue...)
 
-		n.Must(t, 409, "DELETE", "/api/stores/default", "", root.Header())
-		n.Must(t, 200, "DELETE", "/api/stores/blue", "", root.Header())
-		n.Must(t, 404, "DELETE", "/api/stores/blue", "", root.Header())
+		n.Must(t, 409, "DELETE", "/api/tenants/default", "", root.Header())
+		n.Must(t, 200, "DELETE", "/api/tenants/blue", "", root.Header())
+		n.Must(t, 404, "DELETE", "/api/tenants/blue", "", root.Header())
 		n.Must(t, 401, "GET", "/api/webhooks", "", key.Header())
 		var log []struct{ Action, Store string }
 		n.Must(t, 200, "GET", "/api/audit", "", root.Header()).Into(t, &log)
@@ -462,7 +462,7 @@ func TestDeleteStore(t *testing.T) {
 		}
 		n.Must(t, 404, "GET", "/api/webhooks", "", blue...)
 
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
 		for _, path := range []string{"/api/webhooks", "/api/events"} {
 			if got := n.Must(t, 200, "GET", path, "", blue...).IDs(t); len(got) != 0 {
 				t.Errorf("%s of the new store has %v", path, got)

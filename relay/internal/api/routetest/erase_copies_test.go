@@ -74,22 +74,22 @@ func TestDataOfADeletedTenantCanBeErased(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {
 				dir := t.TempDir()
 				n := servertest.StartOnDisk(t, dir)
-				n.Must(t, 201, "POST", "/api/stores", `{"name":"shop"}`)
-				n.Must(t, 202, "POST", "/api/events?store=shop", personalData)
-				n.Must(t, 200, "DELETE", "/api/stores/shop", "")
+				n.Must(t, 201, "POST", "/api/tenants", `{"name":"shop"}`)
+				n.Must(t, 202, "POST", "/api/events?tenant=shop", personalData)
+				n.Must(t, 200, "DELETE", "/api/tenants/shop", "")
 				var root, manager servertest.Key
 				n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
 				if reused {
-					n.Must(t, 201, "POST", "/api/stores", `{"name":"shop"}`, root.Header())
-					n.Must(t, 201, "POST", "/api/keys?store=shop", `{"name":"new","role":"manage"}`, root.Header()).Into(t, &manager)
+					n.Must(t, 201, "POST", "/api/tenants", `{"name":"shop"}`, root.Header())
+					n.Must(t, 201, "POST", "/api/keys?tenant=shop", `{"name":"new","role":"manage"}`, root.Header()).Into(t, &manager)
 					n.Must(t, 404, "DELETE", "/api/events/e1/data", "", manager.Header())
 				}
 				if len(grep(dir, personal)) == 0 {
 					t.Fatal("the data is in no file before it is erased")
 				}
-				n.Must(t, 404, "GET", "/api/events/e1?store=shop", "", root.Header())
-				n.Must(t, 404, "DELETE", "/api/events/e2/data?store=shop", "", root.Header())
-				n.Must(t, 200, "DELETE", "/api/events/e1/data?store=shop", "", root.Header())
+				n.Must(t, 404, "GET", "/api/events/e1?tenant=shop", "", root.Header())
+				n.Must(t, 404, "DELETE", "/api/events/e2/data?tenant=shop", "", root.Header())
+				n.Must(t, 200, "DELETE", "/api/events/e1/data?tenant=shop", "", root.Header())
 				if found := grep(dir, personal); len(found) > 0 {
 					t.Errorf("the data is in %v", found)
 				}

@@ -152,7 +152,7 @@ func TestInboundPluginSettings(t *testing.T) {
 
 		var reader servertest.Key
 		admin := servertest.Key{Key: servertest.AdminKey}.Header()
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","store":"mine"}`, admin).Into(t, &reader)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","tenant":"mine"}`, admin).Into(t, &reader)
 		wantParts(t, n.Must(t, 200, "GET", "/api/inbound", "", reader.Header()).Raw, "echo@1", "!berlin")
 		wantParts(t, n.Must(t, 200, "GET", "/api/audit", "", admin).Raw, "plugin.config", "!berlin")
 

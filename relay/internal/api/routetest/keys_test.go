@@ -23,19 +23,19 @@ func TestKeysAndStores(t *testing.T) {
 			t.Errorf("made %s", created.Raw)
 		}
 		n.Must(t, 401, "GET", "/api/webhooks", "")
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
 		for body, code := range map[string]string{`{"name":"blue"}`: "conflict", `{"name":"Blue"}`: "invalid", `{}`: "invalid", `{"name":"a","x":1}`: "invalid"} {
-			if a := n.Ask(t, "POST", "/api/stores", body, root.Header()); a.Body.Error.Code != code {
+			if a := n.Ask(t, "POST", "/api/tenants", body, root.Header()); a.Body.Error.Code != code {
 				t.Errorf("%s: %s", body, a.Raw)
 			}
 		}
-		if a := n.Must(t, 200, "GET", "/api/stores", "", root.Header()); !strings.Contains(a.Raw, `{"name":"blue","created_at":"2`) || !strings.Contains(a.Raw, `{"name":"default","created_at":null}`) {
+		if a := n.Must(t, 200, "GET", "/api/tenants", "", root.Header()); !strings.Contains(a.Raw, `{"name":"blue","created_at":"2`) || !strings.Contains(a.Raw, `{"name":"default","created_at":null}`) {
 			t.Errorf("stores are listed as %s", a.Raw)
 		}
 		keys := map[string]servertest.Key{}
 		for _, role := range []string{"manage", "publish", "read"} {
 			var k servertest.Key
-			n.Must(t, 201, "POST", "/api/keys", `{"name":"`+role+`","role":"`+role+`","store":"blue","expires_at":"2099-01-01T00:00:00Z"}`, root.Header()).Into(t, &k)
+			n.Must(t, 201, "POST", "/api/keys", `{"name":"`+role+`","role":"`+role+`","tenant":"blue","expires_at":"2099-01-01T00:00:00Z"}`, root.Header()).Into(t, &k)
 			keys[role] = k
 		}
 		if a := n.Must(t, 200, "GET", "/api/keys", "", root.Header()); strings.Contains(a.Raw, keys["read"].Key) || !strings.Contains(a.Raw, keys["read"].Prefix) {
@@ -47,7 +47,7 @@ func TestKeysAndStores(t *testing.T) {
 			role, method, path, body string
 			status                   int
 		}{
-			{"manage", "GET", "/api/webhooks/" + w.ID, "", 200}, {"manage", "GET", "/api/keys", "", 403}, {"manage", "POST", "/api/stores", `{"name":"red"}`, 403}, {"manage", "GET", "/api/audit", "", 403},
+			{"manage", "GET", "/api/webhooks/" + w.ID, "", 200}, {"manage", "GET", "/api/keys", "", 403}, {"manage", "POST", "/api/tenants", `{"name":"red"}`, 403}, {"manage", "GET", "/api/audit", "", 403},
 			{"publish", "POST", "/api/events", servertest.Order, 202}, {"publish", "GET", "/api/webhooks", "", 403}, {"publish", "GET", "/api/event-types", "", 403}, {"publish", "DELETE", "/api/webhooks/" + w.ID, "", 403},
 			{"read", "GET", "/api/webhooks", "", 200}, {"read", "POST", "/api/events", servertest.Order, 403}, {"read", "PATCH", "/api/webhooks/" + w.ID, `{"name":"x"}`, 403},
 		} {
@@ -60,10 +60,10 @@ func TestKeysAndStores(t *testing.T) {
 			t.Errorf("default sees %s", a.Raw)
 		}
 		n.Must(t, 404, "GET", "/api/webhooks/"+w.ID, "", root.Header())
-		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "", root.Header(), "Edgerelay-Store: blue")
-		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"?store=blue", "", root.Header())
-		n.Must(t, 404, "GET", "/api/webhooks?store=red", "", root.Header())
-		n.Must(t, 403, "GET", "/api/webhooks?store=default", "", keys["read"].Header())
+		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID, "", root.Header(), "Edgerelay-Tenant: blue")
+		n.Must(t, 200, "GET", "/api/webhooks/"+w.ID+"?tenant=blue", "", root.Header())
+		n.Must(t, 404, "GET", "/api/webhooks?tenant=red", "", root.Header())
+		n.Must(t, 403, "GET", "/api/webhooks?tenant=default", "", keys["read"].Header())
 		// A revoked key no longer works. All keys survive a restart.
 		n.Must(t, 200, "DELETE", "/api/keys/"+keys["read"].ID, "", root.Header())
 		n.Must(t, 401, "GET", "/api/webhooks", "", keys["read"].Header())
@@ -94,7 +94,7 @@ func TestMonitorKey(t *testing.T) {
 		n := servertest.Start(t)
 		var root, monitor servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 400, "POST", "/api/keys", `{"name":"p","role":"monitor","store":"default"}`, root.Header())
+		n.Must(t, 400, "POST", "/api/keys", `{"name":"p","role":"monitor","tenant":"default"}`, root.Header())
 		made := n.Must(t, 201, "POST", "/api/keys", `{"name":"p","role":"monitor"}`, root.Header())
 		if made.Into(t, &monitor); !strings.Contains(made.Raw, `"store":null`) {
 			t.Errorf("made %s", made.Raw)

@@ -14,7 +14,7 @@ func TestReadKeysSeeNoSecrets(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n, mine, _ := servertest.StartWithTenants(t)
 		var k servertest.Key
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"support","role":"read","store":"mine"}`, "Authorization: Bearer "+servertest.AdminKey).Into(t, &k)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"support","role":"read","tenant":"mine"}`, "Authorization: Bearer "+servertest.AdminKey).Into(t, &k)
 		reader := k.Header()
 		n.Pushed(t, "redact", "redact", mine)
 		rc := servertest.Receive(t, func(r *http.Request) int {

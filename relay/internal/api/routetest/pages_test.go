@@ -46,8 +46,8 @@ func TestSessionHasRoleOfItsKey(t *testing.T) {
 		n := servertest.Start(t)
 		var root, blue servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"b","role":"manage","store":"blue"}`, root.Header()).Into(t, &blue)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"b","role":"manage","tenant":"blue"}`, root.Header()).Into(t, &blue)
 		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"default's","url":"https://a.example/","events":["*"]}`, root.Header())
 		asJSON := "Content-Type: application/json"
 		if resp, text := n.Fetch(t, "POST", "/webhooks/session", `{"key":"erk_wrong"}`, asJSON); resp.StatusCode != 401 || len(resp.Cookies()) != 0 {
@@ -80,7 +80,7 @@ func TestSessionHasRoleOfItsKey(t *testing.T) {
 			{"POST", "/api/webhooks", made, []string{cookie, asJSON}, 403},
 			{"POST", "/api/webhooks", made, []string{cookie, asJSON, "X-CSRF-Token: " + token}, 201},
 			{"GET", "/api/keys", "", []string{cookie}, 403},
-			{"GET", "/api/webhooks?store=default", "", []string{cookie}, 403},
+			{"GET", "/api/webhooks?tenant=default", "", []string{cookie}, 403},
 			{"DELETE", "/webhooks/session", "", []string{cookie}, 403},
 		} {
 			if resp, text := n.Fetch(t, c.method, c.path, c.body, c.headers...); resp.StatusCode != c.status {

@@ -359,11 +359,11 @@ func TestPluginsOfStores(t *testing.T) {
 		n := servertest.Start(t)
 		var root servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
 		keys := map[string]servertest.Key{}
 		for _, role := range []string{"manage", "publish", "read"} {
 			var k servertest.Key
-			n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"`+role+`","store":"blue"}`, root.Header()).Into(t, &k)
+			n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"`+role+`","tenant":"blue"}`, root.Header()).Into(t, &k)
 			keys[role] = k
 		}
 		blue := keys["manage"].Header()

@@ -124,8 +124,8 @@ func TestErasureByReferenceIncludesOlderEventsOfOneTenant(t *testing.T) {
 		}
 
 		admin := servertest.Key{Key: servertest.AdminKey}.Header()
-		n.Must(t, 200, "DELETE", "/api/stores/theirs", "", admin)
-		r := n.Must(t, 200, "POST", "/api/events/erase?store=theirs", `{"ref":"`+shopper+`"}`, admin)
+		n.Must(t, 200, "DELETE", "/api/tenants/theirs", "", admin)
+		r := n.Must(t, 200, "POST", "/api/events/erase?tenant=theirs", `{"ref":"`+shopper+`"}`, admin)
 		if r.Object(t)["events"] != 1.0 || strings.Contains(r.Raw, "plain") {
 			t.Errorf("in the deleted tenant: %s", r.Raw)
 		}

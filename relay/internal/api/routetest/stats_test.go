@@ -36,7 +36,7 @@ func TestStatsOfATenantAndOfAll(t *testing.T) {
 		}
 		var all totalsRow
 		servertest.Eventually(t, "both deliveries have ended", func() bool {
-			all = stats("?all_stores=true&window=1h", admin)
+			all = stats("?all_tenants=true&window=1h", admin)
 			return all.Succeeded == 1 && all.Failed == 1 && all.Attention.Failed == 1
 		})
 		if all.Deliveries != 3 || len(all.Attention.Stores) != 2 || all.Attention.Stores[0].Store != "theirs" || all.CompleteSince != nil {
@@ -47,7 +47,7 @@ func TestStatsOfATenantAndOfAll(t *testing.T) {
 			s.Series[0].Backlog != 0 || s.Series[len(s.Series)-1].Backlog != 1 {
 			t.Errorf("one tenant: %+v", s)
 		}
-		n.Must(t, 403, "GET", "/api/stats?all_stores=true", "", mine)
-		n.Must(t, 400, "GET", "/api/stats?all_stores=yes", "", admin)
+		n.Must(t, 403, "GET", "/api/stats?all_tenants=true", "", mine)
+		n.Must(t, 400, "GET", "/api/stats?all_tenants=yes", "", admin)
 	})
 }

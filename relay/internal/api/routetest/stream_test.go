@@ -138,21 +138,21 @@ func TestStreamOfAStore(t *testing.T) {
 		}
 		n := servertest.Start(t, "--admin-key-file", admin)
 		const asAdmin = "Authorization: Bearer an-admin-key-of-the-test"
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"other"}`, asAdmin)
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"other"}`, asAdmin)
 		key := func(role string) string {
 			var made struct{ Key string }
-			n.Must(t, 201, "POST", "/api/keys", `{"name":"test","role":"`+role+`","store":"other"}`, asAdmin).Into(t, &made)
+			n.Must(t, 201, "POST", "/api/keys", `{"name":"test","role":"`+role+`","tenant":"other"}`, asAdmin).Into(t, &made)
 			return "Authorization: Bearer " + made.Key
 		}
 		reads := key("read")
 		n.Must(t, 401, "GET", "/api/events/stream", "")
 		n.Must(t, 403, "GET", "/api/events/stream", "", key("publish"))
-		n.Must(t, 403, "GET", "/api/events/stream?store=default", "", reads)
+		n.Must(t, 403, "GET", "/api/events/stream?tenant=default", "", reads)
 		w := n.Must(t, 201, "POST", "/api/webhooks", `{"name":"n","url":"https://a.example/","events":["*"]}`, asAdmin).Object(t)
 		n.Must(t, 404, "GET", "/api/events/stream?webhook_id="+w["id"].(string), "", reads)
 		mine, theirs := n.OpenStream(t, "?kind=event", reads), n.OpenStream(t, "?kind=event", asAdmin)
 		n.Must(t, 202, "POST", "/api/events", order1("theirs", ""), asAdmin)
-		n.Must(t, 202, "POST", "/api/events?store=other", order1("mine", ""), asAdmin)
+		n.Must(t, 202, "POST", "/api/events?tenant=other", order1("mine", ""), asAdmin)
 		n.Must(t, 202, "POST", "/api/events", order1("theirs-2", ""), asAdmin)
 		first := theirs.Expect("event theirs", "event theirs-2")[0]
 		mine.Expect("event mine")

@@ -47,7 +47,7 @@ func TestStoresSeeNothingOfEachOther(t *testing.T) {
 			{"GET", "/api/webhooks/" + own.ID + "/logs?event_id={}", "", "theirs1", "nobodys"},
 			{"GET", "/api/event-types/{}", "", "secret.thing", "nobodys.thing"}, {"DELETE", "/api/event-types/{}", "", "secret.thing", "nobodys.thing"},
 			{"POST", "/api/events", `{"event":"{}","data":{}}`, "secret.thing", "nobodys.thing"}, {"POST", "/api/webhooks", `{"name":"n","url":"https://a.example/","events":["{}"]}`, "secret.thing", "nobodys.thing"},
-			{"POST", "/api/webhooks/" + own.ID + "/test", `{"event":"{}"}`, "secret.thing", "nobodys.thing"}, {"GET", "/api/webhooks?store={}", "", "theirs", "nobodys"},
+			{"POST", "/api/webhooks/" + own.ID + "/test", `{"event":"{}"}`, "secret.thing", "nobodys.thing"}, {"GET", "/api/webhooks?tenant={}", "", "theirs", "nobodys"},
 		} {
 			got := func(id string) string {
 				a := n.Ask(t, c.method, strings.ReplaceAll(c.path, "{}", id), strings.ReplaceAll(c.body, "{}", id), mine)

@@ -143,8 +143,8 @@ func TestDeletingAHiddenTypeRevealsNoEvents(t *testing.T) {
 func TestTenantWithoutBuiltInTypes(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
-		const off, billing = `{"built_in_event_types":false}`, "?store=billing"
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"billing","built_in_event_types":false}`)
+		const off, billing = `{"built_in_event_types":false}`, "?tenant=billing"
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"billing","built_in_event_types":false}`)
 		says(t, n.Must(t, 200, "GET", typesPath+billing, ""), `"data":[]`)
 		n.Must(t, 201, "POST", "/api/webhooks"+billing, `{"name":"n","url":"https://a.example/","events":["*","webhook.failing"]}`)
 		n.Must(t, 200, "PATCH", "/api/settings"+billing, `{"user_agent":"billing"}`)
@@ -179,7 +179,7 @@ func TestNameInAPathReachesNoOtherRoute(t *testing.T) {
 		w := n.Subscribe(t, "https://a.example/", "")
 		for _, path := range []string{
 			"DELETE /api/event-types/N", "DELETE /api/plugins/N", "GET /api/plugins/N", "GET /api/plugins/N/versions",
-			"DELETE /api/stores/N", "DELETE /api/keys/N", "DELETE /api/portal-links/N", "DELETE /api/jobs/N",
+			"DELETE /api/tenants/N", "DELETE /api/keys/N", "DELETE /api/portal-links/N", "DELETE /api/jobs/N",
 			"GET /api/events/N", "GET /api/webhooks/N", "GET /api/webhooks/N/logs",
 		} {
 			for _, name := range []string{"", ".", "..", "%2E%2E", "a%2Fb", "a%3Fb", "a%23b", "%25", "..%2Fwebhooks%2F" + w.ID, "..%2F..%2Fwebhooks"} {

@@ -181,9 +181,9 @@ func TestEventTypesOfStores(t *testing.T) {
 		n := servertest.Start(t)
 		var root, reader servertest.Key
 		n.Must(t, 201, "POST", "/api/keys", `{"name":"me","role":"admin"}`).Into(t, &root)
-		n.Must(t, 201, "POST", "/api/stores", `{"name":"blue"}`, root.Header())
-		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","store":"blue"}`, root.Header()).Into(t, &reader)
-		blue := []string{root.Header(), "Edgerelay-Store: blue"}
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, root.Header())
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"r","role":"read","tenant":"blue"}`, root.Header()).Into(t, &reader)
+		blue := []string{root.Header(), "Edgerelay-Tenant: blue"}
 		n.Must(t, 200, "PUT", typesPath+"/blue.only", `{"sample":{"a":1}}`, blue...)
 		n.Must(t, 403, "PUT", typesPath+"/blue.other", `{}`, reader.Header())
 		n.Must(t, 403, "DELETE", typesPath+"/blue.only", "", reader.Header())

@@ -76,20 +76,15 @@ type tenantTrouble struct {
 func (h Handler) Totals() error {
 	w, err := readStatsRange(h.Request)
 	p := web.Params{Request: h.Request}
-	parameter := "all_tenants"
-	if !h.QueryArgs().Has(parameter) {
-		parameter = "all_stores" // its former name
-	}
-
-	all := p.Choice(parameter, "true", "false") == "true"
+	all := p.Choice("all_tenants", "true", "false") == "true"
 	if err = cmp.Or(err, p.Err); err != nil {
 		return err
 	}
 	owner, tenants := h.Tenant, []relay.Tenant{h.Principal.Tenant}
 	if all {
 		if h.Principal.Role != relay.RoleAdmin {
-			message := parameter + " needs the role admin; leave it out"
-			return &relay.Error{Code: relay.CodeForbidden, Field: parameter, Message: message}
+			message := "all_tenants needs the role admin; leave it out"
+			return &relay.Error{Code: relay.CodeForbidden, Field: "all_tenants", Message: message}
 		}
 		owner, tenants = partitionstate.AllTenants, h.Node.KeyStore.Tenants("", 1<<31-1)
 	}

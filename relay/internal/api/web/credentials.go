@@ -51,12 +51,11 @@ func proxyOf(h *fasthttp.RequestHeader) string {
 }
 
 // NamedTenants returns the values of all headers and parameters that name a tenant. Missing ones are "".
-func NamedTenants(h *fasthttp.RequestHeader, query *fasthttp.Args) [4]string {
-	return [4]string{
+func NamedTenants(h *fasthttp.RequestHeader, query *fasthttp.Args) [3]string {
+	return [3]string{
 		string(h.Peek("Edgerelay-Tenant")),
-		string(h.Peek("Edgerelay-Store")),
+		string(h.Peek("Edgerelay-Store")), // the only one that the clients of 0.6.0 send
 		string(query.Peek("tenant")),
-		string(query.Peek("store")),
 	}
 }
 

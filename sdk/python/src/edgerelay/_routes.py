@@ -8,22 +8,22 @@ from ._call import path
 from ._run import AsyncRunner, Runner
 from ._types import (
     Attempt, Audit, Cluster, Concern, ConfirmBackupRequest, CreateKeyRequest, CreatePortalLinkRequest,
-    CreateStoreRequest, CreateTenantRequest, CustomerSummary, DeletedWebhook, Delivery, DismissAllFailuresRequest,
-    DismissFailuresRequest, Dismissed, DismissedEvents, DryRun, EraseEventDataQuery, EraseEventsRequest, Erasure, Event,
-    EventType, Expiry, Failure, FailureCause, FilterTrial, GetEventQuery, GetStatsQuery, GetTotalsQuery,
-    GiveUpDeliveryRequest, Inbound, InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job,
-    Key, KeyWithKey, ListAllFailureCausesQuery, ListAllFailuresQuery, ListAttemptsQuery, ListAuditQuery,
-    ListConcernsQuery, ListCustomersQuery, ListDeletedWebhooksQuery, ListEventTypesQuery, ListEventsQuery,
-    ListExpiriesQuery, ListFailureCausesQuery, ListFailuresQuery, ListOutagesQuery, ListPortalLinksQuery,
-    ListProblemsQuery, ListQuery, ListStoresQuery, ListTenantsQuery, ListWebhooksQuery, NewWebhook, Outage, Plan,
-    PlanConfigurationRequest, Plugin, PluginPreview, PluginWithCompileMs, PortalLink, PortalLinkWithUrl, Preview,
-    PreviewEventTypeRequest, PreviewPluginQuery, Problem, PushPluginQuery, PutEventTypeRequest, RefusedEvents,
-    RemoveNodeQuery, Repair, RepairClusterRequest, RepartitionClusterRequest, ReplayAllFailuresRequest,
-    ReplayFailuresRequest, Replayed, ResendEventsRequest, ResendUnsentEventsRequest, Retention, RetryInboundRequest,
-    RetryPreset, RotateSecretKeyRequest, RotateSecretRequest, SchemaPreview, SecretKeys, SetLeaderZonesRequest,
-    SetReplicasRequest, SkipDeliveriesRequest, Skipped, Stats, Store, StoreSettings, TestCodeRequest, TestFilterRequest,
-    TestPluginRequest, TestWebhookRequest, Totals, TransferPartitionRequest, Tried, UnsentEvents, Verification,
-    VerifyClusterRequest, Webhook, WebhookChange, WebhookWithSecret
+    CreateTenantRequest, CustomerSummary, DeletedWebhook, Delivery, DismissAllFailuresRequest, DismissFailuresRequest,
+    Dismissed, DismissedEvents, DryRun, EraseEventDataQuery, EraseEventsRequest, Erasure, Event, EventType, Expiry,
+    Failure, FailureCause, FilterTrial, GetEventQuery, GetStatsQuery, GetTotalsQuery, GiveUpDeliveryRequest, Inbound,
+    InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job, Key, KeyWithKey,
+    ListAllFailureCausesQuery, ListAllFailuresQuery, ListAttemptsQuery, ListAuditQuery, ListConcernsQuery,
+    ListCustomersQuery, ListDeletedWebhooksQuery, ListEventTypesQuery, ListEventsQuery, ListExpiriesQuery,
+    ListFailureCausesQuery, ListFailuresQuery, ListOutagesQuery, ListPortalLinksQuery, ListProblemsQuery, ListQuery,
+    ListTenantsQuery, ListWebhooksQuery, NewWebhook, Outage, Plan, PlanConfigurationRequest, Plugin, PluginPreview,
+    PluginWithCompileMs, PortalLink, PortalLinkWithUrl, Preview, PreviewEventTypeRequest, PreviewPluginQuery, Problem,
+    PushPluginQuery, PutEventTypeRequest, RefusedEvents, RemoveNodeQuery, Repair, RepairClusterRequest,
+    RepartitionClusterRequest, ReplayAllFailuresRequest, ReplayFailuresRequest, Replayed, ResendEventsRequest,
+    ResendUnsentEventsRequest, Retention, RetryInboundRequest, RetryPreset, RotateSecretKeyRequest, RotateSecretRequest,
+    SchemaPreview, SecretKeys, SetLeaderZonesRequest, SetReplicasRequest, SkipDeliveriesRequest, Skipped, Stats, Store,
+    StoreSettings, TestCodeRequest, TestFilterRequest, TestPluginRequest, TestWebhookRequest, Totals,
+    TransferPartitionRequest, Tried, UnsentEvents, Verification, VerifyClusterRequest, Webhook, WebhookChange,
+    WebhookWithSecret
 )
 
 
@@ -945,27 +945,6 @@ class Routes(Runner):
         """
         return cast("FilterTrial", self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))
 
-    def list_stores(self, **query: Unpack[ListStoresQuery]) -> Iterator[Store]:
-        """List tenants.
-
-        The former name of `/api/tenants`.
-        """
-        return self._each(self._pages("/api/stores", query=query))
-
-    def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
-        """Create a tenant.
-
-        The former name of `/api/tenants`.
-        """
-        return cast("Store", self._run(self._one("POST", "/api/stores", body=body)))
-
-    def delete_store(self, id: str, /) -> None:
-        """Delete a tenant.
-
-        The former name of `/api/tenants/{id}`.
-        """
-        self._run(self._delete(path("/api/stores/{id}", id)))
-
 
 class AsyncRoutes(AsyncRunner):
     """The methods of `Routes`, which describes them, for asyncio."""
@@ -1272,12 +1251,3 @@ class AsyncRoutes(AsyncRunner):
 
     async def test_filter(self, id: str, /, **body: Unpack[TestFilterRequest]) -> FilterTrial:
         return cast("FilterTrial", await self._run(self._one("POST", path("/api/webhooks/{id}/filter/test", id), body=body)))
-
-    def list_stores(self, **query: Unpack[ListStoresQuery]) -> AsyncGenerator[Store, None]:
-        return self._each(self._pages("/api/stores", query=query))
-
-    async def create_store(self, **body: Unpack[CreateStoreRequest]) -> Store:
-        return cast("Store", await self._run(self._one("POST", "/api/stores", body=body)))
-
-    async def delete_store(self, id: str, /) -> None:
-        await self._run(self._delete(path("/api/stores/{id}", id)))

@@ -8,24 +8,24 @@ from typing import Any, Literal, NotRequired, TypedDict
 
 __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "Auth", "AwsAuth", "BasicAuth",
 "BatchLimits", "BatchLimitsInput", "Certificate", "Cluster", "ClusterFinding", "Concern", "ConfirmBackupRequest",
-"CreateKeyRequest", "CreatePortalLinkRequest", "CreateStoreRequest", "CreateTenantRequest", "CustomerSummary",
-"DeletedFailures", "DeletedWebhook", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest",
-"Dismissed", "DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "ErasureDeliverie",
-"Event", "EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial",
-"GetEventQuery", "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
+"CreateKeyRequest", "CreatePortalLinkRequest", "CreateTenantRequest", "CustomerSummary", "DeletedFailures",
+"DeletedWebhook", "Delivery", "Difference", "DismissAllFailuresRequest", "DismissFailuresRequest", "Dismissed",
+"DismissedEvents", "DryRun", "EraseEventDataQuery", "EraseEventsRequest", "Erasure", "ErasureDeliverie", "Event",
+"EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
+"GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
 "InboundRequest", "InboundRetry", "InboundRetryFailure", "InboundSample", "InboundTest", "InboundTestResult",
 "InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "Key", "KeyWithKey", "LatestOnly",
 "LatestOnlyInput", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
 "ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListDeletedWebhooksQuery",
 "ListEventTypesQuery", "ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery",
-"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListStoresQuery", "ListTenantsQuery",
-"ListWebhooksQuery", "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage",
-"NotSent", "OAuth2", "Outage", "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange",
-"PlannedEventType", "PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview",
-"PluginQuarantined", "PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput",
-"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome",
-"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
-"Reference", "RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
+"ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListTenantsQuery", "ListWebhooksQuery",
+"LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage",
+"Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
+"PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
+"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
+"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
+"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "Reference",
+"RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
 "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus",
 "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
@@ -343,14 +343,13 @@ class Cluster(TypedDict):
     nodes: list[Node]
     partitions: list[Partition]
     findings: NotRequired[list[ClusterFinding]]
-    """The results of the checks that `edgerelay doctor` and the admin UI show. Missing up to version 0.4.0."""
+    """The results of the checks that `edgerelay doctor` and the admin UI show."""
     availability: NotRequired[str]
-    """A sentence that says whether events are accepted, and whether another node may fail. Missing up to version 0.4.0.
-    """
+    """A sentence that says whether events are accepted, and whether another node may fail."""
     replicas: Literal[3, 5]
     """How many replicas each partition has if there are enough nodes."""
     leader_zones: NotRequired[list[str]]
-    """The zones whose nodes lead; empty if all nodes do. Missing up to version 0.5.0."""
+    """The zones whose nodes lead; empty if all nodes do."""
     deliveries_paused_since: str | None
     """When all deliveries were paused; null if they are not paused. `POST /api/cluster/resume` resumes them. In a
     restored cluster this is the time of the backup.
@@ -417,8 +416,6 @@ class CreateKeyRequest(TypedDict):
     """The key's tenant. By default the tenant of this request. Leave it out for an admin key, which is valid for every
     tenant.
     """
-    store: NotRequired[str | None]
-    """The former name of `tenant`."""
     expires_at: NotRequired[str | datetime | int | None]
     """When the key expires; null for never."""
 
@@ -427,12 +424,6 @@ class CreatePortalLinkRequest(TypedDict):
     customer: str
     expires_at: NotRequired[str | datetime | int | None]
     """When the link expires, at most 30 days from now; by default in a day."""
-
-
-class CreateStoreRequest(TypedDict):
-    name: str
-    built_in_event_types: NotRequired[bool | None]
-    """False creates the tenant without the built-in event types. It is one of the tenant's settings."""
 
 
 class CreateTenantRequest(TypedDict):
@@ -843,8 +834,6 @@ class GetTotalsQuery(TypedDict):
     """End of the time range, in the same forms. By default the current time."""
     all_tenants: NotRequired[bool]
     """Adds up all tenants. It needs the role `admin`."""
-    all_stores: NotRequired[bool]
-    """The former name of `all_tenants`."""
 
 
 class GiveUpDeliveryRequest(TypedDict):
@@ -1463,13 +1452,6 @@ class ListQuery(TypedDict):
     """Maximum number of results. By default all."""
 
 
-class ListStoresQuery(TypedDict):
-    limit: NotRequired[int]
-    """Maximum number of results. By default all."""
-    text: NotRequired[str]
-    """Only tenants whose name contains this text, ignoring case. At most 200 bytes."""
-
-
 class ListTenantsQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of results. By default all."""
@@ -1707,7 +1689,7 @@ class Node(TypedDict):
     disk_short: bool
     """Low disk space. Leadership moves to other nodes; when the disk is full, the node stops accepting events."""
     disk_full: NotRequired[bool]
-    """The partitions that the node leads accept no events. Missing up to version 0.5.0."""
+    """The partitions that the node leads accept no events."""
     cannot_reach: list[str]
     """The nodes to which this node has no connection."""
     leaving: bool
@@ -1718,10 +1700,10 @@ class Node(TypedDict):
     with NTP.
     """
     clock: Literal["starting", "alone", "agreed", "off", "disputed", "unconfirmed", None]
-    """The state of the node's clock; null if the node runs an older version. `agreed`: the majority of the nodes has
-    the same time. `off`: this node differs by more than a minute; it uses the time of the others and gives up its
-    leaderships. `disputed`: no majority has the same time, and no expired data is deleted until one has. `alone`: there
-    is no other node to compare with.
+    """The state of the node's clock; null if it is unknown. `agreed`: the majority of the nodes has the same time.
+    `off`: this node differs by more than a minute; it uses the time of the others and gives up its leaderships.
+    `disputed`: no majority has the same time, and no expired data is deleted until one has. `alone`: there is no other
+    node to compare with.
     `unconfirmed`: the clock has jumped, and it is unknown whether the old or the new time is right. Data is kept
     longer: a single node deletes nothing by the new time for a day. If the time is right now, confirm it with `POST
     /api/cluster/confirm-clock`.
@@ -1729,7 +1711,7 @@ class Node(TypedDict):
     connection_error: str | None
     """Why the node that answered has no connection to this one; null if it has one."""
     certificates: list[Certificate]
-    """The certificates that the node uses; empty if it uses none or runs an older version."""
+    """The certificates that the node uses; empty if it uses none."""
     distrusts: list[str]
     """The nodes whose certificates this node would reject at the next connection, because their CA is not in its
     `--cluster-ca`.
@@ -1741,13 +1723,11 @@ class Node(TypedDict):
     drained: bool
     """An operator has asked that the node leads nothing."""
     problems: list[NodeProblem]
-    """What is wrong with the node; empty if it is unreachable or runs an older version."""
+    """What is wrong with the node; empty if it is unreachable."""
     settings: dict[str, str]
-    """The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable or
-    runs an older version.
-    """
+    """The settings that must be the same on all nodes, by the name of the flag; empty if the node is unreachable."""
     usage: NotRequired[NodeUsage | None]
-    """Null if the node is unreachable, has just started or runs an older version."""
+    """Null if the node is unreachable or has just started."""
 
 
 class NodeProblem(TypedDict):
@@ -1834,7 +1814,7 @@ class Outage(TypedDict):
     schedule: str
     """The webhook's retry schedule."""
     longer_retry: str | None
-    """Always null."""
+    """Always null. Clients that were generated for 0.6.0 require the field."""
     auto_replay: bool
     """The webhook's `auto_replay`. It applies to outages that begin after it was set."""
     automatic: int
@@ -1859,9 +1839,9 @@ class Partition(TypedDict):
     moving: bool
     """True while replicas are being moved, added or removed, or are catching up."""
     behind: NotRequired[list[str]]
-    """The running nodes whose replicas can't stand in for another one yet. Missing up to version 0.5.0."""
+    """The running nodes whose replicas can't stand in for another one yet."""
     voters: NotRequired[int]
-    """How many replicas vote; 0 if unknown. A new replica votes once it is copied. Missing up to version 0.5.0."""
+    """How many replicas vote; 0 if unknown. A new replica votes once it is copied."""
     arrived_percent: int | None
     """Progress of copying the replica's data."""
     state: Literal["open", "closed", "coming"]
@@ -3482,7 +3462,7 @@ class WebhookState(TypedDict):
     something needs repair. `paused`: events wait. `off`: new events are skipped.
     """
     label: str
-    """Show `summary` and `reason` instead."""
+    """Show `summary` and `reason` instead. Clients that were generated for 0.6.0 require the field."""
     severity: Literal["ok", "notice", "problem"]
     """`notice`: deliveries wait, but that is intended or may pass by itself. `problem`: `GET /api/problems` lists the
     webhook.

@@ -1,39 +1,33 @@
 package routetest_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestTenantAndStoreMeanTheSame(t *testing.T) {
+func TestHeaderOrParameterSelectsTheTenant(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--admin-key-file", servertest.AdminKeyFile(t))
 		admin := servertest.Key{Key: servertest.AdminKey}.Header()
 		const webhook = `{"name":"n","url":"https://a.example/","events":["*"]}`
 
-		for word, header := range map[string]string{"tenant": "Edgerelay-Tenant", "store": "Edgerelay-Store"} {
-			tenants := "/api/" + word + "s"
-			n.Must(t, 201, "POST", tenants, `{"name":"blue"}`, admin)
-			if listed := n.Must(t, 200, "GET", tenants, "", admin).Raw; !strings.Contains(listed, `"blue"`) {
-				t.Errorf("%s lists %s", tenants, listed)
-			}
-
-			var key servertest.Key
-			n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"read","`+word+`":"blue"}`, admin).Into(t, &key)
-			n.Must(t, 201, "POST", "/api/webhooks", webhook, admin, header+": blue")
-			n.Must(t, 201, "POST", "/api/webhooks?"+word+"=blue", webhook, admin)
-			if ids := n.Must(t, 200, "GET", "/api/webhooks", "", key.Header()).IDs(t); len(ids) != 2 {
-				t.Errorf("with the word %s, the tenant has the webhooks %v", word, ids)
-			}
-
-			n.Must(t, 403, "GET", "/api/webhooks?"+word+"=default", "", key.Header())
-			n.Must(t, 403, "GET", "/api/webhooks", "", key.Header(), header+": default")
-			n.Must(t, 403, "GET", "/api/stats?all_"+word+"s=true", "", key.Header())
-			n.Must(t, 200, "GET", "/api/stats?all_"+word+"s=true", "", admin)
-			n.Must(t, 200, "DELETE", tenants+"/blue", "", admin)
+		var key servertest.Key
+		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, admin)
+		n.Must(t, 201, "POST", "/api/keys", `{"name":"k","role":"read","tenant":"blue"}`, admin).Into(t, &key)
+		n.Must(t, 201, "POST", "/api/webhooks", webhook, admin, "Edgerelay-Tenant: blue")
+		n.Must(t, 201, "POST", "/api/webhooks", webhook, admin, "Edgerelay-Store: blue")
+		n.Must(t, 201, "POST", "/api/webhooks?tenant=blue", webhook, admin)
+		n.Must(t, 400, "POST", "/api/webhooks?store=blue", webhook, admin)
+		if ids := n.Must(t, 200, "GET", "/api/webhooks", "", key.Header()).IDs(t); len(ids) != 3 {
+			t.Errorf("the tenant has the webhooks %v", ids)
 		}
+
+		n.Must(t, 403, "GET", "/api/webhooks?tenant=default", "", key.Header())
+		n.Must(t, 403, "GET", "/api/webhooks", "", key.Header(), "Edgerelay-Tenant: default")
+		n.Must(t, 403, "GET", "/api/webhooks", "", key.Header(), "Edgerelay-Store: default")
+		n.Must(t, 403, "GET", "/api/stats?all_tenants=true", "", key.Header())
+		n.Must(t, 200, "GET", "/api/stats?all_tenants=true", "", admin)
 	})
 }
 
@@ -43,8 +37,8 @@ func TestRequestThatNamesTwoTenantsIsRefused(t *testing.T) {
 		admin := servertest.Key{Key: servertest.AdminKey}.Header()
 		n.Must(t, 201, "POST", "/api/tenants", `{"name":"blue"}`, admin)
 
-		n.Must(t, 200, "GET", "/api/webhooks?tenant=blue&store=blue", "", admin)
-		n.Must(t, 400, "GET", "/api/webhooks?tenant=blue&store=default", "", admin)
+		n.Must(t, 200, "GET", "/api/webhooks?tenant=blue", "", admin, "Edgerelay-Tenant: blue")
+		n.Must(t, 400, "GET", "/api/webhooks?tenant=blue", "", admin, "Edgerelay-Tenant: default")
 		n.Must(t, 400, "GET", "/api/webhooks?tenant=blue", "", admin, "Edgerelay-Store: default")
 		n.Must(t, 400, "GET", "/api/webhooks", "", admin, "Edgerelay-Tenant: blue", "Edgerelay-Store: default")
 		n.Must(t, 400, "POST", "/api/keys", `{"name":"k","role":"read","tenant":"blue","store":"default"}`, admin)
