@@ -130,7 +130,9 @@ slow: ## Run the checks that take long or need an idle machine; each part is als
 		slow-grown slow-race slow-browser full-size vet-systems vulncheck
 
 slow-upgrade: bin/edgerelay-$(PREVIOUS_RELEASE) $(older)
-	TEST_PREVIOUS_RELEASE=$(abspath $<) TEST_OLDER_RELEASES='$(abspath $(older))' $(call suite,slow,Upgrade)
+	sdk/typescript/install
+	TEST_PREVIOUS_COMMIT=$(PREVIOUS_RELEASE) TEST_PREVIOUS_RELEASE=$(abspath $<) \
+		TEST_OLDER_RELEASES='$(abspath $(older))' $(call suite,slow,Upgrade)
 
 slow-load:
 	testdata/databases/install
