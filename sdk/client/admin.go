@@ -140,8 +140,8 @@ type Key struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Role string `json:"role"` // admin manage support publish send read monitor
-	// Store is the tenant that the key belongs to; "" for an admin key.
-	Store string `json:"store"`
+	// Tenant is the tenant that the key belongs to; "" for an admin key.
+	Tenant string `json:"store"`
 	// Key is the secret key. Only CreateKey returns it. Prefix is its beginning.
 	Key        string    `json:"key"`
 	Prefix     string    `json:"prefix"`
@@ -182,7 +182,7 @@ type AuditEntry struct {
 	At     time.Time `json:"at"`
 	Actor  string    `json:"actor"`
 	Action string    `json:"action"`
-	Store  string    `json:"store"`
+	Tenant string    `json:"store"`
 	Target string    `json:"target"`
 	// ActorName is the name that the key or person had at that time. For a portal link, it names the customer.
 	ActorName string `json:"actor_name"`

@@ -47,7 +47,7 @@ type ClusterFinding struct {
 
 // ExceededShare tells that a tenant or one of its customers wanted more than its share of a resource.
 type ExceededShare struct {
-	Store    string    `json:"store"`
+	Tenant   string    `json:"store"`
 	Customer string    `json:"customer"` // "" if the share of the whole tenant was exceeded
 	Resource string    `json:"resource"` // slots backlog publish_queue streams plugin_time details requests links
 	At       time.Time `json:"at"`       // the last time

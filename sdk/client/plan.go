@@ -10,7 +10,7 @@ import (
 type Plan struct {
 	Answer `json:"-"`
 
-	Store    string     `json:"store"`
+	Tenant   string     `json:"store"`
 	Steps    []PlanStep `json:"steps"`
 	Previews []Preview  `json:"previews"`
 	LeftOut  int        `json:"left_out"` // the number of missing previews

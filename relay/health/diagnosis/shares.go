@@ -31,7 +31,7 @@ var whenExceeded = map[relay.Resource]explanation{
 // shares names the tenants and customers that have exceeded a share.
 func (f *findings) shares(exceeded []client.ExceededShare) {
 	for _, e := range exceeded {
-		who := "tenant " + e.Store
+		who := "tenant " + e.Tenant
 		if e.Customer != "" {
 			who = "customer " + e.Customer + " of " + who
 		}
@@ -40,7 +40,7 @@ func (f *findings) shares(exceeded []client.ExceededShare) {
 		message := "at " + timeText(e.At) + ", " + who + " exceeded its share of " + cmp.Or(what.text, e.Resource)
 		*f = append(*f, client.ClusterFinding{
 			Check: "shares", Severity: string(concern.SeverityNotice),
-			Message: message, Remedy: what.remedy, Tenant: e.Store,
+			Message: message, Remedy: what.remedy, Tenant: e.Tenant,
 		})
 	}
 }

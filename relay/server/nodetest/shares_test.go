@@ -15,7 +15,7 @@ func wantExceeded(t *testing.T, n *servertest.Node, want ...string) {
 	t.Helper()
 	var got []string
 	for _, e := range n.Cluster(t).ExceededShares {
-		got = append(got, e.Store+"/"+e.Customer+"/"+e.Resource)
+		got = append(got, e.Tenant+"/"+e.Customer+"/"+e.Resource)
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("exceeded shares: %v, want %v", got, want)

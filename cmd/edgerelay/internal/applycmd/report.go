@@ -28,7 +28,7 @@ type report struct {
 
 func newReport(s *cli.Session, plan *client.Plan, dryRun bool) *report {
 	r := &report{
-		session: s, Tenant: plan.Store, DryRun: dryRun, Steps: []reportedStep{},
+		session: s, Tenant: plan.Tenant, DryRun: dryRun, Steps: []reportedStep{},
 		Previews: plan.Previews, LeftOut: plan.LeftOut,
 	}
 	for _, w := range plan.Warnings {

@@ -37,7 +37,7 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 				if want := map[string]string{w.ID: "n", k.ID: "checkout"}[e.Target]; want != "" && e.TargetName != want {
 					t.Errorf("%s has the name %q", e.Target, e.TargetName)
 				}
-				text := e.Action + " " + e.Store
+				text := e.Action + " " + e.Tenant
 				if e.Action == "webhook.change" || e.Action == "key.delete" {
 					text += " " + tenantcmd.Changes(e.Changes)
 				}

@@ -30,7 +30,7 @@ func (au *Audit) Run(ctx context.Context, s *cli.Session) error {
 	columns := []string{"AT", "ACTION", "TARGET", "NAME", "TENANT", "BY", "BY NAME", "CHANGES"}
 	return cli.PrintList(s, entries, au.Limit, answer, columns, func(a *client.AuditEntry) []string {
 		return []string{
-			cli.LocalTime(a.At), a.Action, cli.OrDash(a.Target), cli.OrDash(a.TargetName), cli.OrDash(a.Store),
+			cli.LocalTime(a.At), a.Action, cli.OrDash(a.Target), cli.OrDash(a.TargetName), cli.OrDash(a.Tenant),
 			cli.StripControl(a.Actor), cli.OrDash(a.ActorName), cli.StripControl(Changes(a.Changes)),
 		}
 	})

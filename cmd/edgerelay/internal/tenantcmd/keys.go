@@ -50,7 +50,7 @@ func (c *keyCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	return s.Print(k.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "id", k.ID, "name", k.Name, "role", k.Role, "tenant", k.Store, "expires", expiry(k), "key", k.Key+"   (store it now, it is not shown again)")
+		cli.PrintPairs(w, "id", k.ID, "name", k.Name, "role", k.Role, "tenant", k.Tenant, "expires", expiry(k), "key", k.Key+"   (store it now, it is not shown again)")
 	})
 }
 
@@ -67,7 +67,7 @@ type keyListCmd struct{}
 func (keyListCmd) Run(ctx context.Context, s *cli.Session) error {
 	return cli.PrintList(s, s.ListKeys(ctx), 0, func(k *client.Key) client.Answer { return k.Answer },
 		[]string{"ID", "NAME", "ROLE", "TENANT", "PREFIX", "CREATED", "LAST USED", "EXPIRES"}, func(k *client.Key) []string {
-			return []string{k.ID, cli.StripControl(k.Name), k.Role, cli.OrDash(k.Store), k.Prefix, cli.LocalTime(k.CreatedAt), cli.LocalTime(k.LastUsedAt), expiry(k)}
+			return []string{k.ID, cli.StripControl(k.Name), k.Role, cli.OrDash(k.Tenant), k.Prefix, cli.LocalTime(k.CreatedAt), cli.LocalTime(k.LastUsedAt), expiry(k)}
 		})
 }
 
