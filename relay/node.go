@@ -118,16 +118,16 @@ type NodeStatus struct {
 	LowDisk          bool          `json:"crowded,omitempty"` // other nodes should lead, and take new replicas
 	Groups           []GroupStatus `json:"groups"`
 	UnreachablePeers []string      `json:"cut,omitempty"`   // nodes that it cannot reach
-	Now              int64         `json:"now,omitempty"`   // unix ms by the machine's clock; 0: an older release
+	Now              int64         `json:"now,omitempty"`   // unix ms by the machine's clock
 	Clock            string        `json:"clock,omitempty"` // state of that clock: clock.State
 	// ClockOffset is how far the clock is ahead of most nodes' clocks, as the asking node computes it; nil: unknown.
 	ClockOffset *time.Duration `json:"-"`
 	// ConnectionError is why the asking node has no connection to this one, or "".
 	ConnectionError string       `json:"-"`
 	Certificates    Certificates `json:"certificates,omitzero"`
-	// Behind has the groups in which the node can't stand in for another one yet. Older releases report none.
+	// Behind has the groups in which the node can't stand in for another one yet.
 	Behind []uint32 `json:"behind,omitempty"`
-	// DiskFull means that the partitions that the node leads accept no events. Older releases don't report it.
+	// DiskFull means that the partitions that the node leads accept no events.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// NearLimit means that the node's data is close to --retention-bytes.
 	NearLimit bool `json:"near_limit,omitempty"`
@@ -138,19 +138,22 @@ type NodeStatus struct {
 	WithoutJoin bool          `json:"without_join,omitempty"` // the node was started without --join
 	Refusals    []Refusal     `json:"refusals,omitempty"`     // recent ones
 	Problems    []NodeProblem `json:"problems,omitempty"`
-	// Settings has the values of the settings that must be the same on all nodes, by flag. Older releases report none.
+	// Settings has the values of the settings that must be the same on all nodes, by flag.
 	Settings map[string]string `json:"settings,omitempty"`
 	Syncs    SyncTimes         `json:"syncs,omitzero"`
 	// RefusedBy has the problems of the kind ProblemRefused. They are not in Problems, because a customer can cause
-	// them, and the doctor of 0.4.0 fails on kinds that it doesn't know.
+	// them.
 	RefusedBy []NodeProblem `json:"refused_by,omitempty"`
-	// Usage is nil in the node's first seconds. Older releases report none.
+	// Usage is nil in the node's first seconds.
 	Usage *NodeUsage `json:"usage,omitempty"`
 	// SetAside means that the node may not lead, as the asking node computes it from the problems of all nodes.
 	SetAside bool `json:"-"`
 	// BrokenLinks has the nodes that it is cut off from although most nodes reach them, as the asking node computes it.
 	BrokenLinks []string `json:"-"`
 }
+
+// IsReady reports whether the node serves requests and has caught up in all its groups.
+func (n *NodeStatus) IsReady() bool { return n.Reachable && n.Ready && len(n.Behind) == 0 }
 
 // NodeProblem is something that is wrong with a node that runs. Doctor, the status of the cluster, the admin UI and the
 // metrics show all kinds alike.
@@ -210,7 +213,7 @@ type ReplicaLog struct {
 	Abstains bool `json:"abstains,omitempty"`
 }
 
-// Certificates describe the certificates that a node uses. The value is empty if it uses none or runs an older release.
+// Certificates describe the certificates that a node uses. The value is empty if it uses none.
 type Certificates struct {
 	Expiries []CertificateExpiry `json:"expiries"`
 	// SignedBy identifies the CAs that have signed the node's certificate for other nodes. Trusted identifies the CAs
@@ -243,7 +246,7 @@ type GroupStatus struct {
 	Term    uint64 `json:"term"`
 	Applied uint64 `json:"applied"`
 	Backlog int    `json:"backlog"` // unfinished deliveries
-	// Voters is how many members vote. Only the leader reports it, and older releases don't.
+	// Voters is how many members vote. Only the leader reports it.
 	Voters int `json:"voters,omitempty"`
 	// Load is the approximate number of events accepted and attempts recorded in the last minute.
 	Load uint64 `json:"load,omitempty"`

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/omnisales/edgerelay/sdk/client"
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // Availability says in a sentence whether events are accepted, and whether another node may fail.
-func Availability(c *client.Cluster) string {
-	leaderless := slices.ContainsFunc(c.Partitions, func(p client.Partition) bool {
-		return p.Leader == "" && p.State != "coming"
+func Availability(c *Cluster) string {
+	leaderless := slices.ContainsFunc(c.Partitions, func(p Partition) bool {
+		return p.Leader == "" && p.State != PartitionComing
 	})
 
 	refusing, open := countRefusing(c)
@@ -30,7 +30,7 @@ func Availability(c *client.Cluster) string {
 		return fmt.Sprintf("%d of %d partitions accept and deliver nothing.", lost, len(c.Partitions))
 	case leaderless:
 		return "Some events wait until their partition has a leader."
-	case slices.ContainsFunc(c.Partitions, func(p client.Partition) bool { return awaitsReplica(c, &p) }):
+	case slices.ContainsFunc(c.Partitions, func(p Partition) bool { return awaitsReplica(c, &p) }):
 		return "Some events are refused or wait until a replica has caught up."
 	case spare <= 0:
 		return "The cluster is running, but the next failure of a node can stop events."
@@ -43,13 +43,13 @@ func Availability(c *client.Cluster) string {
 
 // isCutOff reports whether the node that has answered knows no metadata leader, while there may be one beyond its
 // reach.
-func isCutOff(c *client.Cluster) bool {
+func isCutOff(c *Cluster) bool {
 	responding := 0
 	missesRunningNode := false
 	for _, n := range c.Nodes {
-		if n.Status != "unreachable" {
+		if n.Reachable {
 			responding++
-		} else if othersReach(c, n.ID) {
+		} else if othersReach(c, n.Node.ID) {
 			missesRunningNode = true
 		}
 	}
@@ -57,21 +57,21 @@ func isCutOff(c *client.Cluster) bool {
 }
 
 // othersReach reports whether a node is connected to a ready node, and out of reach of another one.
-func othersReach(c *client.Cluster, id string) bool {
-	misses := func(n client.Node) bool { return slices.Contains(n.CannotReach, id) }
-	reaches := func(n client.Node) bool { return n.Status == "ready" && !misses(n) }
+func othersReach(c *Cluster, id string) bool {
+	misses := func(n relay.NodeStatus) bool { return slices.Contains(n.UnreachablePeers, id) }
+	reaches := func(n relay.NodeStatus) bool { return n.IsReady() && !misses(n) }
 	return slices.ContainsFunc(c.Nodes, reaches) && slices.ContainsFunc(c.Nodes, misses)
 }
 
 // countRefusing returns how many open partitions have a leader with a full disk, and how many are open.
-func countRefusing(c *client.Cluster) (refusing, open int) {
+func countRefusing(c *Cluster) (refusing, open int) {
 	for _, p := range c.Partitions {
-		if p.State != "open" {
+		if p.State != PartitionOpen {
 			continue
 		}
 
 		open++
-		if slices.ContainsFunc(c.Nodes, func(n client.Node) bool { return n.ID == p.Leader && n.DiskFull }) {
+		if slices.ContainsFunc(c.Nodes, func(n relay.NodeStatus) bool { return n.Node.ID == p.Leader && n.DiskFull }) {
 			refusing++
 		}
 	}
@@ -79,13 +79,13 @@ func countRefusing(c *client.Cluster) (refusing, open int) {
 }
 
 // awaitsReplica reports whether a partition has a majority only with a replica that is behind.
-func awaitsReplica(c *client.Cluster, p *client.Partition) bool {
+func awaitsReplica(c *Cluster, p *Partition) bool {
 	up, _ := splitByResponse(c, p.Replicas)
 	return len(p.Behind) > 0 && len(up)-len(p.Behind) <= p.Voters/2
 }
 
 // spareNodes returns how many more nodes may fail in the worst case.
-func spareNodes(c *client.Cluster) int {
+func spareNodes(c *Cluster) int {
 	spare := (len(c.Nodes) - 1) / 2
 	for i := range c.Partitions {
 		spare = min(spare, spareReplicas(c, &c.Partitions[i]))
@@ -95,20 +95,20 @@ func spareNodes(c *client.Cluster) int {
 
 // spareReplicas is spareNodes for one partition. Every node that is not ready or has a broken link counts, because it
 // may vote in the metadata group, which has at least as many voters as a partition.
-func spareReplicas(c *client.Cluster, p *client.Partition) int {
+func spareReplicas(c *Cluster, p *Partition) int {
 	missing, withSpace := 0, 0
 	for _, n := range c.Nodes {
-		cutOff, _ := splitByResponse(c, n.CannotReach)
+		cutOff, _ := splitByResponse(c, n.UnreachablePeers)
 		switch {
-		case n.Status != "ready", len(cutOff) > 0:
+		case !n.IsReady(), len(cutOff) > 0:
 			missing++
-		case slices.Contains(p.Replicas, n.ID) && !n.DiskFull:
+		case slices.Contains(p.Replicas, n.Node.ID) && !n.DiskFull:
 			withSpace++
 		}
 	}
 
 	spare := (cmp.Or(p.Voters, len(p.Replicas))-1)/2 - missing
-	if p.State == "open" {
+	if p.State == PartitionOpen {
 		return min(spare, withSpace-1) // one of them must lead
 	}
 	return spare

@@ -1,17 +1,13 @@
-// Package diagnosis judges the state of a cluster. A node adds the result to GET /api/cluster. Doctor applies the same
-// rules to the response of a node up to 0.4.0, so they work on the client's types.
+// Package diagnosis judges the state of a cluster. A node adds the result to GET /api/cluster, from which the admin UI,
+// doctor and the cluster commands show it.
 package diagnosis
 
 import (
-	"bytes"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // MaxBackupAge suits daily backups. The alert EdgerelayBackupOld has the same limit.
@@ -21,14 +17,24 @@ const MaxBackupAge = 26 * time.Hour
 const RecoverAdvice = "ask another node, because this one may only be cut off. Otherwise start the missing nodes. " +
 	"If their disks are lost, see edgerelay cluster recover --help"
 
-type findings []client.ClusterFinding
+// Finding is the result of one check. The API shows it with these JSON names.
+type Finding struct {
+	Check    string           `json:"check"` // the subject of Message, such as backup, node-1 or partition 3
+	Severity concern.Severity `json:"severity"`
+	Message  string           `json:"message"`
+	Remedy   string           `json:"remedy"`           // may be empty
+	Node     string           `json:"node,omitempty"`   // if it is about one node
+	Tenant   string           `json:"tenant,omitempty"` // if it is about one tenant
+}
+
+type findings []Finding
 
 func (f *findings) add(check string, severity concern.Severity, message, remedy string) {
-	*f = append(*f, client.ClusterFinding{Check: check, Severity: string(severity), Message: message, Remedy: remedy})
+	*f = append(*f, Finding{Check: check, Severity: severity, Message: message, Remedy: remedy})
 }
 
 // Findings returns the results of all checks.
-func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
+func Findings(c *Cluster, now time.Time) []Finding {
 	var f findings
 	switch {
 	case isCutOff(c):
@@ -37,8 +43,8 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	case c.MetaLeader == "":
 		f.add("cluster", concern.SeverityCritical, "no metadata leader, so nothing is accepted", RecoverAdvice)
 	}
-	if c.PausedSince != nil {
-		f.add("deliveries", concern.SeverityNotice, "all deliveries have been paused since "+timeText(*c.PausedSince),
+	if c.Pauses.Paused() {
+		f.add("deliveries", concern.SeverityNotice, "all deliveries have been paused since "+timeText(c.Pauses.Since),
 			"To resume them, run edgerelay cluster resume")
 	}
 	f.deletedFailures(c.DeletedFailures)
@@ -48,7 +54,6 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	}
 	f.settings(c.Nodes)
 	f.versions(c.Nodes)
-	f.leaderZones(c)
 	if len(c.Nodes) == 2 {
 		f.add("cluster", concern.SeverityProblem,
 			"with two nodes, the cluster stops when one of them fails", "add a third")
@@ -59,33 +64,26 @@ func Findings(c *client.Cluster, now time.Time) []client.ClusterFinding {
 	}
 	f.backup(c, now)
 	f.shares(c.ExceededShares)
+	f.placement(c.Nodes, c.Placement)
+	f.refusedNodes(c.Nodes)
 	return f
 }
 
 // timeText returns a time in the form that the CLI and the admin UI convert to the reader's time zone.
-func timeText(t time.Time) string { return relay.FormatTime(t.Unix()) }
-
-func (f *findings) leaderZones(c *client.Cluster) {
-	isHome := func(n client.Node) bool { return slices.Contains(c.LeaderZones, n.Zone) }
-	if len(c.LeaderZones) > 0 && !slices.ContainsFunc(c.Nodes, isHome) {
-		f.add("zone", concern.SeverityNotice, "no node is in the leader zones "+strings.Join(c.LeaderZones, ", "),
-			"name other zones with edgerelay cluster leader-zones, or run it with --any")
-	}
-}
+func timeText(unixMS int64) string { return relay.FormatTime(unixMS / 1000) }
 
 // backup gives only advice, because a cluster works without backups.
-func (f *findings) backup(c *client.Cluster, now time.Time) {
-	switch at := c.LastBackupAt; {
-	case !bytes.Contains(c.Raw, []byte(`"last_backup_at"`)): // older nodes don't record backups
-	case at == nil:
+func (f *findings) backup(c *Cluster, now time.Time) {
+	switch age := now.Sub(time.Unix(c.LastBackup, 0)); {
+	case c.LastBackup == 0:
 		f.add("backup", concern.SeverityNotice,
 			"no backup is recorded", "run edgerelay cluster backup --dir DIR on a schedule")
-	case now.Sub(*at) > MaxBackupAge:
+	case age > MaxBackupAge:
 		f.add("backup", concern.SeverityNotice,
-			fmt.Sprintf("the last good backup is %d hours old", int(now.Sub(*at).Hours())),
+			fmt.Sprintf("the last good backup is %d hours old", int(age.Hours())),
 			"check the timer or CronJob that makes backups")
 	default:
-		f.add("backup", concern.SeverityOK, "the last good backup is from "+timeText(*at), "")
+		f.add("backup", concern.SeverityOK, "the last good backup is from "+relay.FormatTime(c.LastBackup), "")
 	}
 }
 
@@ -99,7 +97,7 @@ var whyDeleted = map[string]explanation{
 	relay.DeletedWithWebhook: {"their webhooks were deleted", ""},
 }
 
-func (f *findings) deletedFailures(deleted []client.DeletedFailures) {
+func (f *findings) deletedFailures(deleted []relay.DeletedFailures) {
 	for _, d := range deleted {
 		subject := "deliveries were"
 		if d.Count == 1 {

@@ -6,20 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // settings compares the settings that must be the same on all nodes. A node that doesn't report a setting is left out,
 // because it is down or runs another version.
-func (f *findings) settings(nodes []client.Node) {
+func (f *findings) settings(nodes []relay.NodeStatus) {
 	byFlag := map[string]nodesByValue{}
 	for _, n := range nodes {
 		for flag, value := range n.Settings {
 			if byFlag[flag] == nil {
 				byFlag[flag] = nodesByValue{}
 			}
-			byFlag[flag][value] = append(byFlag[flag][value], n.ID)
+			byFlag[flag][value] = append(byFlag[flag][value], n.Node.ID)
 		}
 	}
 
@@ -37,11 +37,11 @@ func (f *findings) settings(nodes []client.Node) {
 	}
 }
 
-func (f *findings) versions(nodes []client.Node) {
+func (f *findings) versions(nodes []relay.NodeStatus) {
 	versions := map[string]bool{}
 	for _, n := range nodes {
-		if n.Status != "unreachable" {
-			versions[n.Version] = true
+		if n.Reachable {
+			versions[n.Node.Version] = true
 		}
 	}
 

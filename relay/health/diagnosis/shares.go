@@ -5,7 +5,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // whenExceeded says for each resource what it is, what happens beyond the share, and what helps.
@@ -29,18 +28,18 @@ var whenExceeded = map[relay.Resource]explanation{
 }
 
 // shares names the tenants and customers that have exceeded a share.
-func (f *findings) shares(exceeded []client.ExceededShare) {
+func (f *findings) shares(exceeded []ExceededShare) {
 	for _, e := range exceeded {
-		who := "tenant " + e.Tenant
+		who := "tenant " + e.TenantName
 		if e.Customer != "" {
 			who = "customer " + e.Customer + " of " + who
 		}
 
-		what := whenExceeded[relay.Resource(e.Resource)]
-		message := "at " + timeText(e.At) + ", " + who + " exceeded its share of " + cmp.Or(what.text, e.Resource)
-		*f = append(*f, client.ClusterFinding{
-			Check: "shares", Severity: string(concern.SeverityNotice),
-			Message: message, Remedy: what.remedy, Tenant: e.Tenant,
+		what := whenExceeded[e.Resource]
+		message := "at " + timeText(e.At) + ", " + who + " exceeded its share of " + cmp.Or(what.text, string(e.Resource))
+		*f = append(*f, Finding{
+			Check: "shares", Severity: concern.SeverityNotice,
+			Message: message, Remedy: what.remedy, Tenant: e.TenantName,
 		})
 	}
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/health/diagnosis"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -149,7 +151,7 @@ func errLostNode(ctx context.Context, goesOn string, err error) error {
 func pendingTransfers(c *client.Cluster) (all []string) {
 	setAside := map[string]bool{}
 	for _, n := range c.Nodes {
-		setAside[n.ID] = n.Drained || slices.ContainsFunc(n.Problems, diagnosis.MakesUnfit)
+		setAside[n.ID] = n.Drained || slices.ContainsFunc(n.Problems, makesUnfit)
 	}
 
 	for _, p := range c.Partitions {
@@ -251,18 +253,14 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			cells := []string{
 				cli.StripControl(n.ID), statusText(&n), cli.StripControl(n.Address), cli.StripControl(n.APIAddress),
 				cli.OrDash(cli.StripControl(n.Zone)), strconv.Itoa(n.Leaders), strconv.Itoa(n.Voters), free,
-				cli.StripControl(n.Version), cli.OrDash(diagnosis.ClockSkew(&n)),
+				cli.StripControl(n.Version), cli.OrDash(clockSkew(&n)),
 				cli.OrDash(cli.StripControl(strings.Join(n.CannotReach, ","))),
 			}
 			nodes.Row(append(cells, usageCells(n.Usage)...)...)
 		}
 		nodes.Flush() // w is a buffer
-		printProblems(s, w, c.Nodes)
+		printFindings(s, w, c.Findings)
 		printWarnings(w, c.Findings)
-		if c.PausedSince != nil {
-			fmt.Fprintf(w, "\nall deliveries have been paused since %s. To resume them, run %s\n",
-				cli.LocalTime(*c.PausedSince), s.Command("cluster", "resume"))
-		}
 		fmt.Fprintln(w)
 		if len(c.LeaderZones) > 0 {
 			fmt.Fprintf(w, "leader zones: %s\n", cli.StripControl(strings.Join(c.LeaderZones, ", ")))
@@ -284,15 +282,6 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			partitions.Row(strconv.Itoa(p.ID), cli.OrDash(cli.StripControl(p.State)), cli.OrDash(cli.StripControl(p.Leader)), cli.StripControl(replicas), strconv.FormatUint(p.Term, 10), strconv.FormatUint(p.AppliedIndex, 10), strconv.FormatUint(p.Lag, 10), strconv.Itoa(p.Load), strconv.Itoa(p.Backlog), oldest)
 		}
 		partitions.Flush()
-		if c.MetaLeader == "" {
-			fmt.Fprintf(w, "\nno metadata leader: %s\n", diagnosis.RecoverAdvice)
-		}
-		for _, p := range c.Partitions {
-			if p.MajorityLost != nil {
-				fmt.Fprintf(w, "partition %d has lost its majority: %s\n", p.ID,
-					cli.StripControl(diagnosis.LostAdvice(c, p.MajorityLost)))
-			}
-		}
 	})
 }
 
@@ -305,20 +294,29 @@ func statusText(n *client.Node) string {
 	if n.Drained {
 		words = append(words, "drained")
 	}
-	if slices.ContainsFunc(n.Problems, diagnosis.MakesUnfit) {
+	if slices.ContainsFunc(n.Problems, makesUnfit) {
 		words = append(words, "unable to lead")
 	}
 	return strings.Join(append(words, n.Status), ", ")
 }
 
-// printProblems prints a paragraph for each node that has problems.
-func printProblems(s *cli.Session, w io.Writer, nodes []client.Node) {
-	for _, n := range nodes {
-		if len(n.Problems) > 0 {
-			fmt.Fprintln(w)
-		}
-		for _, p := range n.Problems {
-			fmt.Fprintln(w, cli.StripControl(n.ID+": "+s.CompleteCommands(withRemedy(diagnosis.OfProblem(n.ID, p)))))
+// makesUnfit reports whether a problem keeps a node from leading although no operator has asked for that.
+func makesUnfit(p client.NodeProblem) bool {
+	return p.Unfit && p.Kind != string(relay.ProblemDrained)
+}
+
+func clockSkew(n *client.Node) string {
+	if n.ClockOffsetMS == nil {
+		return ""
+	}
+	return diagnosis.ClockSkew(new(time.Duration(*n.ClockOffsetMS) * time.Millisecond))
+}
+
+// printFindings prints a paragraph for each finding that needs attention, and for the pause of all deliveries.
+func printFindings(s *cli.Session, w io.Writer, all []client.ClusterFinding) {
+	for _, f := range all {
+		if concern.Severity(f.Severity).Compare(concern.SeverityProblem) >= 0 || f.Check == "deliveries" {
+			fmt.Fprintf(w, "\n%s\n", cli.StripControl(f.Check+": "+s.CompleteCommands(withRemedy(f))))
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,7 +15,6 @@ import (
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/relay/health/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -161,12 +159,7 @@ func statusOf(severity concern.Severity) string {
 
 // clusterFindings returns the findings of the server that the flags ask for.
 func (d *Doctor) clusterFindings(c *client.Cluster) (f findings) {
-	all := c.Findings
-	if all == nil { // the node runs 0.4.0 or older
-		all = diagnosis.Findings(c, cmp.Or(c.Date, time.Now()))
-	}
-
-	for _, one := range all {
+	for _, one := range c.Findings {
 		inChecklist := d.GoingLive && one.Check == "backup" && one.Node == ""
 		ofOtherTenant := d.Remote.Tenant != "" && one.Tenant != "" && one.Tenant != d.Remote.Tenant
 		if !inChecklist && !ofOtherTenant {

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay"
@@ -15,10 +14,10 @@ import (
 func (f *findings) expiries(ctx context.Context, s *cli.Session, allTenants bool) {
 	for e, err := range s.ListExpiries(ctx, allTenants) {
 		switch {
-		case forbidden(err), cli.HasStatus(err, http.StatusNotFound):
-			return // tenants reports a missing permission; nodes of older versions return 404
+		case forbidden(err):
+			return // tenants reports a missing permission
 		case err != nil:
-			*f = append(*f, finding{"expiries", "warning", fmt.Sprint("not checked: ", cli.Explain(err))})
+			f.add("expiries", "warning", "not checked: %v", cli.Explain(err))
 			return
 		}
 		*f = append(*f, expiryFinding(e))

@@ -11,7 +11,7 @@ import (
 func (f *findings) reach(ctx context.Context, s *cli.Session) {
 	r, err := s.GetRetention(ctx)
 	if err != nil || len(r.Warnings) > 0 {
-		return // older nodes lack the route, and other checks report a missing permission or partition
+		return // other checks report a missing permission or partition
 	}
 
 	data := cli.LocalTime(cmp.Or(r.DataSince, r.Date))

@@ -21,7 +21,6 @@ type tenantCheck struct {
 	found       findings
 	all, active int             // webhooks
 	plugins     map[string]bool // the plugins of the webhooks, such as cents or cents@2
-	stopped     []*client.Webhook
 	isPlain     map[string]bool // whether an origin is reached without TLS over the internet; nil: that is allowed
 	forbidden   bool
 	failed      bool
@@ -145,10 +144,8 @@ func (c *tenantCheck) webhooks(ctx context.Context) {
 		for _, use := range w.Plugins {
 			c.plugins[use.Name] = true
 		}
-		if state, _ := cli.StateOf(w); state == "active" {
+		if w.State.Summary == "active" {
 			c.active++
-		} else if w.State.Name == "paused" || w.State.Name == "switched_off" {
-			c.stopped = append(c.stopped, w)
 		}
 	}
 }

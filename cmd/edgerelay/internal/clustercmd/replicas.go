@@ -6,7 +6,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster/sleep"
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/relay/health/diagnosis"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
@@ -48,8 +47,7 @@ func waitReplicated(ctx context.Context, s *cli.Session) (*client.Cluster, error
 		left := 0
 		for _, p := range now.Partitions {
 			if p.MajorityLost != nil {
-				return nil, fmt.Errorf("partition %d has lost its majority: %s", p.ID,
-					cli.StripControl(diagnosis.LostAdvice(now, p.MajorityLost)))
+				return nil, fmt.Errorf("partition %d has lost its majority: run edgerelay doctor for the remedy", p.ID)
 			}
 			if p.Moving || p.Leader == "" {
 				left++

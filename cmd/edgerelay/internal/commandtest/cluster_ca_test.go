@@ -39,28 +39,6 @@ func TestServerCA(t *testing.T) {
 	clitest.Run(t, clitest.NoNode, list...).Want(t, 0, "ID")
 }
 
-// A node that lacks the CA of another one is found before their connection ends, and an expired certificate is named.
-func TestDoctorChecksCertificates(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		const cluster = `{"success":true,"data":{"meta_leader":"n1","nodes":[
-		{"id":"n1","status":"ready","certificates":[{"name":"api","expires_at":"2001-01-01T00:00:00Z","renew_by":"2000-12-01T00:00:00Z"}]},
-		{"id":"n2","status":"ready","distrusts":["n1","n3"],"certificates":[{"name":"cluster","expires_at":"2999-01-01T00:00:00Z","renew_by":"2001-01-01T00:00:00Z"}]},
-		{"id":"n3","status":"unreachable","connection_error":"the certificate of node n3 expired on 2001-01-01: replace it"}],"partitions":[]}}`
-		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/api/cluster" {
-				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
-				return
-			}
-			fmt.Fprint(w, cluster)
-		}))
-		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "certificate api of n1", "expired on 2001-01-01", "certificate cluster of n2", "expires on 2999-01-01",
-			"n2 would reject the certificate of n1, n3", "the certificate of node n3 expired")
-		if strings.Contains(s.Out, "cluster remove") {
-			t.Errorf("removing the node does not help:\n%s", s.Out)
-		}
-	})
-}
-
 // If a client fails because the API's certificate has expired, the error says so instead of asking for a CA.
 func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	t.Parallel()

@@ -22,7 +22,7 @@ func TestCommandsLeadFromLostDisksToARepair(t *testing.T) {
 		<-time.After(10 * time.Second)
 		run("doctor").Want(t, 1, "has lost its majority: start node-", "edgerelay cluster repair")
 		c.Restart(holders[0], holders[1])
-		run("cluster", "status").Want(t, 0, "partition 1 has lost its majority: disks were lost. Run edgerelay cluster repair")
+		run("cluster", "status").Want(t, 0, "partition 1: has lost its majority: disks were lost. Run edgerelay cluster repair")
 		run("cluster", "repair").Want(t, 1, "events that only the missing nodes had", "nothing was changed")
 		run("cluster", "repair", "--yes").Want(t, 0, "repaired")
 		run("cluster", "replicas", "5").Want(t, 0, "each partition has 5 replicas")

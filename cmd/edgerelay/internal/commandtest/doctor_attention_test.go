@@ -96,19 +96,3 @@ func TestDoctorDismissesAShopWhoseEventsReachNobody(t *testing.T) {
 		clitest.Run(t, n.URL, "doctor", "--dismiss", id).Want(t, 1, "no concern has")
 	})
 }
-
-func TestDoctorReportsTheProblemsOfAnOlderNode(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		n := servertest.Start(t)
-		n.Subscribe(t, "https://example.com", `,"paused":true`)
-		n.PublishOrder(t)
-		n.Must(t, 400, "POST", "/api/events", "{")
-
-		older := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			response, body := n.Fetch(t, "GET", strings.Replace(r.RequestURI, "attention", "unknown", 1), "")
-			w.WriteHeader(response.StatusCode)
-			fmt.Fprint(w, body)
-		}))
-		clitest.Run(t, older.URL, "doctor").Want(t, 0, "test (paused)", "1 event was refused")
-	})
-}

@@ -8,33 +8,16 @@ import (
 	"github.com/omnisales/edgerelay/relay/server/servertest"
 )
 
-func TestProblemsOfNodesAreReportedOnce(t *testing.T) {
+func TestStatusShowsTheFindingsThatNeedAttention(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		url := serveCluster(t, `{"meta_leader":"n1","nodes":[
-			{"id":"n1","status":"ready","problems":[{"kind":"slow_disk","message":"slow","advice":"fix","unfit":true}]},
-			{"id":"n2","status":"ready","problems":[{"kind":"drained","message":"is drained"},{"kind":"detour"}]},
-			{"id":"n3","status":"ready","disk_short":true,"clock_offset_ms":90000,
-				"problems":[{"kind":"low_disk","message":"twice"},{"kind":"clock","message":"twice"}]}]}`)
+		url := serveCluster(t, `{"meta_leader":"n1",
+			"nodes":[{"id":"n1","status":"ready","problems":[{"kind":"slow_disk","unfit":true}]}],"findings":[
+			{"check":"n1","severity":"critical","message":"unable to lead: slow","remedy":"fix"},
+			{"check":"backup","severity":"notice","message":"no backup is recorded"}]}`)
 
-		s := clitest.Run(t, url, "doctor").Want(t, 1, "unable to lead: slow; fix", "is drained", "3 of 6 checks failed")
-		if strings.Contains(s.Out, "twice") || strings.Contains(s.Out, "ready, edgerelay") {
-			t.Errorf("a problem is repeated, or its node is called ok:\n%s", s.Out)
-		}
-		clitest.Run(t, url, "cluster", "status").Want(t, 0, "unable to lead, ready", "n1: unable to lead: slow; fix")
-	})
-}
-
-func TestDoctorComparesSettings(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		url := serveCluster(t, `{"meta_leader":"n1","nodes":[
-			{"id":"n1","status":"ready","settings":{"retention":"7d","plugin-fuel":"9"}},
-			{"id":"n2","status":"ready","settings":{"retention":"7d","plugin-fuel":"9"}},
-			{"id":"n3","status":"ready","settings":{"retention":"1h"}},
-			{"id":"older","status":"ready"}]}`)
-
-		s := clitest.Run(t, url, "doctor").Want(t, 0, "--retention differs between the nodes: 1h on n3; 7d on n1, n2.")
-		if strings.Contains(s.Out, "plugin-fuel") {
-			t.Errorf("a setting that agrees is reported:\n%s", s.Out)
+		s := clitest.Run(t, url, "cluster", "status").Want(t, 0, "unable to lead, ready", "n1: unable to lead: slow; fix")
+		if strings.Contains(s.Out, "backup") {
+			t.Errorf("a notice is shown:\n%s", s.Out)
 		}
 	})
 }

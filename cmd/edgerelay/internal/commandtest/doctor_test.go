@@ -72,8 +72,7 @@ func TestDoctorChecksEveryStore(t *testing.T) {
 	})
 }
 
-// A problem that stops deliveries is reported with its remedy, and the exit code is 1.
-func TestDoctorReportsProblems(t *testing.T) {
+func TestDoctorFailsIfItsClockDiffersFromThatOfTheNode(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		date := time.Now().Add(-time.Hour)
 		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -82,10 +81,9 @@ func TestDoctorReportsProblems(t *testing.T) {
 				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
 				return
 			}
-			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready","version":"v1","disk_short":true,"clock_offset_ms":-600000,"cannot_reach":["n2"]},{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},
-			{"id":"n3","status":"ready","version":"v2","cannot_reach":["n1","n2"],"clock_offset_ms":1900}],"partitions":[{"id":1,"leader":"n1"},{"id":2,"leader":null,"replicas":["n1","n2"]},{"id":3,"leader":"n1","replicas":["n1","n3"],"moving":true}]}}`)
+			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
 		}))
-		clitest.Run(t, server.URL, "doctor").Want(t, 1, "of this machine differ by 1h0m", "clock of n1", "is 10m0s behind", "will soon reject events", "at 10.0.0.2:7070: start it. If its disk is lost", "cannot reach n1:", "the nodes run 2 different versions", "partition 2", "has no leader: start n2\n", "partition 3", "is being copied to one of n1, n3", "edgerelay: 6 of 9 checks failed")
+		clitest.Run(t, server.URL, "doctor").Want(t, 1, "of this machine differ by 1h0m", "edgerelay: 1 of 2 checks failed")
 	})
 }
 
@@ -103,41 +101,6 @@ func TestDoctorReportsQuarantineOnce(t *testing.T) {
 		s := clitest.Run(t, n.URL, "doctor").Want(t, 0, "greet@1 was stopped", "plugins release "+id+" greet@1")
 		if strings.Count(s.Out, "was stopped") != 1 {
 			t.Error(s.Out)
-		}
-	})
-}
-
-// A node can be removed if three others remain. A certificate whose new files can't be used is reported, because the node
-// would use them after a restart.
-func TestDoctorOfFourNodes(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/api/cluster" {
-				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
-				return
-			}
-			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"},{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},{"id":"n3","status":"ready"},
-			{"id":"n4","status":"ready","certificates":[{"name":"api","expires_at":"2999-01-01T00:00:00Z","renew_by":"2998-12-01T00:00:00Z","error":"api.key doesn't belong to the certificate"},
-				{"name":"cluster","expires_at":"2999-01-01T00:00:00Z","renew_by":"2998-12-01T00:00:00Z","error":null}]}],"partitions":[]}}`)
-		}))
-		clitest.Run(t, server.URL, "doctor").Want(t, 1, "start it, or remove it with edgerelay cluster remove n2", "certificate api of n4", "cannot be used: api.key doesn't belong to the certificate", "2 of 6 checks failed")
-	})
-}
-
-// Without a majority nothing can be removed, and clocks can't be compared, so doctor only says which nodes to start.
-func TestDoctorWithoutMajority(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		server := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/api/cluster" {
-				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
-				return
-			}
-			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":null,"nodes":[{"id":"n1","status":"starting","api_address":"10.0.0.1:8080","clock":"disputed"},
-			{"id":"n2","status":"unreachable","address":"10.0.0.2:7070"},{"id":"n3","status":"unreachable","address":"10.0.0.3:7070"}],"partitions":[{"id":1,"leader":null,"replicas":["n1","n2","n3"]}]}}`)
-		}))
-		s := clitest.Run(t, server.URL, "doctor").Want(t, 1, "If their disks are lost, see edgerelay cluster recover", "10.0.0.1:8080/readyz says why", "at 10.0.0.2:7070: start it, or check the network", "ask another node")
-		if strings.Contains(s.Out, "cluster remove") || strings.Contains(s.Out, "NTP") {
-			t.Errorf("advice that can't help:\n%s", s.Out)
 		}
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
@@ -73,7 +72,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		case <-tick.C:
 		}
 
-		if !meta.Leads() || meta.CheckLease() != nil || !meta.FormatActive(state.Format10) {
+		if !meta.Leads() || meta.CheckLease() != nil {
 			unmatched = newUnmatchedFinder(w.opt)
 			off = &offFinder{Options: w.opt}
 			continue

@@ -7,7 +7,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/query"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
@@ -27,10 +26,6 @@ type missed struct {
 }
 
 func (f *offFinder) update(ctx context.Context, open *silences) error {
-	if !f.Metadata.FormatActive(state.Format11) {
-		return nil
-	}
-
 	for key, row := range open.off {
 		if w := f.Registry.Webhook(key.Webhook); w == nil || offSince(w) == 0 || offSince(w) > row.Since {
 			open.end(row)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
@@ -51,7 +50,7 @@ func (r *Reporter) Announce(ctx context.Context, judge Judge) {
 		case <-tick.C:
 		}
 
-		if !r.Metadata.Leads() || r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format7) {
+		if !r.Metadata.Leads() || r.Metadata.CheckLease() != nil {
 			a.announced = nil
 		} else if err := a.round(ctx, judge); err != nil && ctx.Err() == nil {
 			r.Logger.Warn("failed to publish system events about what needs attention; trying again", "error", err)

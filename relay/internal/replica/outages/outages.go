@@ -23,7 +23,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
@@ -82,19 +81,11 @@ func New(opt Options) *Reporter {
 // Down notes that webhook.failing was raised for a webhook, so that its recovery is reported too,
 // and its breaker stays open after a restart. It doesn't block.
 func (r *Reporter) Down(w *relay.Webhook, since time.Time) {
-	if !r.Metadata.FormatActive(state.Format7) && !systemevent.Wanted(r.Registry, w, recovered) {
-		return
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.down[w.Ordinal] = since.UnixMilli()
 	queue.Wake(r.wake)
 }
-
-const (
-	recovered = "webhook.recovered"
-	failed    = "webhook.deliveries_failed"
-)
 
 // Run publishes events until ctx ends.
 func (r *Reporter) Run(ctx context.Context) {
@@ -170,7 +161,7 @@ func (r *Reporter) reportStalled(ctx context.Context, w *relay.Webhook, attempts
 
 // report logs and publishes what is due.
 func (r *Reporter) report(ctx context.Context) error {
-	if r.Metadata.CheckLease() != nil || !r.Metadata.FormatActive(state.Format7) {
+	if r.Metadata.CheckLease() != nil {
 		return nil
 	}
 
@@ -232,7 +223,7 @@ func (r *Reporter) beginSummaries(ctx context.Context, lastFailures map[uint32]i
 	now := r.Clock.Now()
 	for webhook, last := range lastFailures {
 		w := r.Registry.Webhook(webhook)
-		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(r.Registry, w, failed) {
+		if w == nil || now.Sub(time.UnixMilli(last)) > maxAge || !systemevent.Wanted(r.Registry, w, "webhook.deliveries_failed") {
 			continue
 		}
 		row, err := metastate.LoadOutageReport(r.Metadata.View(), webhook)

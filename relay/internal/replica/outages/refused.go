@@ -10,7 +10,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -116,15 +115,10 @@ func (r *Refused) store(ctx context.Context) {
 	defer r.writing.Unlock()
 
 	counts := r.listUnstored()
-	if len(counts) == 0 || !r.meta.FormatActive(state.Format9) {
+	if len(counts) == 0 {
 		return
 	}
 	counts = counts[:min(len(counts), maxRefusedPerCommand)]
-	if !r.meta.FormatActive(state.Format10) {
-		for i := range counts {
-			counts[i].RunSince = 0
-		}
-	}
 
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()

@@ -1,4 +1,4 @@
-package cluster
+package diagnosis
 
 import (
 	"cmp"
@@ -46,8 +46,10 @@ func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 			placed.Replicas = 5
 		}
 
+		var found, stale findings
+		found.placement(nodes, placed)
 		got := ""
-		for _, w := range warnings(nodes, placed) {
+		for _, w := range found {
 			got += w.Message + "; " + w.Remedy
 		}
 		if !regexp.MustCompile(cmp.Or(c.want, "^$")).MatchString(got) {
@@ -55,17 +57,8 @@ func TestZoneThatAMajorityNeedsIsNamed(t *testing.T) {
 		}
 
 		nodes[0].Node.Leaving = true
-		if stale := warnings(nodes, placed); len(stale) > 0 {
+		if stale.placement(nodes, placed); len(stale) > 0 {
 			t.Errorf("%+v: during a removal: %v", c, stale)
-		}
-	}
-}
-
-func TestRefusedNodeIsAdvisedToDrainOnlyOnce(t *testing.T) {
-	for _, drained := range []bool{false, true} {
-		got := refusalWarnings([]relay.NodeStatus{{Node: relay.Node{Drained: drained}, RefusedBy: []relay.NodeProblem{{}}}})
-		if strings.Contains(got[0].Remedy, "drain") == drained {
-			t.Errorf("drained is %v, and the advice is %q", drained, got[0].Remedy)
 		}
 	}
 }

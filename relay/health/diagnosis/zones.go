@@ -1,4 +1,4 @@
-package cluster
+package diagnosis
 
 import (
 	"fmt"
@@ -8,56 +8,44 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-func notice(check, message, remedy string) client.ClusterFinding {
-	return client.ClusterFinding{Check: check, Severity: string(concern.SeverityNotice), Message: message, Remedy: remedy}
-}
-
-// warnings returns the findings that package diagnosis can't make, because the response lacks their facts.
-func warnings(nodes []relay.NodeStatus, placed *relay.Placement) []client.ClusterFinding {
+// placement checks where the replicas and the leaders are.
+func (f *findings) placement(nodes []relay.NodeStatus, placed *relay.Placement) {
 	if placed == nil {
-		return nil
+		return
 	}
 
+	f.leaderZones(nodes, placed.LeaderZones)
+	f.zones(nodes, placed)
 	if len(nodes) == 1 && placed.ExpectsOtherNodes(nodes[0].WithoutJoin) {
-		message := "the cluster has only one node, so each event is on one disk"
-		advice := "add the other nodes. If this one should stay alone, start it without --join and run: " +
-			"edgerelay cluster partitions 1"
-		return []client.ClusterFinding{notice("replicas", message, advice)}
+		f.add("replicas", concern.SeverityNotice, "the cluster has only one node, so each event is on one disk",
+			"add the other nodes. If this one should stay alone, start it without --join and run: "+
+				"edgerelay cluster partitions 1")
 	}
-	return append(zoneWarnings(nodes, placed), refusalWarnings(nodes)...)
 }
 
-// refusalWarnings returns a warning for each receiver that refuses a node.
-func refusalWarnings(nodes []relay.NodeStatus) (all []client.ClusterFinding) {
-	for _, n := range nodes {
-		for _, p := range n.RefusedBy {
-			w := notice(string(p.Kind), p.Message, p.Advice)
-			w.Node = n.Node.ID
-			if !n.Node.Drained {
-				w.Remedy += ". Until then, run: edgerelay cluster drain " + n.Node.ID
-			}
-			all = append(all, w)
-		}
+func (f *findings) leaderZones(nodes []relay.NodeStatus, zones []string) {
+	isHome := func(n relay.NodeStatus) bool { return slices.Contains(zones, n.Node.Zone) }
+	if len(zones) > 0 && !slices.ContainsFunc(nodes, isHome) {
+		f.add("zone", concern.SeverityNotice, "no node is in the leader zones "+strings.Join(zones, ", "),
+			"name other zones with edgerelay cluster leader-zones, or run it with --any")
 	}
-	return all
 }
 
-// zoneWarnings returns a warning for each zone whose loss would leave a raft group without a majority.
-func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []client.ClusterFinding) {
+// zones names each zone whose loss would leave a raft group without a majority.
+func (f *findings) zones(nodes []relay.NodeStatus, placed *relay.Placement) {
 	zones := map[string][]string{}
 	for _, n := range nodes {
 		if n.Node.Leaving { // replicas and votes are about to move, so a warning would be stale
-			return nil
+			return
 		}
 		zones[n.Node.Zone] = append(zones[n.Node.Zone], n.Node.ID)
 	}
 
 	// A cluster in one zone is not meant to survive its loss. The Helm chart sets --zone there too.
 	if len(zones) == 1 {
-		return nil
+		return
 	}
 	delete(zones, "")
 
@@ -99,9 +87,8 @@ func zoneWarnings(nodes []relay.NodeStatus, placed *relay.Placement) (all []clie
 		}
 
 		message := fmt.Sprintf("zone %s (%s) holds %s", name, strings.Join(zone, ", "), risk)
-		all = append(all, notice("zone", message, advice))
+		f.add("zone", concern.SeverityNotice, message, advice)
 	}
-	return all
 }
 
 // voterAdvice returns the next step that takes a vote from a zone. The successor of a removed voter is
