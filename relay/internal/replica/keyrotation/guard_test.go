@@ -195,6 +195,7 @@ func TestUnreadableWebhookOfAnEarlierReleaseKeepsNoNodeOut(t *testing.T) {
 	t.Parallel()
 	longtest.Skip(t)
 	replicatest.WithThreeNodesOf(t, state.Format8, func(r *replicatest.Cluster) {
+		seal(r, r.Nodes["n1"], "readable")
 		if err := putForeign(r); err != nil {
 			r.Fatal(err)
 		}
@@ -262,9 +263,7 @@ func TestMostMembersOverruleTheOldestWebhook(t *testing.T) {
 		seal(r, r.Nodes["n3"], "oldest")
 		seal(r, r.Nodes["n1"], "later")
 
-		(&masked{Cluster: r}).restart("n1", "n2")
-		r.Nodes["n3"].Stop(r)
-		r.Restart("n3")
+		r.StartUpgraded()
 		wantRecorded(r, right)
 		wantNotServing(r, "n3")
 	})

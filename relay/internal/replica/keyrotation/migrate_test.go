@@ -147,7 +147,7 @@ func TestNodeThatStopsBeforeItsPurgeDoesItLater(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
-		r.UpgradeTogether()
+		r.StartUpgraded()
 		for try := 0; !m.stopBeforePurge(); try++ {
 			if time.Sleep(time.Millisecond); try == 20_000 {
 				r.Fatal("no node was between the encryption and its purge")
@@ -186,24 +186,17 @@ func restartAllWith(r *replicatest.Cluster, key [access.KeySize]byte) {
 	r.Ready()
 }
 
-// What a wrong key encrypts would be lost when the operator brings back the right one. Nodes start with
-// a wrong key only if the others already serve with it, as those of an older release do.
+// What a wrong key encrypts would be lost when the operator brings back the right one.
 func TestWrongKeyEncryptsNothing(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.Format7, func(r *replicatest.Cluster) {
 		m := putMasked(r)
 		right := r.Nodes["n1"].SecretFile.Keyring.Keys()[0]
-		for _, n := range r.Nodes {
-			if err := n.SecretFile.Keyring.Replace(foreignKey); err != nil {
-				r.Fatal(err)
-			}
-			n.SecretFile = replicatest.SecretFileWith(foreignKey)
-		}
-		r.UpgradeTogether()
 
-		m.change("n2", func(w *relay.Webhook) { w.Paused = true })
-		r.WaitFor("the key is reported", func() bool { return r.Nodes[r.MetaLeader()].Log.Times("restore the secret.key") > 0 })
-		waitRecorded(r)
+		r.Format = state.Format
+		restartWithForeignKey(r, replicatest.NodeNames...)
+		wantNotServing(r, replicatest.NodeNames...)
+
 		restartAllWith(r, right)
 		m.waitPurged()
 		m.checkWhole()

@@ -344,8 +344,14 @@ func (c *Cluster) LeaderOf(partition int) (name string) {
 	return name
 }
 
-// UpgradeTogether stops all nodes, and starts them with the newest command format.
+// UpgradeTogether does the same as StartUpgraded, and waits until all nodes are ready.
 func (c *Cluster) UpgradeTogether() {
+	c.StartUpgraded()
+	c.Ready()
+}
+
+// StartUpgraded stops all nodes, and starts them with the newest command format.
+func (c *Cluster) StartUpgraded() {
 	for _, n := range c.Nodes {
 		n.Stop(c)
 	}
@@ -354,5 +360,4 @@ func (c *Cluster) UpgradeTogether() {
 	for _, name := range NodeNames {
 		c.Restart(name)
 	}
-	c.Ready()
 }

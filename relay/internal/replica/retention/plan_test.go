@@ -12,7 +12,6 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/replica"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
-	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -139,15 +138,16 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 	var limit atomic.Int64
 	limit.Store(math.MaxInt64)
 	name := replicatest.NodeNames[0]
-	othersAreOlder := func(opt *replica.Options) {
+	oneIsLimited := func(opt *replica.Options) {
 		opt.Partitions = 4
 		if opt.Self.ID == name {
 			opt.RetentionBytes = limit.Load
-		} else {
-			opt.Self.CommandFormat = state.Format8
 		}
 	}
-	replicatest.WithOptions(t, othersAreOlder, func(r *replicatest.Cluster) {
+	replicatest.WithOptions(t, oneIsLimited, func(r *replicatest.Cluster) {
+		r.Kill("n3") // before it records its limits, so that nodes delete only where they lead
+		time.Sleep(10 * time.Second)
+
 		n := r.Nodes[name]
 		r.Put(n, "w")
 		for range 10 {
@@ -162,7 +162,7 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 			}
 		}
 
-		limit.Store(n.Service.Retention.Node.DiskUsage() * 70 / 100)
+		limit.Store(n.Service.Retention.Node.DiskUsage() * 45 / 100) // the node leads half of the partitions
 		time.Sleep(retention.RetainEvery)
 		for _, p := range n.Service.Partitions.Started() {
 			s, err := partitionstate.LoadStatus(p.Reader())

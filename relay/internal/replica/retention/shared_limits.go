@@ -14,7 +14,7 @@ import (
 
 // A node deletes on all replicas, so it must respect the limits of all nodes. Each node records its own limits in the
 // metadata group, where they also count while the node is down. Nothing waits for a missing record, because a
-// node of an older release may stay for any time.
+// node may be down for any time.
 
 // recordEvery is how often a node compares its limits with its record.
 const recordEvery = 2 * time.Second

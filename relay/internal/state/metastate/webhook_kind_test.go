@@ -12,8 +12,8 @@ func TestURLOfABrokerNeedsItsFormat(t *testing.T) {
 	for url, want := range map[string]state.Needs{
 		"https://shop.example/":         {Format: state.FirstFormat},
 		"mailto:a@b.example":            {Format: state.FirstFormat},
-		"kafka+ssl://broker/orders":     {Format: state.Format11, Field: "url"},
-		"amqp://rabbit/%2F/***":         {Format: state.Format11, Field: "url"},
+		"kafka+ssl://broker/orders":     {Format: state.FirstFormat},
+		"amqp://rabbit/%2F/***":         {Format: state.FirstFormat},
 		"amqp://rabbit/%2F/orders/erp":  {Format: state.Format12, Field: "url"},
 		"amqp://rabbit/%2F/amq.default": {Format: state.Format12, Field: "url"},
 	} {
@@ -22,7 +22,7 @@ func TestURLOfABrokerNeedsItsFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, needs, err := Check(command, state.Format10)
+		_, needs, err := Check(command, state.MinFormat)
 		if err != nil || needs != want {
 			t.Errorf("%s needs %+v: %v", url, needs, err)
 		}
