@@ -61,9 +61,7 @@ const howValuesAreRead = `
   percent-encoded, also in a variable.
 - Blanks and quotes around such a value are ignored. An empty environment variable counts as not set.
 - A path can start with '~' and have variables, also in a flag. A relative path starts at the working directory.
-- All YAML documents of the file are read. If two set the same key, the later one counts, with a warning.
-- If a node already has data under the literal name, such as a folder named '~', it keeps using it and warns. The same
-  holds for the data directory that the first document alone would select.
+- The file has one YAML document.
 `
 
 // configurationPage returns the page with the settings of a node, by group.
