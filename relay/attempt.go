@@ -86,7 +86,7 @@ type AttemptDetails struct {
 	TestBody        []byte       `json:"e,omitempty"`
 	Plugins         []PluginStep `json:"p,omitempty"` // one per plugin of the chain
 	Revision        uint32       `json:"v,omitempty"` // of the chain; 0: the webhook has none
-	// Masked is true if secrets were masked before the details were stored. Older nodes ignore it.
+	// Masked is true if secrets were masked before the details were stored.
 	Masked bool `json:"m,omitempty" since:"8,gateway"`
 
 	Method      string `json:"o,omitempty" since:"8,gateway"` // "" is POST

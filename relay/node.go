@@ -23,7 +23,7 @@ type Node struct {
 	Leaving      bool   `json:"leaving,omitempty"` // its data moves to other nodes, then it is removed
 	// Drained means that an operator has asked that the node leads nothing.
 	Drained bool `json:"drained,omitempty" since:"9"`
-	// Retention is nil until the node has recorded it. Older releases record none.
+	// Retention is nil until the node has recorded it.
 	Retention *NodeRetention `json:"retention,omitempty" since:"9,gateway"`
 }
 

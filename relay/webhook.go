@@ -300,7 +300,7 @@ func Earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 // DeliveryHealth tells how an active webhook's deliveries are doing. Status is "" (fine), "failing" or "breaker_open".
 type DeliveryHealth struct {
 	Status, Reason string
-	Since          int64 // of the first failure in a row, unix ms; 0 from nodes of older releases
+	Since          int64 // of the first failure in a row, unix ms
 	NextAt         int64 // of the next attempt, unix ms; only with breaker_open or Asked
 	Asked          bool  `json:",omitempty"` // the receiver has asked to wait until NextAt; Status may be ""
 	OnlyRetries    bool  `json:",omitempty"` // with breaker_open: new events are still attempted

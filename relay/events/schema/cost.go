@@ -50,7 +50,6 @@ func (b *Budget) afford(s *Schema, v any, size int) *ValidationError {
 	case m.spent <= m.limit:
 		return nil
 	case extra < extraPerCheck:
-		// The readers of 0.5.0 and earlier know this error by the end of its sentence.
 		const advice = "send fewer events in a batch or simplify the schema"
 		return &ValidationError{Reason: tooSlow + advice, BudgetSpent: true}
 	}

@@ -98,7 +98,7 @@ func (r *call) releaseKey(a *metastate.IdempotencyRecord, failure error) error {
 // crash creates the same webhook or key. The seed is stored encrypted, because secrets derive from it.
 func (r *call) claimKey(header, key string) (*metastate.IdempotencyRecord, error) {
 	seed := [32]byte(web.RandomBytes(r.opt.Random, 32))
-	// Key and Request are digests of the bytes that were sent, because older nodes know nothing else.
+	// Key and Request are digests of the bytes that were sent.
 	a := &metastate.IdempotencyRecord{Tenant: r.Tenant, Key: r.keyDigest(header), Request: r.digest(r.PostBody())}
 	if header == key {
 		a.OtherKey = r.keyDigest(strconv.Quote(key))

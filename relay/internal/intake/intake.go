@@ -182,7 +182,6 @@ func (i *Intake) PublishBatch(
 // heldKeys has the ordering keys of a batch's events that there was no time to check. The zero value is ready for use.
 type heldKeys map[string]bool
 
-// errKeyHeld ends like the error of the earlier event, because older readers know that error by its sentence.
 var errKeyHeld = &relay.Error{
 	Code:   relay.CodeInvalid,
 	Reason: relay.ReasonBatchTooCostly,

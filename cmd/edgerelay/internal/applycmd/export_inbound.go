@@ -3,7 +3,6 @@ package applycmd
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -13,15 +12,11 @@ import (
 )
 
 func inboundEndpoints(ctx context.Context, api *client.Client) ([]*client.Inbound, error) {
-	all, err := cli.Collect(api.ListInbound(ctx))
-	if cli.HasStatus(err, http.StatusNotFound) { // the node is of an older release
-		return nil, nil
-	}
-	return all, err
+	return cli.Collect(api.ListInbound(ctx))
 }
 
 // exportInbound adds the inbound endpoints to files, and the variables for their secrets to found. Without endpoints it
-// adds no file, so older releases can apply the export.
+// adds no file.
 func exportInbound(files map[string][]byte, endpoints []*client.Inbound, found secrets) error {
 	nodes, err := inboundNodes(endpoints, found)
 	if err != nil || len(nodes) == 0 {

@@ -70,7 +70,6 @@ func TestMisleadingYAMLIsRefusedWithItsCause(t *testing.T) {
 		"secret: &hunter2":            "starts with &",
 		"secret: !!hunter2":           "starts with !",
 		"secret: *hunter2":            "single quotes",
-		"name: a\n...\nsettings:":     "with ---",
 	} {
 		_, err := readYAML([]byte("webhooks:\n- " + entry + "\n"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {

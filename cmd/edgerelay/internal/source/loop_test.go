@@ -117,10 +117,9 @@ func TestRequestThatIsTooLargeIsSplitInOrder(t *testing.T) {
 }
 
 func TestEventIsNotRefusedForTheSchemaChecksOfOthers(t *testing.T) {
-	const sentence = "send fewer events in a batch or simplify the schema" // released readers depend on it
+	const sentence = "send fewer events in a batch or simplify the schema"
 	for name, change := range map[string][2]string{
-		"another message":     {sentence, "try less"},
-		"a node before 0.6.0": {`"reason":"batch_too_costly",`, ""},
+		"another message": {sentence, "try less"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Run(t, func(t *testing.T) {

@@ -61,8 +61,6 @@ func Parse(text []byte) ([]*yaml.Node, *Mistake) {
 		remedy = replaceInvisible(string(lines[i]))
 	case bytes.ContainsAny(lines[i], "“”„‘–"):
 		remedy = "replace typographic quotes and dashes with plain ones, or put the value in single quotes"
-	case strings.Contains(reason, "<document start>") && bytes.Contains(text, []byte("\n...")):
-		remedy = "start the document after ... with ---"
 	case bytes.HasPrefix(lines[i], []byte("%")):
 		remedy = "remove the line"
 	case bytes.HasPrefix(lines[i], []byte("```")):

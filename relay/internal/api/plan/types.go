@@ -77,7 +77,7 @@ func (p *planner) planType(ctx context.Context, item planItem) error {
 	}
 	p.future.Node.Types.Put(t)
 
-	// Default references are left out, because the step may be sent to an older node.
+	// Default references are left out, so that the type keeps following them.
 	old, exists := p.Node.Types.Find(p.Tenant, t.Name)
 	withReferences := t.References != nil || exists && old.OwnReferences != nil
 

@@ -29,7 +29,7 @@ func (b *Bootstrapper) FetchSecret(
 	case !b.opt.Authenticated:
 		return readDir(member.Dir)
 	case len(member.Secret) == 0:
-		return nil, errors.New("it has another join token, or runs an older version")
+		return nil, errors.New("it has another join token")
 	}
 	return member.Secret, nil
 }

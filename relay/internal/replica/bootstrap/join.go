@@ -164,8 +164,8 @@ func (b *Bootstrapper) join(ctx context.Context, address string, member *hello) 
 		return nil, nil, fmt.Errorf("node %s sent no cluster record: it may run another version", member.Node.ID)
 	case b.opt.Authenticated:
 		return response.Record, response.Secret, nil
-	case response.Sealed == nil: // the member runs an older version
-		return response.Record, secret, nil
+	case response.Sealed == nil:
+		return nil, nil, fmt.Errorf("node %s sent no secret keys", member.Node.ID)
 	}
 	ring, err := access.NewKeyring(access.SplitKeys(secret)...)
 	if err != nil {

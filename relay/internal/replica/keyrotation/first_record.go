@@ -87,7 +87,7 @@ func (v keyVotes) overrule(stored webhookKeys) bool {
 	return unanimous && v.serving
 }
 
-// askKeys asks all members for their keys. It uses a rotation that ends at once, which older releases answer too.
+// askKeys asks all members for their keys. It uses a rotation that ends at once.
 func (g *Guard) askKeys(own []string) keyVotes {
 	ctx, cancel := context.WithTimeout(g.closing, askTimeout)
 	defer cancel()

@@ -31,7 +31,7 @@ type request struct {
 type response struct {
 	Keys   relay.Sealed `json:"keys"`
 	Recent bool         `json:"recent"` // requests in progress may have encrypted with any of them
-	// NoLease means that the node doesn't serve, so its keys may be unchecked. Older releases never set it.
+	// NoLease means that the node doesn't serve, so its keys may be unchecked.
 	NoLease bool `json:"no_lease,omitempty"`
 }
 

@@ -45,7 +45,7 @@ const (
 const usualCalls = 16
 
 // singlesStamp is the Stamp of a forwarded partitionstate.Accept whose events are single publishes. The leader sets the time
-// itself, so the field has no other use in a call. Older nodes send 0 and ignore it.
+// itself, so the field has no other use in a call.
 const singlesStamp = 1
 
 // encodeForwarded encodes the events of a call to the leader.

@@ -125,7 +125,7 @@ func (c *Cluster) ConfirmClock(ctx context.Context) error {
 	for _, node := range c.Metadata.OtherNodes() {
 		if _, err := c.Metadata.Peers.Call(ctx, node, peer.MethodConfirmClock, nil); err != nil {
 			return relay.TryAgain(5,
-				"node "+node+" can't be reached; it may be down or run an older version. Confirm the time again when it is up")
+				"node "+node+" can't be reached. Confirm the time again when it is up")
 		}
 	}
 	return nil

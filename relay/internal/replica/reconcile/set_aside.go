@@ -22,7 +22,7 @@ const (
 
 // unfitnessOf returns the unfitness of a node by its worst problem.
 func unfitnessOf(n *relay.NodeStatus) unfitness {
-	if n.LowDisk || n.Clock == clock.Off.String() { // older releases report these fields too, but no problems
+	if n.LowDisk || n.Clock == clock.Off.String() {
 		return refusing
 	}
 

@@ -138,13 +138,11 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 	var limit atomic.Int64
 	limit.Store(math.MaxInt64)
 	name := replicatest.NodeNames[0]
-	oneIsLimited := func(opt *replica.Options) {
+	allLimited := func(opt *replica.Options) {
 		opt.Partitions = 4
-		if opt.Self.ID == name {
-			opt.RetentionBytes = limit.Load
-		}
+		opt.RetentionBytes = limit.Load
 	}
-	replicatest.WithOptions(t, oneIsLimited, func(r *replicatest.Cluster) {
+	replicatest.WithOptions(t, allLimited, func(r *replicatest.Cluster) {
 		r.Kill("n3") // before it records its limits, so that nodes delete only where they lead
 		time.Sleep(10 * time.Second)
 
@@ -162,7 +160,7 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 			}
 		}
 
-		limit.Store(n.Service.Retention.Node.DiskUsage() * 45 / 100) // the node leads half of the partitions
+		limit.Store(n.Service.Retention.Node.DiskUsage() * 40 / 100)
 		time.Sleep(retention.RetainEvery)
 		for _, p := range n.Service.Partitions.Started() {
 			s, err := partitionstate.LoadStatus(p.Reader())

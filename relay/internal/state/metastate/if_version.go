@@ -2,7 +2,6 @@ package metastate
 
 import (
 	"context"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -31,14 +30,7 @@ func outdated(message string) *relay.Error {
 // IsOutdated reports whether a command was refused because its object has another version.
 func IsOutdated(err error) bool {
 	e, ok := relay.AsError(err)
-	if !ok || e.Code != relay.CodeConflict {
-		return false
-	}
-
-	if e.Reason == "" { // a leader of 0.5.0 sends none
-		return strings.HasPrefix(e.Message, "someone else changed ")
-	}
-	return e.Reason == relay.ReasonOutdated
+	return ok && e.Code == relay.CodeConflict && e.Reason == relay.ReasonOutdated
 }
 
 func checkVersion(ifVersion, stored uint64) error {

@@ -9,8 +9,7 @@ import (
 func TestOutdatedChangeIsKnownByItsReasonOrAsOlderLeadersSendIt(t *testing.T) {
 	for err, want := range map[error]bool{
 		outdated("any sentence"): true,
-		&relay.Error{Code: relay.CodeConflict, Message: "someone else changed the webhook at the same time"}: true,
-		&relay.Error{Code: relay.CodeConflict, Message: "a tenant with this name already exists"}:            false,
+		&relay.Error{Code: relay.CodeConflict, Message: "a tenant with this name already exists"}: false,
 	} {
 		if IsOutdated(err) != want {
 			t.Errorf("%v: want %t", err, want)

@@ -40,7 +40,7 @@ func (r resolution) key(b []byte, tenant, bucket uint32) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(append(b, r.table), tenant), r.first(bucket))
 }
 
-// StartTotals makes a partition keep totals. Older nodes keep none, so it is a command.
+// StartTotals makes a partition keep totals. Partitions from before format 8 have none until then.
 type StartTotals struct{ Stamp int64 }
 
 // Encode writes the command.
