@@ -10,8 +10,10 @@ import (
 	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/metadata"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
+	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -143,10 +145,8 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 		opt.RetentionBytes = limit.Load
 	}
 	replicatest.WithOptions(t, allLimited, func(r *replicatest.Cluster) {
-		r.Kill("n3") // before it records its limits, so that nodes delete only where they lead
-		time.Sleep(10 * time.Second)
-
 		n := r.Nodes[name]
+		loseNodeWithoutLimits(r, "n3") // so nodes delete only where they lead
 		r.Put(n, "w")
 		for range 10 {
 			if _, err := n.Service.Publisher.Accept(r.Context(), randomEvents(noise, 20, 8<<10)); err != nil {
@@ -161,7 +161,7 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 		}
 
 		limit.Store(n.Service.Retention.Node.DiskUsage() * 40 / 100)
-		time.Sleep(retention.RetainEvery)
+		time.Sleep(2 * retention.RetainEvery) // the first check may precede the other node's record
 		for _, p := range n.Service.Partitions.Started() {
 			s, err := partitionstate.LoadStatus(p.Reader())
 			if err != nil || p.Leads() && s.Deleted().Bodies < s.Cursor {
@@ -169,4 +169,19 @@ func TestNodeOverTheLimitDeletesMoreWhereItCan(t *testing.T) {
 			}
 		}
 	})
+}
+
+// loseNodeWithoutLimits kills a node, and leaves its record as a release did that recorded no limits.
+func loseNodeWithoutLimits(r *replicatest.Cluster, name string) {
+	r.Kill(name)
+	time.Sleep(10 * time.Second)
+
+	meta := r.Nodes[r.MetaLeader()].Service.Metadata
+	record := *meta.Members.Node(name)
+	record.Retention = nil
+	for _, c := range []metadata.Command{&metastate.DeleteNode{ID: name}, &metastate.PutNode{Node: &record}} {
+		if _, err := meta.Propose(r.Context(), c); err != nil {
+			r.Fatal(err)
+		}
+	}
 }

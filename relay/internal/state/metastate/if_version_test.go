@@ -6,7 +6,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-func TestOutdatedChangeIsKnownByItsReasonOrAsOlderLeadersSendIt(t *testing.T) {
+func TestOutdatedChangeIsKnownByItsReason(t *testing.T) {
 	for err, want := range map[error]bool{
 		outdated("any sentence"): true,
 		&relay.Error{Code: relay.CodeConflict, Message: "a tenant with this name already exists"}: false,
