@@ -102,7 +102,7 @@ type Node struct {
 	judge    *attention.Judge
 	api      *api.Server
 
-	concerns atomic.Pointer[[]concern.Concern] // refreshConcerns writes it, and the metrics read it
+	concerns atomic.Pointer[concern.List] // refreshConcerns writes it, and the metrics read it
 }
 
 // Start starts a node, and returns when it serves the API. A node may wait for others for any length of time. If ctx

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 )
 
 // Some customers' receivers are always down. If many begin to fail together, the cause is probably at the sender. Many
@@ -21,10 +22,10 @@ const (
 	forgottenAfter = 6 * time.Hour
 )
 
-// customerConcerns returns one concern for each tenant whose customers have problems.
-func (j *Judge) customerConcerns(found []*Problem) (all []concern.Concern) {
+// addCustomers adds one concern for each tenant whose customers have problems.
+func (r *review) addCustomers() {
 	byTenant := map[uint32][]*Problem{}
-	for _, p := range found {
+	for _, p := range r.problems {
 		if !p.IsOwn() || !p.isAllOwn() && p.fails() {
 			byTenant[p.Webhook.Tenant] = append(byTenant[p.Webhook.Tenant], p)
 		}
@@ -33,25 +34,25 @@ func (j *Judge) customerConcerns(found []*Problem) (all []concern.Concern) {
 	for tenant, theirs := range byTenant {
 		worst := theirs[0]
 		c := concern.Concern{
-			Attention:  concern.Attention{Customers: len(theirs)},
-			ConcernKey: concern.ConcernKey{Tenant: tenant, Kind: KindCustomers},
-			Severity:   concern.SeverityNotice,
+			Attention: concern.Attention{Customers: len(theirs)},
+			Key:       concern.Key{Tenant: tenant, Kind: concern.KindCustomers},
+			Severity:  concern.SeverityNotice,
 			Text: fmt.Sprintf("%s a problem, such as %s of %s (%s).",
 				Counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
 				worst.Webhook.ID, worst.Webhook.Customer, worst.Summary),
-			Remedy: "Customers can repair their webhooks in the portal.",
-			Link:   problemsPage,
+			Remedy:  "Customers can repair their webhooks in the portal.",
+			Command: "To list them, run " + remedy.Problems(r.tenant),
+			Link:    problemsPage,
 		}
 
-		c.Count = j.countFailingTogether(tenant, failingSince(theirs))
+		c.Count = r.countFailingTogether(tenant, failingSince(theirs))
 		if c.Count > 0 {
 			c.Severity = concern.SeverityProblem
 			c.Text = fmt.Sprintf("The webhooks of %d customers are failing or delayed, so the cause may be yours.", c.Count)
 			c.Remedy = "Compare their errors. Check the nodes' network, and recent changes of your events."
 		}
-		all = append(all, c)
+		r.add(c)
 	}
-	return all
 }
 
 func (p *Problem) fails() bool { return p.Severity == concern.SeverityProblem || p.LateSince != 0 }
@@ -62,7 +63,7 @@ func failingSince(problems []*Problem) []int64 {
 	byCustomer := map[string]int64{}
 	for _, p := range problems {
 		if p.fails() && p.Webhook.HeldBy() == "" {
-			since := cmp.Or(partitionstate.Earliest(p.attempts.First, p.LateSince), p.Since)
+			since := cmp.Or(relay.Earliest(p.attempts.First, p.LateSince), p.Since)
 			byCustomer[p.Webhook.Customer] = max(byCustomer[p.Webhook.Customer], since)
 		}
 	}

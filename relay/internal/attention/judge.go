@@ -1,5 +1,5 @@
-// Package attention decides what needs attention, and the state of a webhook that explains it. The API, the metrics and
-// the system events all show its results.
+// Package attention decides what needs attention, and the state of a webhook that explains it. Judge.Review makes the
+// list of concerns that the API, doctor, the metrics and the system events show.
 package attention
 
 import (

@@ -2,10 +2,10 @@ package attention
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay/health/concern"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -33,34 +33,32 @@ func CountKept(c query.Cluster, tenant uint32, endpoints []*inbound.Endpoint) (m
 	return counts, err
 }
 
-// keptConcerns returns a concern for each inbound endpoint that keeps requests.
-func (j *Judge) keptConcerns(tenant uint32) (all []concern.Concern, _ error) {
-	endpoints := j.Inbound.Endpoints.Of(tenant)
-	if tenant == partitionstate.AllTenants {
-		endpoints = j.Inbound.Endpoints.All()
+// addKept adds a concern for each inbound endpoint that keeps requests.
+func (r *review) addKept() error {
+	endpoints := r.Inbound.Endpoints.Of(r.Tenant)
+	if r.Tenant == partitionstate.AllTenants {
+		endpoints = r.Inbound.Endpoints.All()
 	}
 
-	counts, err := CountKept(j.Queries, tenant, endpoints)
+	counts, err := CountKept(r.Queries, r.Tenant, endpoints)
 	for _, e := range endpoints {
 		n := counts[e.ID]
 		if n == 0 {
 			continue
 		}
 
-		requests := fmt.Sprintf("%d requests", n)
-		if n == 1 {
-			requests = "1 request"
-		}
-		all = append(all, concern.Concern{
-			Attention:  concern.Attention{Refused: n},
-			ConcernKey: concern.ConcernKey{Tenant: e.Tenant, Kind: KindKept, Subject: e.Name},
-			Severity:   concern.SeverityProblem,
-			Count:      n,
-			Text:       "The inbound endpoint " + e.Name + " keeps " + requests + " that could not become events.",
-			Detail:     "The plugin has failed, or an event is too large. They reach no webhook until they are retried.",
-			Link:       inboundPage + "/" + e.Name,
-			Remedy:     "Correct or attach a plugin. Then retry the requests, for example on the endpoint's page.",
+		requests := Counted(n, "request", "requests")
+		r.add(concern.Concern{
+			Attention: concern.Attention{Refused: n},
+			Key:       concern.Key{Tenant: e.Tenant, Kind: concern.KindKept, Subject: e.Name},
+			Severity:  concern.SeverityProblem,
+			Count:     n,
+			Text:      "The inbound endpoint " + e.Name + " keeps " + requests + " that could not become events.",
+			Detail:    "The plugin has failed, or an event is too large. They reach no webhook until they are retried.",
+			Link:      inboundPage + "/" + e.Name,
+			Remedy:    "Correct or attach a plugin. Then retry the requests, for example on the endpoint's page.",
+			Command:   "To retry them, run " + remedy.RetryInbound(e.Name, r.tenant),
 		})
 	}
-	return all, err
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
 	"github.com/omnisales/edgerelay/relay/health/concern"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/inbound"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -35,57 +36,65 @@ func goesOn(r concern.RefusedEvents) bool {
 	return isLong && r.Count >= manyRefusals && refusalReasons[r.Reason].counts == countShort
 }
 
-// refusedConcerns returns a concern for each count of refused events, and for each shop that is shut out.
-func (j *Judge) refusedConcerns(tenant uint32) (all []concern.Concern, _ error) {
-	refused, err := j.RefusedOf(tenant, true)
-	shutOut := j.findShutOut(refused)
-	blocking := j.findBlocking(refused)
+// addRefused adds a concern for each count of refused events, and for each shop that is shut out.
+func (r *review) addRefused() error {
+	refused, err := r.RefusedOf(r.Tenant, r.Operator)
+	shutOut := r.findShutOut(refused)
+	blocking := r.findBlocking(refused)
 
-	for _, r := range refused {
-		reason := refusalReasons[r.Reason]
-		last := TimeInText(r.Last)
-		if r.Sender != "" {
-			last += " through " + r.Sender
+	for _, count := range refused {
+		reason := refusalReasons[count.Reason]
+		last := TimeInText(count.Last)
+		if count.Sender != "" {
+			last += " through " + count.Sender
 		}
 
 		c := concern.Concern{
-			ConcernKey: concern.ConcernKey{Tenant: shownTenant(r), Kind: KindRefused, Subject: r.Reason},
-			Severity:   concern.SeverityProblem,
-			Count:      r.Count,
-			Text:       eventsWere(r.Count) + " refused, the last at " + last + ": " + uncapitalized(reason.text),
-			Link:       reason.page,
-			Remedy:     "Remove the cause, and send the events again.",
-			Unowned:    r.Tenant == noTenant,
+			Key:      concern.Key{Tenant: shownTenant(count), Kind: concern.KindRefused, Subject: count.Reason},
+			Severity: concern.SeverityProblem,
+			Count:    count.Count,
+			Text:     eventsWere(count.Count) + " refused, the last at " + last + ": " + uncapitalized(reason.text),
+			Link:     reason.page,
+			Remedy:   "Remove the cause, and send the events again.",
+			Unowned:  count.Tenant == noTenant,
 		}
 		if c.Unowned {
 			c.Subject += " (no tenant)"
 		}
-		if name, isInbound := strings.CutPrefix(r.Sender, inboundSender); isInbound {
+		if name, isInbound := strings.CutPrefix(count.Sender, inboundSender); isInbound {
 			c.Link = inboundPage + "/" + name
 		}
 
 		switch {
-		case r.Reason == reasonSignature && len(shutOut[r.Tenant]) > 0:
-			all = append(all, shutOutConcerns(r, shutOut[r.Tenant])...)
+		case count.Reason == reasonSignature && len(shutOut[count.Tenant]) > 0:
+			r.addShutOut(count, shutOut[count.Tenant])
 			continue
-		case r.Reason == reasonPlugin:
-			c.Refused = r.Count
+		case count.Reason == reasonPlugin:
+			c.Refused = count.Count
 			c.Remedy = "Correct the plugin. The events " + relay.InboundFailed + " name the requests. " +
 				"Send those again that the provider doesn't repeat."
-		case r.Reason != reasonSignature && (reason.counts == countLong || blocking[r]):
-			c.Refused = r.Count
-		case c.Unowned && goesOn(r), r.Reason == reasonUnknownEndpoint && r.Count >= manyRefusals:
+		case count.Reason != reasonSignature && (reason.counts == countLong || blocking[count]):
+			c.Refused = count.Count
+		case c.Unowned && goesOn(count), count.Reason == reasonUnknownEndpoint && count.Count >= manyRefusals:
 			c.Severity = concern.SeverityWarning
-		case r.Reason == reasonSignature && r.Count >= manyRefusals:
+		case count.Reason == reasonSignature && count.Count >= manyRefusals:
 			c.Severity = concern.SeverityNotice
 			c.Remedy = "If they came from your provider, send them again from there."
 		default:
 			c.Severity = concern.SeverityNotice
 			c.Remedy = ""
 		}
-		all = append(all, c)
+
+		if c.Severity != concern.SeverityNotice {
+			c.Command = r.commandForRefused()
+		}
+		r.add(c)
 	}
-	return all, err
+	return err
+}
+
+func (r *review) commandForRefused() string {
+	return "When that is settled, run " + remedy.DismissRefused(r.tenant)
 }
 
 // findBlocking returns the refusals that go on while nothing is accepted.
@@ -116,23 +125,24 @@ func (j *Judge) findBlocking(refused []concern.RefusedEvents) map[concern.Refuse
 	return blocking
 }
 
-func shutOutConcerns(r concern.RefusedEvents, endpoints []string) (all []concern.Concern) {
+func (r *review) addShutOut(count concern.RefusedEvents, endpoints []string) {
+	first := len(r.concerns)
 	for _, name := range endpoints {
-		all = append(all, concern.Concern{
-			ConcernKey: concern.ConcernKey{Tenant: r.Tenant, Kind: KindInbound, Subject: name},
-			Severity:   concern.SeverityProblem,
-			Count:      r.Count,
+		r.add(concern.Concern{
+			Key:      concern.Key{Tenant: count.Tenant, Kind: concern.KindInbound, Subject: name},
+			Severity: concern.SeverityProblem,
+			Count:    count.Count,
 			Text: "The inbound endpoint " + name + " refuses all requests: " +
-				uncapitalized(refusalReasons[r.Reason].text),
-			Detail: "In all, " + eventsWere(r.Count) + " refused for this reason.",
-			Link:   inboundPage + "/" + name,
+				uncapitalized(refusalReasons[count.Reason].text),
+			Detail:  "In all, " + eventsWere(count.Count) + " refused for this reason.",
+			Command: r.commandForRefused(),
+			Link:    inboundPage + "/" + name,
 			Remedy: "Set the secret that the provider shows, and check that the provider still sends. " +
 				"Some providers don't repeat refused requests, so send these again from there.",
 		})
 	}
 
-	all[0].Refused = r.Count
-	return all
+	r.concerns[first].Refused = count.Count
 }
 
 // findShutOut returns the names of the endpoints that refuse the signatures of their own provider, by tenant.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
+	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -18,30 +19,35 @@ type Flows interface {
 	Dismiss(context.Context, concern.Silence) error
 }
 
-func (j *Judge) silenceConcerns(tenant uint32) (all []concern.Concern, _ error) {
-	silences, err := j.Flows.List(tenant)
+// addSilences adds a concern for each open silence.
+func (r *review) addSilences() error {
+	silences, err := r.Flows.List(r.Tenant)
 	for _, silence := range silences {
 		// The row of a webhook that was switched on ends a few seconds later.
-		if w := j.Registry.Webhook(silence.Webhook); silence.Kind != concern.SilenceOff || w != nil && !w.Active {
-			all = append(all, j.silenceConcern(silence))
+		if w := r.Registry.Webhook(silence.Webhook); silence.Kind == concern.SilenceOff && (w == nil || w.Active) {
+			continue
 		}
+
+		c := r.silenceConcern(silence)
+		c.Command = "If this is intended, run " + remedy.Dismiss(c.DismissID, r.tenant)
+		r.add(c)
 	}
-	return all, err
+	return err
 }
 
 func (j *Judge) silenceConcern(silence concern.Silence) concern.Concern {
-	c := concern.Concern{ConcernKey: concern.ConcernKey{Tenant: silence.Tenant, Kind: KindSilence, Subject: silence.Type}}
+	c := concern.Concern{Key: concern.Key{Tenant: silence.Tenant, Kind: concern.KindSilence, Subject: silence.Type}}
 	c.Link = pageOfType(silence.Type)
 	since := TimeInText(silence.Since)
 	usual := fmt.Sprintf("About %d an hour are usual.", silence.Count)
 
 	switch w := j.Registry.Webhook(silence.Webhook); {
 	case silence.Kind.Unmatched():
-		c.Kind = KindNoWebhook
+		c.Kind = concern.KindNoWebhook
 		c.Text = fmt.Sprintf("Events of %s reach no webhook: at least %d since %s.", silence.Type, silence.Count, since)
 		c.Remedy = "Check that a webhook with their type and channel is switched on, then resend them."
 	case w != nil && silence.Kind == concern.SilenceOff:
-		c.Kind = KindSwitchedOff
+		c.Kind = concern.KindSwitchedOff
 		c.Subject = w.ID
 		c.Webhook = w
 		c.Link = webhookPage(w)
@@ -74,12 +80,14 @@ func (j *Judge) silenceConcern(silence concern.Silence) concern.Concern {
 	default:
 		c.Severity = concern.SeverityNotice
 	}
+
+	c.DismissID = dismissID(c.Key)
 	return c
 }
 
-// DismissID returns the id under which a concern is dismissed. It needs no quotes in a path or a command.
-func DismissID(key concern.ConcernKey) string {
-	sum := sha256.Sum256([]byte(key.Kind + " " + key.Subject))
+// dismissID returns the id under which a concern is dismissed. It needs no quotes in a path or a command.
+func dismissID(key concern.Key) string {
+	sum := sha256.Sum256([]byte(string(key.Kind) + " " + key.Subject))
 	return hex.EncodeToString(sum[:6])
 }
 
@@ -87,7 +95,7 @@ func DismissID(key concern.ConcernKey) string {
 func (j *Judge) FindSilence(tenant uint32, id string) (concern.Silence, concern.Concern, error) {
 	silences, err := j.Flows.List(tenant)
 	for _, silence := range silences {
-		if c := j.silenceConcern(silence); DismissID(c.ConcernKey) == id {
+		if c := j.silenceConcern(silence); c.DismissID == id {
 			return silence, c, nil
 		}
 	}

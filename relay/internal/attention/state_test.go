@@ -128,8 +128,8 @@ func TestEveryReasonToWaitHasAStateAndASentence(t *testing.T) {
 		if !slices.Contains(Summaries, s.Summary) || (s.Summary == summaryActive) != (s.Severity == concern.SeverityOK) {
 			t.Errorf("%s: the summary is %q", wait, s.Summary)
 		}
-		if s.Severity == concern.SeverityProblem && briefReasons[wait] == "" {
-			t.Errorf("%s needs an entry in briefReasons", wait)
+		if s.Severity == concern.SeverityProblem && kindOf(wait).brief == "" {
+			t.Errorf("%s needs a brief reason", wait)
 		}
 		_, s = stateWith(customer, example.change)
 		for _, internal := range []string{"plugin", "redact", "filter", "--", "node", "cluster", "tenant", "administrator"} {

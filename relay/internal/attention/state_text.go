@@ -38,6 +38,9 @@ type StateKind struct {
 	problem  string // Problem.Kind
 	Waiting  string // why a single delivery waits; "": the state doesn't say
 	describe func(r *access.Principal, c *Condition) (reason, advice string)
+	// brief replaces the result of describe in alarms, if the state can be a problem. It quotes no event and no response,
+	// because it is sent to chats.
+	brief string
 	// forCustomer replaces the result of describe for customers; "": they may read that.
 	forCustomer string
 }
@@ -54,6 +57,7 @@ var stateKinds = []StateKind{
 		describe: says("The webhook is switched off.",
 			"New events are skipped, and earlier ones wait until it is switched on.")},
 	{wait: relay.WaitPluginStopped, Summary: summaryFailing, label: "Plugin stopped", Severity: concern.SeverityProblem,
+		brief:   "A plugin was stopped because it kept failing.",
 		problem: "plugin_stopped",
 		Waiting: WaitsPlugin, forCustomer: "Deliveries wait until the sender has corrected a fault. Your receiver is not the cause.",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
@@ -62,6 +66,7 @@ var stateKinds = []StateKind{
 				"Deliveries wait until the webhook uses a corrected version, or the same version is tried again."
 		}},
 	{wait: relay.WaitLogin, Summary: summaryFailing, label: "Login needed", Severity: concern.SeverityProblem,
+		brief:   "It needs a new login.",
 		problem: "on_hold", Waiting: WaitsHold,
 		describe: says("The identity provider has refused the refresh token, so the webhook needs a new login.",
 			"Deliveries wait. Log in at the provider again, and enter the new refresh token in the settings.")},
@@ -71,13 +76,14 @@ var stateKinds = []StateKind{
 	{wait: relay.WaitAllPaused, Summary: summaryPaused, label: "All paused", Severity: concern.SeverityNotice,
 		Waiting:     WaitsAllPaused,
 		forCustomer: senderDelay, describe: func(_ *access.Principal, c *Condition) (string, string) {
-			return "All deliveries have been paused" + c.SinceText() + ".",
+			return "All deliveries have been paused" + c.sinceText() + ".",
 				"They continue when an administrator resumes them."
 		}},
 	{wait: relay.WaitOnHold, Summary: summaryFailing, label: "On hold", Severity: concern.SeverityProblem,
+		brief:   "Deliveries wait until an attempt succeeds.",
 		problem: "on_hold", Waiting: WaitsHold,
 		describe: func(r *access.Principal, c *Condition) (string, string) {
-			reason := "The receiver has failed" + c.SinceText() + c.cause(r) + "."
+			reason := "The receiver has failed" + c.sinceText() + c.cause(r) + "."
 			advice := "Waiting uses up no attempts. After the first success, all waiting events are sent."
 			next := " Next attempt at "
 			if c.onlyRetries {
@@ -91,37 +97,42 @@ var stateKinds = []StateKind{
 			return reason, advice
 		}},
 	{wait: relay.WaitRetryAfter, Summary: summaryDelayed, label: "Waiting", Severity: concern.SeverityProblem,
+		brief:   "The receiver has asked to wait.",
 		problem: "on_hold", Waiting: WaitsRetryAfter,
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return "Deliveries wait until " + TimeInText(c.Until) + ", as the receiver asked.",
 				"The receiver answered with Retry-After. Deliveries then continue by themselves."
 		}},
 	{wait: relay.WaitPluginFailing, Summary: summaryFailing, label: "Plugin failing", Severity: concern.SeverityProblem,
+		brief:       "A plugin fails on every call.",
 		problem:     "failing",
 		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
 			effect := cmp.Or(pluginErrorEffects[c.OnError], pluginErrorEffects[relay.OnErrorRetry])
-			return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so " + effect[0] + ".",
+			return "Plugin " + c.Plugin + " has failed on every call" + c.sinceText() + ", so " + effect[0] + ".",
 				effect[1]
 		}},
 	{wait: relay.WaitFailing, Summary: summaryFailing, label: "Failing", Severity: concern.SeverityProblem,
+		brief:   "Every attempt fails.",
 		problem: "failing",
 		describe: func(r *access.Principal, c *Condition) (string, string) {
 			advice := "Remove the cause, then resend the failed events."
 			if c.Webhook.AutoReplay {
 				advice = "Remove the cause. Failures of an outage are then resent automatically. Resend any others."
 			}
-			return "Every attempt" + c.SinceText() + " has failed" + c.cause(r) + ".", advice
+			return "Every attempt" + c.sinceText() + " has failed" + c.cause(r) + ".", advice
 		}},
 	{wait: relay.WaitKeyBlocked, Summary: summaryFailing, label: "Key blocked", Severity: concern.SeverityProblem,
+		brief:   "An event keeps failing, and blocks its ordering key.",
 		problem: "key_blocked",
 		describe: func(_ *access.Principal, c *Condition) (string, string) {
 			return fmt.Sprintf("Event %s keeps failing, and blocks the ordering key %s.", c.EventID, c.OrderingKey),
 				"Later events of the key wait until it is delivered or given up. Other keys may be blocked too."
 		}},
 	{wait: relay.WaitFilterFailing, Summary: summaryFailing, label: "Filter failing", Severity: concern.SeverityProblem,
+		brief:       "The filter fails on events.",
 		problem:     "failing",
 		forCustomer: senderFault, describe: func(_ *access.Principal, c *Condition) (string, string) {
-			return "The filter fails on events, and has let none pass" + c.SinceText() + ".",
+			return "The filter fails on events, and has let none pass" + c.sinceText() + ".",
 				"Correct the filter, for example with has() for optional fields, then resend the failed events."
 		}},
 	{wait: relay.WaitOwner, name: "no_leader", Summary: summaryDelayed, label: "Delayed",
@@ -186,7 +197,7 @@ func kindOf(wait relay.Wait) *StateKind {
 // heldByPlugin returns how a hold is shown if a plugin has caused it, and not the receiver.
 func heldByPlugin(hold StateKind) *StateKind {
 	hold.forCustomer, hold.describe = senderFault, func(_ *access.Principal, c *Condition) (string, string) {
-		return "Plugin " + c.Plugin + " has failed on every call" + c.SinceText() + ", so those events wait.",
+		return "Plugin " + c.Plugin + " has failed on every call" + c.sinceText() + ", so those events wait.",
 			"Waiting uses up no attempts. Correct the plugin. The waiting events are then sent."
 	}
 	return &hold
@@ -206,8 +217,8 @@ func says(reason, advice string) func(*access.Principal, *Condition) (string, st
 	return func(*access.Principal, *Condition) (string, string) { return reason, advice }
 }
 
-// SinceText returns " since" and the time, or "" if that is not known.
-func (c *Condition) SinceText() string {
+// sinceText returns " since" and the time, or "" if that is not known.
+func (c *Condition) sinceText() string {
 	if c.Since == 0 {
 		return ""
 	}

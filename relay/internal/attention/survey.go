@@ -11,9 +11,16 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
+// Values of Problem.Kind for a webhook whose state is not the problem.
+const (
+	ProblemFailed = string(concern.KindFailed)
+	ProblemUnsent = string(concern.KindUnsent)
+	ProblemLate   = string(concern.KindLate)
+)
+
 // problemOrder has the values of Problem.Kind, the worst first.
 var problemOrder = []string{
-	"on_hold", "plugin_stopped", "failing", "key_blocked", KindFailed, KindUnsent, KindLate,
+	"on_hold", "plugin_stopped", "failing", "key_blocked", ProblemFailed, ProblemUnsent, ProblemLate,
 	"limited",
 }
 
@@ -30,11 +37,11 @@ type Problem struct {
 func (p *Problem) Place() []uint64 {
 	order := uint64(p.Since)
 	switch p.Kind {
-	case KindUnsent:
+	case ProblemUnsent:
 		order = uint64(p.Counts.Unsent.Since)
-	case KindLate:
+	case ProblemLate:
 		order = uint64(cmp.Or(p.LateSince, math.MaxInt64))
-	case KindFailed:
+	case ProblemFailed:
 		order = math.MaxInt64 - uint64(p.Failed)
 	}
 	return []uint64{uint64(slices.Index(problemOrder, p.Kind)), order, uint64(p.Webhook.Ordinal)}
@@ -54,11 +61,11 @@ func (s Survey) Problems() []*Problem {
 		switch {
 		case p.Severity == concern.SeverityProblem && !few:
 		case p.Failed > 0:
-			p.Kind = KindFailed
+			p.Kind = ProblemFailed
 		case p.Unsent > 0:
-			p.Kind = KindUnsent
+			p.Kind = ProblemUnsent
 		default:
-			p.Kind = KindLate
+			p.Kind = ProblemLate
 		}
 		return p.Webhooks > 0
 	})

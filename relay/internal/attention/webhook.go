@@ -1,7 +1,6 @@
 package attention
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -88,87 +87,24 @@ func (p *Problem) isAllOwn() bool {
 	return p.Webhook.Customer == "" || p.Severity == concern.SeverityProblem && p.forCustomer != ""
 }
 
-// Concerns returns a concern for the webhook's state and for each of its figures, so that none hides another. The
-// problem must be IsOwn.
-func (p *Problem) Concerns() (all []concern.Concern) {
-	w := p.Webhook
-	add := func(kind string, count int, text, remedy, link string) {
-		all = append(all, concern.Concern{
-			ConcernKey: concern.ConcernKey{Tenant: w.Tenant, Kind: kind, Subject: w.ID},
-			Severity:   concern.SeverityProblem,
-			Count:      count,
-			Text:       fmt.Sprintf("%s (%s): %s", w.Name, p.Summary, text),
-			Remedy:     remedy,
-			Link:       link,
-			Webhook:    w,
-		})
-	}
+// stalls returns the webhooks whose receivers get nothing, even if they have had few attempts.
+func (r *review) stalls() (all []concern.Stall) {
+	for _, p := range r.problems {
+		stall := concern.Stall{Webhook: p.Webhook, Attempts: p.attempts}
+		failsForLong := p.attempts.N > 0 && r.Now().Sub(time.UnixMilli(p.attempts.First)) > concern.LateAfter
 
-	addFailed := func(n int) {
-		remedy := "Remove the cause, then resend or dismiss the events."
-		if w.AutoReplay && p.isAllOwn() {
-			remedy = "Remove the cause. Those of an outage are then resent automatically. Resend or dismiss the others."
+		switch {
+		case p.Wait == relay.WaitLogin:
+			stall.Attempts.First = p.Since
+			all = append(all, stall)
+		case failsForLong && p.LateSince != 0 && !p.Webhook.DeliveriesPaused():
+			all = append(all, stall)
 		}
-		add(KindFailed, n, Counted(n, "delivery has", "deliveries have")+" failed.", remedy, failuresPage(w))
-	}
-	if !p.isAllOwn() {
-		addFailed(p.Counts.FailedAtSender)
-		all[0].Attention = concern.Attention{Webhooks: 1, Failed: p.Counts.FailedAtSender}
-		return all
-	}
-
-	atReceiver := p.Wait == relay.WaitOnHold || p.Wait == relay.WaitFailing || p.Wait == relay.WaitRetryAfter
-	switch {
-	case p.Severity != concern.SeverityProblem:
-	case atReceiver && p.Plugin == "":
-		add(KindReceiverDown, 0, briefReasons[p.Wait], "Repair the receiver.", p.Link())
-	default:
-		add(KindState, 0, briefReasons[p.Wait], "Follow the advice on the webhook's page.", p.Link())
-		all[0].Subject += " " + p.name
-	}
-
-	if p.Failed > 0 {
-		addFailed(p.Failed)
-	}
-	if p.Unsent > 0 {
-		add(KindUnsent, p.Unsent, DescribeUnsent(p.Counts.Unsent),
-			"Resend or dismiss the events.", webhookPage(w))
-	}
-	if p.Late > 0 {
-		add(KindLate, p.Counts.Pending, p.DescribeLate(), "The webhook's page says why they wait.", webhookPage(w))
-	}
-
-	if len(all) > 0 {
-		all[0].Attention = p.Attention
 	}
 	return all
 }
 
-// briefReasons has a reason for each state that can be a problem. Unlike Condition.Describe, they quote no event and
-// no response, because they are sent to chats.
-var briefReasons = map[relay.Wait]string{
-	relay.WaitPluginStopped: "A plugin was stopped because it kept failing.",
-	relay.WaitLogin:         "It needs a new login.",
-	relay.WaitOnHold:        "Deliveries wait until an attempt succeeds.",
-	relay.WaitRetryAfter:    "The receiver has asked to wait.",
-	relay.WaitPluginFailing: "A plugin fails on every call.",
-	relay.WaitFailing:       "Every attempt fails.",
-	relay.WaitKeyBlocked:    "An event keeps failing, and blocks its ordering key.",
-	relay.WaitFilterFailing: "The filter fails on events.",
-}
-
-// stall reports whether nothing reaches the webhook's receiver, even if it has had few attempts.
-func (p *Problem) stall(now time.Time) (concern.Stall, bool) {
-	stall := concern.Stall{Webhook: p.Webhook, Attempts: p.attempts}
-	if p.Wait == relay.WaitLogin {
-		stall.Attempts.First = p.Since
-		return stall, true
-	}
-
-	failsForLong := p.attempts.N > 0 && now.Sub(time.UnixMilli(p.attempts.First)) > concern.LateAfter
-	return stall, failsForLong && p.LateSince != 0 && !p.Webhook.DeliveriesPaused()
-}
-
+// DescribeLate returns a sentence about the webhook's late deliveries.
 func (p *Problem) DescribeLate() string {
 	if needed := timeToSend(p.Webhook, p.Counts.Pending); needed > longQueue {
 		return "At its rate limit, the waiting deliveries need " + render.Duration(needed) + "."

@@ -121,7 +121,7 @@ const maxNews = 5
 // NeedsAttention returns a delivery.needs_attention event with a tenant's figures and a line for each new concern. The
 // line ends with the concern's Link, which must be a URL or empty, or else with its remedy. The event goes only to the
 // tenant's own webhooks without channels.
-func NeedsAttention(to Matcher, tenant uint32, sum concern.Attention, news []concern.Concern, at time.Time) *relay.Event {
+func NeedsAttention(to Matcher, tenant uint32, sum concern.Attention, news concern.List, at time.Time) *relay.Event {
 	return newEvent(to, &relay.Webhook{Tenant: tenant}, "delivery.needs_attention", at, func() any {
 		var lines []string
 		for _, c := range news[:min(len(news), maxNews)] {

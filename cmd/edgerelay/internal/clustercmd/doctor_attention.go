@@ -32,11 +32,15 @@ func (c *tenantCheck) attention(ctx context.Context) {
 }
 
 // checksByKind names the checks of concerns that are about several webhooks.
-var checksByKind = map[string]string{"limit": "limits", "state": "webhooks", "customers": "customers"}
+var checksByKind = map[concern.Kind]string{
+	concern.KindLimit:     "limits",
+	concern.KindState:     "webhooks",
+	concern.KindCustomers: "customers",
+}
 
 func checkOf(item *client.Concern) string {
 	if item.WebhookID != "" {
 		return "webhook " + item.WebhookID
 	}
-	return cmp.Or(checksByKind[item.Kind], "events")
+	return cmp.Or(checksByKind[concern.Kind(item.Kind)], "events")
 }

@@ -1,18 +1,14 @@
 package problems
 
 import (
-	"slices"
-	"sync"
-
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/relay/health/remedy"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
 )
 
 type concernJSON struct {
-	Kind     string           `json:"kind"`
+	Kind     concern.Kind     `json:"kind"`
 	Severity concern.Severity `json:"severity"`
 	Message  string           `json:"message"`
 	Detail   string           `json:"detail,omitempty"`
@@ -27,6 +23,7 @@ type concernJSON struct {
 func newConcernJSON(c *concern.Concern) concernJSON {
 	item := concernJSON{
 		Kind: c.Kind, Severity: c.Severity, Message: c.Text, Detail: c.Detail, Link: c.Link, Remedy: c.Remedy,
+		Command: c.Command, DismissID: c.DismissID,
 	}
 	if c.Webhook != nil {
 		item.WebhookID = c.Webhook.ID
@@ -42,56 +39,43 @@ func (h Handler) ListConcerns() error {
 		return p.Err
 	}
 
-	var collecting sync.WaitGroup
-	collecting.Go(h.Refused.Collect)
-	webhooks := h.Survey(h.Tenant)
-	collecting.Wait()
+	var warnings []relay.Warning
+	lastErrors := func(problems []*attention.Problem) (map[uint32]string, error) {
+		described, incomplete, err := h.describe(problems)
+		warnings = incomplete
 
-	concerns, err := h.TenantConcerns(h.Tenant, webhooks.Problems())
+		byWebhook := map[uint32]string{}
+		for i, d := range described {
+			if problems[i].HasFailedAttempts() && d.Message != *d.State.Reason {
+				byWebhook[problems[i].Webhook.Ordinal] = d.Message
+			}
+		}
+		return byWebhook, err
+	}
+
+	judged, err := h.Review(attention.Scope{
+		Tenant:       h.Tenant,
+		Operator:     h.Principal.Role.OfCluster(),
+		Fresh:        true,
+		SkipWebhooks: !withWebhooks,
+		Reader:       &attention.Reader{Principal: &h.Principal, LastErrors: lastErrors},
+	})
 	if err != nil {
 		return err
 	}
 
-	r := report{Handler: h, items: []concernJSON{}}
-	operator := h.Principal.Role.OfCluster()
-	if operator {
-		r.tenant = h.Principal.Tenant.Name
+	items := []concernJSON{}
+	for _, c := range judged.Concerns {
+		items = append(items, newConcernJSON(&c))
 	}
-	for _, c := range concerns {
-		if h.Visible(&c, operator) {
-			r.addConcern(&c)
-		}
-	}
-	if withWebhooks {
-		if err := r.addWebhooks(webhooks); err != nil {
-			return err
-		}
-	}
-
-	slices.SortStableFunc(r.items, func(a, b concernJSON) int { return b.Severity.Compare(a.Severity) })
-	return h.Succeed(200, r.items, r.warnings...)
+	return h.Succeed(200, items, warnings...)
 }
 
-// report describes the concerns of one tenant to the request's key, with details and commands.
-type report struct {
-	Handler
-	tenant   string // that commands must name, or ""
-	items    []concernJSON
-	warnings []relay.Warning
-}
-
-func (r *report) addConcern(c *concern.Concern) {
-	item := newConcernJSON(c)
-	switch {
-	case c.Kind == attention.KindSilence, c.Kind == attention.KindNoWebhook, c.Kind == attention.KindSwitchedOff:
-		item.DismissID = attention.DismissID(c.ConcernKey)
-		item.Command = "If this is intended, run " + remedy.Dismiss(item.DismissID, r.tenant)
-	case c.Kind == attention.KindCustomers:
-		item.Command = "To list them, run " + remedy.Problems(r.tenant)
-	case c.Kind == attention.KindKept:
-		item.Command = "To retry them, run " + remedy.RetryInbound(c.Subject, r.tenant)
-	case c.Severity != concern.SeverityNotice:
-		item.Command = "When that is settled, run " + remedy.DismissRefused(r.tenant)
+// DismissConcern serves DELETE /api/attention/{id}.
+func (h Handler) DismissConcern() error {
+	silence, c, err := h.FindSilence(h.Tenant, h.PathID)
+	if err != nil {
+		return err
 	}
-	r.items = append(r.items, item)
+	return h.Result(map[string]int{"dismissed": 1}, h.Flows.Dismiss(h.Audited(c.Subject), silence))
 }

@@ -1,11 +1,11 @@
 package problems
 
 import (
-	"context"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
+	"github.com/omnisales/edgerelay/relay/internal/attention"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
@@ -40,28 +40,22 @@ func (h Handler) ListOutages() error {
 	own := slices.DeleteFunc(h.Node.Registry.OfTenant(h.Tenant).Ordinals, func(webhook uint32) bool {
 		return uint64(webhook) < first || only != 0 && webhook != only
 	})
-	results, err := outagesQuery.All(context.Background(), h.Node.Partitions, outagesArgs{own, limit})
+	outages, err := attention.ReadOutages(h.Node.Partitions, own, limit)
 	if err != nil {
 		return err
 	}
 
 	items := []*outageJSON{}
 	for _, webhook := range own {
-		var outage partitionstate.Outage
-		unread := false
-		for part := range results.Values {
-			outage.Add(part.ByWebhook[webhook])
-			unread = unread || part.Unread == webhook
-		}
-
-		if unread || outage.Deliveries > 0 && len(items) == limit {
-			return h.RespondPage(items, h.CursorOf(uint64(webhook)), results.Warnings...)
+		outage := outages.ByWebhook[webhook]
+		if webhook == outages.Unread || outage.Deliveries > 0 && len(items) == limit {
+			return h.RespondPage(items, h.CursorOf(uint64(webhook)), outages.Warnings...)
 		}
 		if w := h.Node.Registry.Webhook(webhook); w != nil && outage.Deliveries > 0 {
 			items = append(items, newOutageJSON(w, &outage))
 		}
 	}
-	return h.RespondPage(items, "", results.Warnings...)
+	return h.RespondPage(items, "", outages.Warnings...)
 }
 
 func newOutageJSON(w *relay.Webhook, o *partitionstate.Outage) *outageJSON {

@@ -117,7 +117,7 @@ func (h Handler) describe(page []*attention.Problem) ([]*problemJSON, []relay.Wa
 
 	args := make([]historyArgs, len(page))
 	for i, p := range page {
-		args[i] = historyArgs{p.Webhook.Ordinal, p.Kind == attention.KindFailed, p.HasFailedAttempts()}
+		args[i] = historyArgs{p.Webhook.Ordinal, p.Kind == attention.ProblemFailed, p.HasFailedAttempts()}
 	}
 	results, err := historyQuery.All(context.Background(), h.Node.Partitions, args)
 	if err != nil {
@@ -161,15 +161,15 @@ func (h Handler) newJSON(p *attention.Problem, stored history) *problemJSON {
 	}
 
 	switch p.Kind {
-	case attention.KindUnsent:
+	case attention.ProblemUnsent:
 		s.Message = attention.DescribeUnsent(p.Counts.Unsent)
 		s.Since = web.TimeOfMS(p.Counts.Unsent.Since)
 		return s
-	case attention.KindLate:
+	case attention.ProblemLate:
 		s.Message = strings.TrimSpace(s.Message + " " + p.DescribeLate())
 		s.Since = s.OldestPendingAt
 		return s
-	case attention.KindFailed:
+	case attention.ProblemFailed:
 		s.Message = fmt.Sprintf("%d deliveries have failed.", p.Failed)
 		s.Since = web.TimeOfMS(stored.FirstFailedAt)
 		return s

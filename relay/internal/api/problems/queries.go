@@ -1,8 +1,7 @@
 package problems
 
 import (
-	"slices"
-
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -31,7 +30,7 @@ type lastError struct {
 
 func (h *history) add(other history) {
 	h.Pending.Add(other.Pending)
-	h.FirstFailedAt = partitionstate.Earliest(h.FirstFailedAt, other.FirstFailedAt)
+	h.FirstFailedAt = relay.Earliest(h.FirstFailedAt, other.FirstFailedAt)
 	if h.Last == nil || other.Last != nil && other.Last.At > h.Last.At {
 		h.Last = other.Last
 	}
@@ -75,52 +74,3 @@ func (h *history) load(s query.Source, args historyArgs) (err error) {
 	}
 	return nil
 }
-
-const (
-	// maxOutageCost limits the work of one request in a partition. The cursor continues after it. Skipping to the
-	// tenant's next webhook costs 1, reading a dead-letter queue queueCost.
-	maxOutageCost = 20_000
-	queueCost     = 100
-)
-
-type outagesArgs struct {
-	Webhooks []uint32 // ascending
-	Limit    int
-}
-
-type outagesPart struct {
-	ByWebhook map[uint32]partitionstate.Outage
-	Unread    uint32 // the first webhook that was not read; 0: all were
-}
-
-var outagesQuery = query.Define("outages", func(s query.Source, args outagesArgs) (outagesPart, error) {
-	part := outagesPart{ByWebhook: map[uint32]partitionstate.Outage{}}
-	left := args.Webhooks
-	for cost := 0; len(left) > 0; cost++ {
-		webhook, ok, err := partitionstate.NextFailed(s, left[0])
-		if err != nil || !ok {
-			return part, err
-		}
-
-		i, wanted := slices.BinarySearch(left, webhook)
-		left = left[i:]
-		if len(left) > 0 && (len(part.ByWebhook) == args.Limit || cost >= maxOutageCost) {
-			part.Unread = left[0]
-			break
-		}
-		if !wanted {
-			continue
-		}
-
-		outage, err := partitionstate.OutageOf(s, webhook)
-		if err != nil {
-			return part, err
-		}
-		if outage.Deliveries > 0 || outage.More {
-			part.ByWebhook[webhook] = outage
-		}
-		cost += queueCost
-		left = left[1:]
-	}
-	return part, nil
-})

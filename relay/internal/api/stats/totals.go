@@ -175,20 +175,18 @@ func (h Handler) attention(owner uint32, tenants []relay.Tenant) (attentionJSON,
 		a.PausedSince = web.TimeOrNull(max(p.Since/1000, 1))
 	}
 
-	var sum concern.Attention
-	byTenant, err := h.Judge.Verdicts(owner, h.Principal.Role.OfCluster())
+	judged, err := h.Judge.Review(attention.Scope{Tenant: owner, Operator: h.Principal.Role.OfCluster(), Fresh: true})
+	byTenant := judged.Concerns.ByTenant()
 	for _, tenant := range tenants {
-		own := byTenant[tenant.Ordinal]
-		sum.Add(own.Attention)
-		if own.Needed {
-			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, newTroubleJSON(own.Attention)})
+		if own := byTenant[tenant.Ordinal]; len(own.Alarms()) > 0 {
+			a.Tenants = append(a.Tenants, tenantTrouble{tenant.Name, newTroubleJSON(own.Figures())})
 		}
 	}
 	slices.SortStableFunc(a.Tenants, func(a, b tenantTrouble) int {
 		return cmp.Or(b.Webhooks-a.Webhooks, b.Failed-a.Failed, b.Refused-a.Refused)
 	})
 
-	a.troubleJSON = newTroubleJSON(sum)
+	a.troubleJSON = newTroubleJSON(judged.Concerns.Figures())
 	a.Needed = len(a.Tenants) > 0 || a.PausedSince != nil
 	return a, err
 }

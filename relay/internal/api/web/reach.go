@@ -26,8 +26,8 @@ func (r *Request) Reach(scope query.Scope) (partitionstate.Reach, []relay.Warnin
 
 	own := partitionstate.Reach{Shortened: args.Shortened}
 	for part := range moved.Values {
-		own.DataSince = partitionstate.Earliest(own.DataSince, part.DataSince)
-		own.IDsSince = partitionstate.Earliest(own.IDsSince, part.IDsSince)
+		own.DataSince = relay.Earliest(own.DataSince, part.DataSince)
+		own.IDsSince = relay.Earliest(own.IDsSince, part.IDsSince)
 	}
 	return own, results.Warnings, err
 }
@@ -98,7 +98,7 @@ func (r *tenantReach) firstEvent(s query.Source, since int64) (first int64, _ er
 		if err != nil {
 			return 0, err
 		}
-		first = partitionstate.Earliest(first, at)
+		first = relay.Earliest(first, at)
 	}
 	return first, nil
 }

@@ -32,8 +32,8 @@ type outageLog struct {
 	previous     time.Time        // of the previous round or reset
 }
 
-// LogLevel returns the level for lines about a webhook's outage. The operator can't repair a customer's receiver.
-func LogLevel(w *relay.Webhook) slog.Level {
+// logLevel returns the level for lines about a webhook's outage. The operator can't repair a customer's receiver.
+func logLevel(w *relay.Webhook) slog.Level {
 	if w.Customer != "" {
 		return slog.LevelInfo
 	}
@@ -166,5 +166,5 @@ func (l *outageLog) write(w *relay.Webhook, message string, since int64, more ..
 	}
 	attrs = append(attrs, "since", relay.FormatTime(since/1000))
 
-	l.Logger.Log(context.Background(), LogLevel(w), message, append(attrs, more...)...)
+	l.Logger.Log(context.Background(), logLevel(w), message, append(attrs, more...)...)
 }

@@ -97,11 +97,11 @@ func (f *findings) add(other findings) {
 
 	room := maxExamples - len(f.Examples)
 	f.Examples = append(f.Examples, other.Examples[:min(room, len(other.Examples))]...)
-	f.First = partitionstate.Earliest(f.First, other.First)
+	f.First = relay.Earliest(f.First, other.First)
 	f.Awaiting += other.Awaiting
 	f.Open = f.Open || other.Open
 	f.AtLeast = f.AtLeast || other.AtLeast
-	f.RecoveredAt = partitionstate.Earliest(f.RecoveredAt, other.RecoveredAt)
+	f.RecoveredAt = relay.Earliest(f.RecoveredAt, other.RecoveredAt)
 }
 
 func (f *findings) addCause(c cause) {

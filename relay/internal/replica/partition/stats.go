@@ -1,6 +1,6 @@
 package partition
 
-import "github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+import "github.com/omnisales/edgerelay/relay"
 
 // Stats are metrics of the partitions on this node.
 type Stats struct {
@@ -39,7 +39,7 @@ func (p *Partitions) Stats() Stats {
 			if err != nil {
 				p.opt.Logger.Warn("failed to find the oldest pending delivery", "partition", partition.ID, "error", err)
 			}
-			all.OldestPending = partitionstate.Earliest(all.OldestPending, at)
+			all.OldestPending = relay.Earliest(all.OldestPending, at)
 		}
 		all.RefusedBacklog += partition.Counts.Refused()
 	}

@@ -1,7 +1,6 @@
 package partitionstate
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -20,11 +19,8 @@ type PendingSummary struct {
 // Add adds Pending and Since of another partition.
 func (p *PendingSummary) Add(other PendingSummary) {
 	p.Pending += other.Pending
-	p.Since = Earliest(p.Since, other.Since)
+	p.Since = relay.Earliest(p.Since, other.Since)
 }
-
-// Earliest returns the earlier of two times, of which 0 means none.
-func Earliest(a, b int64) int64 { return cmp.Or(min(a, b), max(a, b)) }
 
 const (
 	// maxOldestRows bounds the rows, and the events after the cursor, that are read to find the oldest delivery.

@@ -1,6 +1,7 @@
 package partitionstate
 
 import (
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -47,7 +48,7 @@ type horizon struct {
 func (h *horizon) since() int64 { return max(h.Oldest, h.Evicted) }
 
 func (h *horizon) add(other horizon) {
-	h.Oldest = Earliest(h.Oldest, other.Oldest)
+	h.Oldest = relay.Earliest(h.Oldest, other.Oldest)
 	h.Evicted = max(h.Evicted, other.Evicted)
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/health/concern"
-	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 	"github.com/omnisales/edgerelay/relay/internal/systemevent"
 )
 
@@ -21,21 +20,16 @@ const (
 	growth = 10
 )
 
-// Judge decides what needs attention. attention.Judge implements it.
-type Judge interface {
-	Concerns(tenant uint32) ([]concern.Concern, []concern.Stall, error)
-	Visible(c *concern.Concern, operator bool) bool
-}
+// Judge returns the concerns that tenants may see themselves, of all tenants. attention.Judge.Review makes them.
+type Judge func() (concern.Judgement, error)
 
 // announcer publishes system events about concerns. A new leader announces the open ones once more.
 type announcer struct {
 	*Reporter
 	// announced has all concerns of the last round, with their smallest size since they were announced, or else 0.
-	announced map[concern.ConcernKey]int
+	announced map[concern.Key]int
 	lastEvent map[uint32]time.Time // by tenant
 }
-
-func sizeOf(c *concern.Concern) int { return max(1, c.Count) }
 
 // Announce publishes system events about what needs attention, until ctx ends.
 func (r *Reporter) Announce(ctx context.Context, judge Judge) {
@@ -59,45 +53,36 @@ func (r *Reporter) Announce(ctx context.Context, judge Judge) {
 }
 
 func (a *announcer) round(ctx context.Context, judge Judge) error {
-	concerns, stalls, err := judge.Concerns(partitionstate.AllTenants)
+	judged, err := judge()
 	if err != nil {
 		return err
 	}
 
-	before := a.announced
-	a.announced = map[concern.ConcernKey]int{}
-	figures := map[uint32]concern.Attention{}
-	news := map[uint32][]concern.Concern{}
-	for _, c := range concerns {
-		if !judge.Visible(&c, false) {
-			continue
-		}
-
-		sum := figures[c.Tenant]
-		sum.Add(c.Attention)
-		figures[c.Tenant] = sum
-		if !c.NeedsAttention() {
-			continue
-		}
-
-		size, lasts := before[c.ConcernKey]
-		a.announced[c.ConcernKey] = min(size, sizeOf(&c))
-		if lasts && sizeOf(&c) >= growth*size {
-			news[c.Tenant] = append(news[c.Tenant], c)
-		}
-	}
-
-	for _, stall := range stalls {
+	for _, stall := range judged.Stalls {
 		err = cmp.Or(err, a.reportStalled(ctx, stall.Webhook, stall.Attempts))
 	}
-	for tenant, fresh := range news {
-		err = cmp.Or(err, a.publishNews(ctx, tenant, figures[tenant], fresh))
+
+	before := a.announced
+	a.announced = map[concern.Key]int{}
+	for tenant, concerns := range judged.Concerns.ByTenant() {
+		var news concern.List
+		for _, c := range concerns.Alarms() {
+			size, lasts := before[c.Key]
+			a.announced[c.Key] = min(size, c.Size())
+			if lasts && c.Size() >= growth*size {
+				news = append(news, c)
+			}
+		}
+
+		if len(news) > 0 {
+			err = cmp.Or(err, a.publishNews(ctx, tenant, concerns.Figures(), news))
+		}
 	}
 	return err
 }
 
 // publishNews publishes delivery.needs_attention, unless the tenant has just got one.
-func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum concern.Attention, news []concern.Concern) error {
+func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum concern.Attention, news concern.List) error {
 	now := a.Clock.Now()
 	for i := range news {
 		news[i].Link = a.urlOf(&news[i])
@@ -114,7 +99,7 @@ func (a *announcer) publishNews(ctx context.Context, tenant uint32, sum concern.
 
 	a.lastEvent[tenant] = time.Now()
 	for _, c := range news {
-		a.announced[c.ConcernKey] = sizeOf(&c)
+		a.announced[c.Key] = c.Size()
 	}
 	return nil
 }
