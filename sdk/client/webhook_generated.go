@@ -2,7 +2,11 @@
 
 package client
 
-import "time"
+import (
+	"encoding/json"
+	"reflect"
+	"time"
+)
 
 // Webhook is a subscription of one URL to event types. Null in the API is the zero value here.
 type Webhook struct {
@@ -143,4 +147,146 @@ type WebhookFields struct {
 	AutoReplay          *bool             `json:"auto_replay,omitzero"`
 	Plugins             []PluginUse       `json:"plugins,omitzero"`
 	Secret              string            `json:"secret,omitzero"` // only when creating a webhook
+}
+
+// TLS is the setting tls. The zero value removes it.
+type TLS struct {
+	CA          string `json:"ca,omitzero"`          // The CA certificates to trust for this receiver, or the receiver's own certificate.
+	Certificate string `json:"certificate,omitzero"` // The client certificate and its intermediate certificates.
+	Key         string `json:"key,omitzero"`         // The certificate's private key without a passphrase, in PKCS #8, PKCS #1 or SEC 1 format.
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s TLS) MarshalJSON() ([]byte, error) {
+	type plain TLS
+	return encodeSetting(plain(s), reflect.ValueOf(s).IsZero())
+}
+
+// Auth is the setting auth. The zero value removes it.
+type Auth struct {
+	Type            string            `json:"type"`                   // basic oauth2 aws sasl
+	Username        string            `json:"username,omitzero"`      // The user name.
+	Password        string            `json:"password,omitzero"`      // Stored encrypted and never shown.
+	Grant           string            `json:"grant,omitzero"`         // What is exchanged for an access token: the client's credentials, jwt or refresh_token.
+	TokenURL        string            `json:"token_url,omitzero"`     // The identity provider's token endpoint.
+	ClientID        string            `json:"client_id,omitzero"`     // Required, unless jwt.claims has iss.
+	ClientSecret    string            `json:"client_secret,omitzero"` // Required for the grant client_credentials without jwt.
+	Scopes          []string          `json:"scopes,omitzero"`
+	Parameters      map[string]string `json:"parameters,omitzero"`     // More parameters of the token request, such as audience or resource.
+	CredentialsIn   string            `json:"credentials_in,omitzero"` // Where the token request has the client's id and secret: in an Authorization header, or in the body.
+	RefreshToken    string            `json:"refresh_token,omitzero"`  // The refresh token from your login at the provider.
+	JWT             *JWT              `json:"jwt,omitzero"`            // The signed assertion of a token request (RFC 7523), for the grant jwt_bearer or for credentials_in: assertion.
+	TokenHeader     string            `json:"token_header,omitzero"`   // The header that has the access token.
+	TokenPrefix     *string           `json:"token_prefix,omitzero"`   // The text before the access token.
+	Region          string            `json:"region,omitzero"`
+	Service         string            `json:"service,omitzero"` // The signing name of the service.
+	AccessKeyID     string            `json:"access_key_id,omitzero"`
+	SecretAccessKey string            `json:"secret_access_key,omitzero"` // Stored encrypted and never shown.
+	RoleARN         string            `json:"role_arn,omitzero"`          // A role whose temporary credentials sign the requests.
+	ExternalID      string            `json:"external_id,omitzero"`       // Sent when the role is assumed with an access key.
+	Mechanism       string            `json:"mechanism,omitzero"`         // plain scram-sha-256 scram-sha-512
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s Auth) MarshalJSON() ([]byte, error) {
+	type plain Auth
+	return encodeSetting(plain(s), reflect.ValueOf(s).IsZero())
+}
+
+// JWT is the field auth.jwt.
+type JWT struct {
+	PrivateKey string          `json:"private_key"`        // An RSA or ECDSA key in PEM, without a passphrase.
+	Algorithm  string          `json:"algorithm,omitzero"` // By default RS256 for an RSA key, and the one for the curve of an ECDSA key.
+	KeyID      string          `json:"key_id,omitzero"`    // The header kid.
+	Claims     json.RawMessage `json:"claims,omitzero"`    // Claims that add to the defaults or replace them, at most 4,096 bytes.
+}
+
+// Signature is the setting signature. The zero value removes it.
+type Signature struct {
+	Preset         string            `json:"preset,omitzero"`          // The system whose form the signature has.
+	Headers        map[string]string `json:"headers,omitzero"`         // The headers to send, each with a template.
+	Content        string            `json:"content,omitzero"`         // Template of what is signed, with {body}, {id}, {event}, {timestamp} and {time}.
+	Algorithm      string            `json:"algorithm,omitzero"`       // hmac-sha256 hmac-sha1 hmac-sha512
+	Encoding       string            `json:"encoding,omitzero"`        // How the signature is written.
+	SecretEncoding string            `json:"secret_encoding,omitzero"` // How the key is made from the secret.
+	Secret         string            `json:"secret,omitzero"`          // The secret to sign with, if it is not the webhook's own.
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s Signature) MarshalJSON() ([]byte, error) {
+	type plain Signature
+	return encodeSetting(plain(s), reflect.ValueOf(s).IsZero())
+}
+
+// RetryFields is the setting retry.
+type RetryFields struct {
+	Preset         string   `json:"preset,omitzero"` // A predefined schedule (GET /api/retry-presets) that sets the fields below and max_retries.
+	InitialDelayMS *int     `json:"initial_delay_ms,omitzero"`
+	MaxDelayMS     *int     `json:"max_delay_ms,omitzero"` // At least initial_delay_ms.
+	Multiplier     *float64 `json:"multiplier,omitzero"`
+	Jitter         *float64 `json:"jitter,omitzero"` // Random variation of the delay: 0.1 means between 90 % and 110 %.
+}
+
+// Retry is the setting retry in responses.
+type Retry struct {
+	InitialDelayMS int     `json:"initial_delay_ms"`
+	MaxDelayMS     int     `json:"max_delay_ms"`
+	Multiplier     float64 `json:"multiplier"`
+	Jitter         float64 `json:"jitter"` // Random variation of the delay: 0.1 means between 90 % and 110 %.
+}
+
+// RateLimit is the setting rate_limit. The zero value removes it.
+type RateLimit struct {
+	PerSecond float64 `json:"per_second"`
+	Burst     int     `json:"burst,omitzero"` // By default, the number of attempts that per_second allows in 10 ms, but at least 1.
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s RateLimit) MarshalJSON() ([]byte, error) {
+	type plain RateLimit
+	return encodeSetting(plain(s), reflect.ValueOf(s).IsZero())
+}
+
+// BatchFields is the setting batch.
+type BatchFields struct {
+	Off         bool   `json:"-"`                     // removes the setting; the other fields are ignored
+	MaxEvents   int    `json:"max_events,omitzero"`   // Maximum number of events in a request.
+	MaxBytes    int    `json:"max_bytes,omitzero"`    // Maximum size of a request's body.
+	MaxWaitMS   *int   `json:"max_wait_ms,omitzero"`  // How long an event waits for others.
+	Format      string `json:"format,omitzero"`       // How the events are joined.
+	Body        string `json:"body,omitzero"`         // The request's body, in which {items} stands for the array or the lines.
+	Path        string `json:"path,omitzero"`         // Appended to the URL, after a plugin's path.
+	ItemSuccess string `json:"item_success,omitzero"` // A rule like success for each event of a request that has succeeded.
+	ItemGiveUp  string `json:"item_give_up,omitzero"` // A rule like give_up for each event of a request that has succeeded, unless item_success has accepted the event.
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s BatchFields) MarshalJSON() ([]byte, error) {
+	type plain BatchFields
+	return encodeSetting(plain(s), s.Off)
+}
+
+// BatchLimits is the setting batch in responses.
+type BatchLimits struct {
+	MaxEvents   int    `json:"max_events"`            // Maximum number of events in a request.
+	MaxBytes    int    `json:"max_bytes"`             // Maximum size of a request's body.
+	MaxWaitMS   int    `json:"max_wait_ms"`           // How long an event waits for others.
+	Format      string `json:"format,omitzero"`       // How the events are joined.
+	Body        string `json:"body,omitzero"`         // The request's body, in which {items} stands for the array or the lines.
+	Path        string `json:"path,omitzero"`         // Appended to the URL, after a plugin's path.
+	ItemSuccess string `json:"item_success,omitzero"` // A rule like success for each event of a request that has succeeded.
+	ItemGiveUp  string `json:"item_give_up,omitzero"` // A rule like give_up for each event of a request that has succeeded, unless item_success has accepted the event.
+}
+
+// LatestOnly is the setting latest_only. The zero value removes it.
+type LatestOnly struct {
+	Events []string `json:"events"`           // Event types and patterns, as in the webhook's events.
+	WaitMS int      `json:"wait_ms,omitzero"` // How long an event waits for newer ones, counted from the oldest waiting event of its key.
+	By     string   `json:"by,omitzero"`      // Which event is the newest: the one that was accepted last, or the one with the latest created_at.
+}
+
+// MarshalJSON encodes the removal of the setting as null.
+func (s LatestOnly) MarshalJSON() ([]byte, error) {
+	type plain LatestOnly
+	return encodeSetting(plain(s), reflect.ValueOf(s).IsZero())
 }

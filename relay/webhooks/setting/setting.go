@@ -2,7 +2,11 @@
 // secret. Its tables are generated from relay/internal/api/openapi/webhook_settings.yaml.
 package setting
 
-import "strings"
+import (
+	"iter"
+	"reflect"
+	"strings"
+)
 
 // Setting is a field of a webhook that requests can set.
 type Setting struct {
@@ -10,6 +14,8 @@ type Setting struct {
 	Customers Access
 	Plain     bool // generated code reads and shows it
 	Clearable bool // null removes it from an existing webhook
+	// FlagsKeepParts is set for an object that the CLI completes with the current parts, because a request replaces it.
+	FlagsKeepParts bool
 }
 
 // Access is what a customer may do with a setting.
@@ -25,6 +31,8 @@ const (
 // Field is a setting or a part of one.
 type Field struct {
 	Default  string // as JSON; "": there is none
+	Zero     string // the text of a part that is stored as "", if that is not the default
+	Missing  string // the error of a request that leaves out the part; "": it is optional
 	Nullable bool
 	Min      float64  // of a number
 	Max      float64  // of a number, the bytes of a text, or the entries of a collection
@@ -80,4 +88,16 @@ func (s Setting) HasWriteOnlyPart() bool {
 		}
 	}
 	return false
+}
+
+// Parts returns the fields of the struct that object points to, in order and by their JSON names.
+func Parts(object any) iter.Seq2[string, reflect.Value] {
+	return func(yield func(string, reflect.Value) bool) {
+		for field, value := range reflect.ValueOf(object).Elem().Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if name != "" && name != "-" && !yield(name, value) {
+				return
+			}
+		}
+	}
 }

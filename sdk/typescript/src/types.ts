@@ -205,7 +205,7 @@ export interface AwsAuth {
 
 export interface BasicAuth {
   type: 'basic';
-  /** Without a colon. */
+  /** The user name. With `basic`, it has no colon. */
   username: string;
   /** Stored encrypted and never shown. The value `***` keeps the stored one. */
   password?: string;
@@ -2710,7 +2710,10 @@ export interface SetReplicasRequest {
  * manual explains the templates in *Keeping existing signatures*.
  */
 export interface Signature {
-  /** The system. `none` means no additional signature, although the tenant's settings have one. */
+  /**
+   * The system whose form the signature has. `none` means no additional signature, although the tenant's settings have
+   * one.
+   */
   preset?: 'none' | 'convoy' | 'github' | 'outpost' | 'shopify' | 'stripe' | 'svix';
   /**
    * The headers to send, each with a template. One of them must contain `{signature}` or `{signatures:SEPARATOR}`.

@@ -29,7 +29,7 @@ func TestCompletion(t *testing.T) {
 		{"version --output=j", "--output=json"},
 		{"version -o = j", "json"}, // as bash splits the words
 		{"serve --config ", ":files"},
-		{"webhooks update w --no-", "--no-active --no-allow-encoded-slashes --no-paused --no-ordered --no-auto-replay --no-batch"},
+		{"webhooks update w --no-", "--no-allow-encoded-slashes --no-active --no-paused --no-batch --no-ordered --no-auto-replay"},
 		{"webhooks update w --paused --pa", ""},
 		{"webhooks update w --clear tls,fil", "tls,filter"},
 		{"completion zsh ", ""},

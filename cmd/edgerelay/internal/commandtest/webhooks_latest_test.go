@@ -19,7 +19,7 @@ func TestLatestFlagsChangeOnlyTheirOwnField(t *testing.T) {
 			want    string
 		}{
 			{create + "--no-ordered --latest-only order.created", 1, "set ordered to true"},
-			{create + "--latest-wait 1s", 2, "need --latest-only"},
+			{create + "--latest-wait 1s", 2, "--latest-wait needs --latest-only"},
 			{create + "--latest-only order.created", 0, "order.created (by created_at, with 0 ms"},
 			{"update shop --latest-wait 2s", 0, "order.created (by created_at, with 2000 ms"},
 			{"update shop --latest-by arrival", 0, "order.created (by arrival, with 2000 ms"},
@@ -30,7 +30,7 @@ func TestLatestFlagsChangeOnlyTheirOwnField(t *testing.T) {
 			{"update shop --latest-wait 31s", 1, "30000"},
 			{"update shop --clear latest-only --latest-wait 1s", 2, "either --clear latest-only"},
 			{"update shop --clear latest-only -o json", 0, `"latest_only":null`},
-			{"update shop --latest-by arrival", 2, "need --latest-only"},
+			{"update shop --latest-by arrival", 2, "--latest-by needs --latest-only"},
 		} {
 			clitest.Run(t, n.URL, strings.Fields("webhooks "+c.command)...).Want(t, c.code, c.want)
 		}

@@ -22,17 +22,11 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	if err := os.WriteFile(ca, []byte(certs.Encode([]*x509.Certificate{receiver.Certificate()})), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	yes := true
 	flags := webhookFlags{
-		Active: &yes, Headers: []string{"A: b"}, CA: ca, authFlags: authFlags{BasicAuth: "user:password"},
-		Retry: "1d", MaxRetries: 1, RateLimit: 1, Signature: "svix", Plugins: []string{"redact"},
-		Method: new("PUT"), batchFlags: batchFlags{Batch: &yes}, latestFlags: latestFlags{LatestOnly: []string{"*"}},
+		Headers: []string{"A: b"}, CA: ca, authFlags: authFlags{BasicAuth: "user:password"},
+		Signature: "svix", Plugins: []string{"redact"}, Method: new("PUT"),
 	}
 	fields, err := flags.fields()
-	if err != nil {
-		t.Fatal(err)
-	}
-	fields.LatestOnly, err = flags.latestOnly(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +44,7 @@ func TestWebhookFieldsHaveFlagsAndInputs(t *testing.T) {
 	elsewhere := []string{"secret", "paused", "tls", "customer"}        // in the UI: in another dialog, a button, and not at all
 	for i, f := range reflect.VisibleFields(reflect.TypeFor[client.WebhookFields]()) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		_, generated := reflect.TypeFor[settingFlags]().FieldByName(f.Name)
+		generated := slices.ContainsFunc(flags.all(), func(flag settingFlag) bool { return flag.setting == name })
 		if !generated && reflect.ValueOf(fields).Field(i).IsZero() && !slices.Contains(ownFlags, name) {
 			t.Errorf("no flag sets %s: give it x-generate.flag, or use its flag of webhookFlags in this test", name)
 		}

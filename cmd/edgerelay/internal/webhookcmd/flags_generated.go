@@ -2,92 +2,45 @@
 
 package webhookcmd
 
-import (
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/sdk/client"
-)
+import "github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 
-// settingFlags has the flags whose value is that of a setting.
+// settingFlags has the flags whose value is that of a setting or a part of one. The tag setting has its path.
 type settingFlags struct {
-	AllowEncodedSlashes *bool        `name:"allow-encoded-slashes" negatable:"" help:"Let plugins set a path with %2F, for ids that contain a slash."`
-	Description         *string      `name:"description" placeholder:"TEXT" help:"Free text."`
-	Paused              *bool        `name:"paused" negatable:"" help:"Paused webhooks queue new events until you resume them."`
-	IPWhitelist         []string     `name:"ip-whitelist" placeholder:"CIDR" help:"Deliver only to these addresses."`
-	Channels            []string     `name:"channels" placeholder:"NAME" help:"Only events on one of these channels."`
-	Filter              *string      `name:"filter" placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
-	Signing             []string     `name:"signing" placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
-	SignatureHeaders    string       `name:"signature-headers" placeholder:"WHICH" help:"HMAC signatures to send: both, standard (webhook-signature) or omnisales (X-Webhook-Signature, as the shop platform OmniSales sends it)."`
-	Format              string       `name:"format" placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
-	TimeoutSeconds      cli.Seconds  `name:"timeout" placeholder:"DURATION" help:"Timeout of a request (${timeout_seconds})."`
-	Success             *string      `name:"success" placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
-	GiveUp              *string      `name:"give-up" placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
-	BackOff             *string      `name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."`
-	MaxInFlight         cli.Positive `name:"max-in-flight" placeholder:"N" help:"Maximum concurrent requests."`
-	Ordered             *bool        `name:"ordered" negatable:"" help:"Deliver events with the same ordering key one at a time, in order (the default)."`
-	AutoReplay          *bool        `name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it (the default)."`
-}
-
-func (f *settingFlags) fields() client.WebhookFields {
-	return client.WebhookFields{
-		AllowEncodedSlashes: f.AllowEncodedSlashes,
-		Description:         f.Description,
-		Paused:              f.Paused,
-		IPWhitelist:         f.IPWhitelist,
-		Channels:            f.Channels,
-		Filter:              f.Filter,
-		Signing:             f.Signing,
-		SignatureHeaders:    f.SignatureHeaders,
-		Format:              f.Format,
-		TimeoutSeconds:      (int)(f.TimeoutSeconds),
-		Success:             f.Success,
-		GiveUp:              f.GiveUp,
-		BackOff:             f.BackOff,
-		MaxInFlight:         (int)(f.MaxInFlight),
-		Ordered:             f.Ordered,
-		AutoReplay:          f.AutoReplay,
-	}
-}
-
-// clearField sets the value that removes a setting. name is a value of --clear.
-func clearField(f *client.WebhookFields, name string) {
-	switch name {
-	case "method":
-		f.Method = "POST"
-	case "description":
-		f.Description = new(string(""))
-	case "headers":
-		f.Headers = map[string]string{}
-	case "ip-whitelist":
-		f.IPWhitelist = []string{}
-	case "tls":
-		f.TLS = &client.TLS{}
-	case "auth":
-		f.Auth = &client.Auth{}
-	case "channels":
-		f.Channels = []string{}
-	case "filter":
-		f.Filter = new(string(""))
-	case "signature-headers":
-		f.SignatureHeaders = "both"
-	case "format":
-		f.Format = "json"
-	case "signature":
-		f.Signature = &client.Signature{}
-	case "success":
-		f.Success = new(string(""))
-	case "give-up":
-		f.GiveUp = new(string(""))
-	case "back-off":
-		f.BackOff = new(string(""))
-	case "rate-limit":
-		f.RateLimit = &client.RateLimit{}
-	case "batch":
-		f.Batch = &client.BatchFields{Off: true}
-	case "ordered":
-		f.Ordered = new(bool(true))
-	case "latest-only":
-		f.LatestOnly = &client.LatestOnly{}
-	case "plugins":
-		f.Plugins = []client.PluginUse{}
-	}
+	AllowEncodedSlashes *bool             `setting:"allow_encoded_slashes" name:"allow-encoded-slashes" negatable:"" help:"Let plugins set a path with %2F, for ids that contain a slash."`
+	Description         *string           `setting:"description" name:"description" placeholder:"TEXT" help:"Free text."`
+	IsActive            *bool             `setting:"is_active" name:"active" negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
+	Paused              *bool             `setting:"paused" name:"paused" negatable:"" help:"Paused webhooks queue new events until you resume them."`
+	IPWhitelist         []string          `setting:"ip_whitelist" name:"ip-whitelist" placeholder:"CIDR" help:"Deliver only to these addresses."`
+	Channels            []string          `setting:"channels" name:"channels" placeholder:"NAME" help:"Only events on one of these channels."`
+	Filter              *string           `setting:"filter" name:"filter" placeholder:"CEL" help:"Only events that match this CEL expression, such as data.total > 100."`
+	Signing             []string          `setting:"signing" name:"signing" placeholder:"v1" help:"Signature schemes: v1, or v1,v1a."`
+	SignatureHeaders    *string           `setting:"signature_headers" name:"signature-headers" placeholder:"WHICH" help:"HMAC signatures to send: both, standard (webhook-signature) or omnisales (X-Webhook-Signature, as the shop platform OmniSales sends it)."`
+	Format              *string           `setting:"format" name:"format" placeholder:"FORMAT" help:"Form of the request body: json (the event), or a message for people: slack, teams or text."`
+	TimeoutSeconds      cli.Seconds       `setting:"timeout_seconds" name:"timeout" placeholder:"DURATION" help:"Timeout of a request (${timeout_seconds})."`
+	MaxRetries          cli.Positive      `setting:"max_retries" name:"max-attempts" placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
+	RetryPreset         *string           `setting:"retry.preset" name:"retry" placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The preset guide is the schedule of the shop platform OmniSales."`
+	RetryInitialDelayMS *cli.Milliseconds `setting:"retry.initial_delay_ms" name:"initial-delay" placeholder:"DURATION" help:"Delay before the second attempt (${retry_initial_delay_ms})."`
+	RetryMaxDelayMS     *cli.Milliseconds `setting:"retry.max_delay_ms" name:"max-delay" placeholder:"DURATION" help:"Longest delay between attempts (${retry_max_delay_ms})."`
+	RetryMultiplier     cli.Rate          `setting:"retry.multiplier" name:"multiplier" placeholder:"X" help:"Factor by which each delay grows (${retry_multiplier})."`
+	RetryJitter         *float64          `setting:"retry.jitter" name:"jitter" placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (${retry_jitter})."`
+	Success             *string           `setting:"success" name:"success" placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
+	GiveUp              *string           `setting:"give_up" name:"give-up" placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
+	BackOff             *string           `setting:"back_off" name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."`
+	RateLimitPerSecond  cli.Rate          `setting:"rate_limit.per_second" name:"rate-limit" placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
+	RateLimitBurst      cli.Positive      `setting:"rate_limit.burst" name:"burst" placeholder:"N" help:"Burst size of --rate-limit."`
+	Batch               *bool             `setting:"batch" name:"batch" negatable:"" help:"Send several events in each request. The flags below turn it on too."`
+	BatchMaxEvents      cli.Positive      `setting:"batch.max_events" name:"batch-events" placeholder:"N" help:"Maximum events in a batch (${batch_max_events})."`
+	BatchMaxBytes       cli.Positive      `setting:"batch.max_bytes" name:"batch-bytes" placeholder:"BYTES" help:"Maximum size of a batch, in bytes (${batch_max_bytes})."`
+	BatchMaxWaitMS      *cli.Milliseconds `setting:"batch.max_wait_ms" name:"batch-wait" placeholder:"DURATION" help:"Longest wait for more events of a batch (${batch_max_wait_ms})."`
+	BatchFormat         *string           `setting:"batch.format" name:"batch-format" placeholder:"FORMAT" help:"How events are joined: array (JSON) or lines (NDJSON)."`
+	BatchBody           *string           `setting:"batch.body" name:"batch-body" placeholder:"TEXT" help:"Envelope of a batch, such as {\"records\":{items}}. An empty text removes it."`
+	BatchPath           *string           `setting:"batch.path" name:"batch-path" placeholder:"PATH" help:"Path after the URL, such as /{date}/{time}-{id}.ndjson. An empty text removes it."`
+	BatchItemSuccess    *string           `setting:"batch.item_success" name:"batch-item-success" placeholder:"CEL" help:"Events of a batch that have succeeded, such as body[index].ok."`
+	BatchItemGiveUp     *string           `setting:"batch.item_give_up" name:"batch-item-give-up" placeholder:"CEL" help:"Events of a batch that fail without retries, such as body[index].status == 400."`
+	MaxInFlight         cli.Positive      `setting:"max_in_flight" name:"max-in-flight" placeholder:"N" help:"Maximum concurrent requests."`
+	Ordered             *bool             `setting:"ordered" name:"ordered" negatable:"" help:"Deliver events with the same ordering key one at a time, in order (the default)."`
+	LatestOnlyEvents    []string          `setting:"latest_only.events" name:"latest-only" placeholder:"TYPE" help:"Event types of which only the newest waiting event of an ordering key is sent. The webhook must be ordered."`
+	LatestOnlyWaitMS    *cli.Milliseconds `setting:"latest_only.wait_ms" name:"latest-wait" placeholder:"DURATION" help:"How long such an event waits for newer ones (${latest_only_wait_ms})."`
+	LatestOnlyBy        *string           `setting:"latest_only.by" name:"latest-by" placeholder:"WHAT" help:"What makes an event the newest: created_at (the default) or arrival."`
+	AutoReplay          *bool             `setting:"auto_replay" name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it (the default)."`
 }

@@ -34,8 +34,7 @@ func (c *webhookCreateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	f.LatestOnly, err = c.latestOnly(nil)
-	if err != nil {
+	if err := cmp.Or(c.checkRemovals(nil), c.apply(&f, &client.Webhook{})); err != nil {
 		return err
 	}
 
@@ -116,10 +115,10 @@ func (c *webhookUpdateCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.editsHeaders() && f.Headers != nil {
 		return userinput.Mistake("--add-header and --remove-header can't be combined with --header or --clear headers")
 	}
-	if c.changesLatest() && f.LatestOnly != nil {
-		return userinput.Mistake("use either --clear latest-only, or the flags that start with --latest-")
+	if err := cmp.Or(c.checkRemovals(c.Clear), c.apply(&f, nil)); err != nil {
+		return err
 	}
-	if reflect.ValueOf(f).IsZero() && !c.editsHeaders() && !c.changesLatest() {
+	if reflect.ValueOf(f).IsZero() && !c.editsHeaders() && !c.needsCurrent() {
 		return userinput.Mistake("nothing to update: give at least one flag, such as --url")
 	}
 	id, err := s.WebhookID(ctx, c.ID)
@@ -136,8 +135,7 @@ func (c *webhookUpdateCmd) editsHeaders() bool { return len(c.AddHeader)+len(c.R
 func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string, f client.WebhookFields,
 	addedHeaders map[string]string) error {
 	current, err := s.GetWebhook(ctx, id)
-	changesBatch := f.Batch != nil && !f.Batch.Off
-	needsCurrent := changesBatch || c.changesLatest() || len(f.Plugins) > 0 || c.editsHeaders()
+	needsCurrent := c.needsCurrent() || len(f.Plugins) > 0 || c.editsHeaders()
 	switch {
 	case cli.HasStatus(err, http.StatusInternalServerError) && !needsCurrent:
 		current = &client.Webhook{} // the change may replace headers that can't be decrypted
@@ -145,14 +143,8 @@ func (c *webhookUpdateCmd) change(ctx context.Context, s *cli.Session, id string
 		return err
 	}
 
-	if changesBatch {
-		f.Batch = c.changeBatch(current.Batch)
-	}
-	if c.changesLatest() {
-		f.LatestOnly, err = c.latestOnly(current.LatestOnly)
-		if err != nil {
-			return err
-		}
+	if err := c.apply(&f, current); err != nil {
+		return err
 	}
 	if err := c.checkCopiedCredentials(current, f); err != nil {
 		return err
@@ -265,56 +257,26 @@ func offerSkippedWhileOff(ctx context.Context, s *cli.Session, id string) {
 
 // webhookFlags are the settings that create and update share.
 type webhookFlags struct {
-	Active *bool `negatable:"" help:"Switch the webhook on or off. It gets no new events while it is off."`
 	settingFlags
 	Headers    []string `name:"header" sep:"none" placeholder:"NAME: VALUE" help:"Header of every request. Repeat the flag for more. In an update, these replace all headers."`
 	CA         string   `name:"ca" type:"existingfile" placeholder:"FILE" help:"CA certificates (PEM) to verify the receiver with, instead of the system's."`
 	ClientCert string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
 	ClientKey  string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
 	authFlags
-	Method       *string           `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
-	Signature    string            `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
-	Retry        string            `placeholder:"PRESET" help:"Retry schedule: ${presets}, or default for that of new webhooks. The preset guide is the schedule of the shop platform OmniSales."`
-	MaxRetries   cli.Positive      `name:"max-attempts" placeholder:"N" help:"Maximum attempts, including the first (${max_retries})."`
-	InitialDelay *cli.Milliseconds `placeholder:"DURATION" help:"Delay before the second attempt (${retry_initial_delay_ms})."`
-	MaxDelay     *cli.Milliseconds `placeholder:"DURATION" help:"Longest delay between attempts (${retry_max_delay_ms})."`
-	Multiplier   *float64          `placeholder:"X" help:"Factor by which each delay grows (${retry_multiplier})."`
-	Jitter       *float64          `placeholder:"0-1" help:"Random share of each delay, from 0 to 1 (${retry_jitter})."`
-	RateLimit    cli.Rate          `placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
-	Burst        cli.Positive      `placeholder:"N" help:"Burst size of --rate-limit."`
-	Plugins      []string          `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order. In an update, a plugin without =CONFIG keeps its configuration; ={} removes it."`
-	batchFlags
-	latestFlags
+	Method    *string  `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
+	Signature string   `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
+	Plugins   []string `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order. In an update, a plugin without =CONFIG keeps its configuration; ={} removes it."`
 }
 
-func (w *webhookFlags) fields() (client.WebhookFields, error) {
-	f := w.settingFlags.fields()
-	f.IsActive = w.Active
-	f.MaxRetries = int(w.MaxRetries)
-
+// fields returns the settings whose flags are written by hand.
+func (w *webhookFlags) fields() (f client.WebhookFields, err error) {
 	if w.Method != nil {
 		f.Method = cmp.Or(strings.ToUpper(*w.Method), "POST")
 	}
-	if w.Retry != "" || w.InitialDelay != nil || w.MaxDelay != nil || w.Multiplier != nil || w.Jitter != nil {
-		f.Retry = &client.RetryFields{
-			Preset: w.Retry, InitialDelayMS: (*int)(w.InitialDelay), MaxDelayMS: (*int)(w.MaxDelay),
-			Multiplier: w.Multiplier, Jitter: w.Jitter,
-		}
-	}
-	switch {
-	case w.RateLimit != 0:
-		f.RateLimit = &client.RateLimit{PerSecond: float64(w.RateLimit), Burst: int(w.Burst)}
-	case w.Burst != 0:
-		return f, userinput.Mistake("--burst needs --rate-limit")
-	}
-	var err error
 	if f.TLS, err = w.tls(); err != nil {
 		return f, err
 	}
 	if f.Auth, err = w.auth(); err != nil {
-		return f, err
-	}
-	if f.Batch, err = w.batch(); err != nil {
 		return f, err
 	}
 	if f.Signature, err = cli.ReadSignature(w.Signature); err != nil {

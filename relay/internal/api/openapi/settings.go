@@ -9,19 +9,21 @@ import (
 // Setting is a property of the schema Settings. webhook_settings.yaml explains its keywords.
 type Setting struct {
 	Field
-	Customers      string  // x-customers
-	Generate       *Object // x-generate
-	Parts          []Field // the fields inside it, at any depth
-	NullInResponse bool
+	Customers string // x-customers
+	Response  Field  // as responses have it
 
 	request, response *Object
 }
 
-// Field is a setting or a part of one, as requests have it.
+// Field is a setting or a part of one.
 type Field struct {
 	Path     string  // such as batch.max_events; * stands for any key or index
 	Schema   *Object // without references and alternatives, and with one type
+	Generate *Object // x-generate
 	Nullable bool
+	Required bool
+	Parts    []Field // of an object with known fields
+	Element  *Field  // of a list or a map
 }
 
 // forCustomers has the values of x-customers, with what they add to the description of a setting.
@@ -44,9 +46,7 @@ func Settings() ([]Setting, error) {
 func readSettings(doc *Object) ([]Setting, error) {
 	var all []Setting
 	for name, schema := range doc.At("components", "schemas", "Settings", "properties").Children() {
-		s := Setting{Customers: schema.Text("x-customers"), Generate: schema.At("x-generate"), request: schema}
-		schema.Delete("x-generate")
-
+		s := Setting{Customers: schema.Text("x-customers"), request: schema}
 		note, known := forCustomers[s.Customers]
 		if !known {
 			return nil, fmt.Errorf("the setting %s doesn't say who may see it: "+
@@ -56,28 +56,41 @@ func readSettings(doc *Object) ([]Setting, error) {
 			schema.Set("description", schema.Text("description")+note)
 		}
 
-		fields := fieldsOf(doc, name, schema)
-		s.Field = fields[0]
-		s.Parts = fields[1:]
+		s.Field = fieldOf(doc, name, schema)
+		removeOptions(schema)
 		s.response = s.responseSchema()
-		s.NullInResponse = flatten(doc, s.response).nullable
+		s.Response = fieldOf(doc, name, s.response)
 		all = append(all, s)
+	}
+
+	for _, schema := range doc.At("components", "schemas").Children() {
+		removeOptions(schema)
 	}
 	return all, nil
 }
 
-// fieldsOf returns the field at a path, followed by all fields inside it.
-func fieldsOf(doc *Object, path string, schema *Object) []Field {
+// removeOptions removes the options for the generator from a schema and its properties.
+func removeOptions(schema *Object) {
+	schema.Delete("x-generate")
+	for _, property := range schema.At("properties").Children() {
+		removeOptions(property)
+	}
+}
+
+func fieldOf(doc *Object, path string, schema *Object) Field {
 	flat := flatten(doc, schema)
-	fields := []Field{{Path: path, Schema: flat.Object, Nullable: flat.nullable}}
+	f := Field{Path: path, Schema: flat.Object, Generate: flat.At("x-generate"), Nullable: flat.nullable}
+	flat.Delete("x-generate")
 
 	for name, property := range flat.At("properties").Children() {
-		fields = append(fields, fieldsOf(doc, path+"."+name, property)...)
+		part := fieldOf(doc, path+"."+name, property)
+		part.Required = flat.requires(name)
+		f.Parts = append(f.Parts, part)
 	}
 	if element := cmp.Or(flat.At("items"), flat.At("additionalProperties")); element != nil {
-		fields = append(fields, fieldsOf(doc, path+".*", element)...)
+		f.Element = new(fieldOf(doc, path+".*", element))
 	}
-	return fields
+	return f
 }
 
 // responseSchema returns the schema of the setting in responses. In a request, null and "" stand for the default. So a

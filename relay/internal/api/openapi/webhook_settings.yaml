@@ -1,9 +1,12 @@
-# Each setting of a webhook, once. After a change, run make reference.
+# Each setting of a webhook, once. DESIGN.md has the steps for a new one.
 #
-# Without own-code, a setting needs a default and limits, also for the items of a list, and can't have a pattern. If it
-# may be 0, '' or [], that must be its default. A boolean with the default true must also be set in webhooks.New, and is
-# false in webhooks that were stored without it. maxLength counts bytes. If the type allows null, null and --clear
-# restore the default. If the name ends in _seconds or _ms, the flag lacks that ending and takes a duration.
+# A plain setting has no reader and no own-code. It needs a default and limits, also for the items of a list, and can't
+# have a pattern. If it may be 0, '' or [], that must be its default. A boolean with the default true must also be set
+# in webhooks.New, and is false in webhooks that were stored without it. maxLength counts bytes. If the type allows
+# null, null and --clear restore the default.
+#
+# A plain object has the default null. Each of its parts has limits, and a default unless it is required. A
+# request replaces the whole object. The CLI's flags keep the parts that they don't name.
 #
 # x-customers  What the key of a portal link may do. Required.
 #                change  see and change the setting
@@ -12,13 +15,21 @@
 # x-secret     How a setting, or a field inside it, is masked. A secret needs own-code, which stores it encrypted.
 #                write-only  no key sees it
 #                text, url, config  only keys that may change the webhook see the text, the URL's tokens, the object
-# x-generate   Options for the generator. They are not served.
-#                flag      help and placeholder of a flag for webhooks create and update; ${name} is the default
-#                own-code  package webhooks reads and shows the setting by hand
-#                fixed     the setting can't change, so --clear doesn't take it
-#                response  the schema in responses, if it is not the same one
-#                go        the types in the server, in client.Webhook and in client.WebhookFields, and the fields of the
-#                          value that clears it, if they don't follow from the schema
+# x-generate   Options for the generator. They are not served. Those of a setting:
+#                reader      the function of package webhooks that checks the value, and stores it even if it is the default
+#                own-code    read: a method of webhooks.Input reads the setting; all: it is also shown by hand
+#                fixed       the setting can't change, so --clear doesn't take it
+#                only-given  the CLI sends only the parts that its flags name
+#                response    the schema in responses, if it is not the same one
+#              Those of a part:
+#                hint        what the error about a missing part says after "is required"
+#                zero        the text that is stored as "", if that is not the default
+#              Those of both:
+#                flag        help, placeholder and name of a flag for webhooks create and update. In the help, a variable
+#                            such as ${batch_max_events} is a default. The name follows from the path; if that ends in
+#                            _seconds or _ms, the flag takes a duration. The flag of an object turns it on or off.
+#                go          the types in the server, in client.Webhook and in client.WebhookFields, if they don't follow
+#                            from the schema
 components:
   schemas:
     Settings:
@@ -28,13 +39,13 @@ components:
           $ref: '#/components/schemas/WebhookName'
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readString
             go: {fields: string}
         url:
           $ref: '#/components/schemas/WebhookUrl'
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
             go: {fields: string}
         method:
           enum: [POST, PUT, PATCH, DELETE, '', null]
@@ -56,14 +67,14 @@ components:
           description: "Your customer who owns the webhook. It receives only events that name this customer. Null if it is your own; it then receives the events for all customers. It can't change."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
             fixed: true
             go: {fields: string}
         events:
           $ref: '#/components/schemas/Subscriptions'
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readPatterns
         description:
           type: [string, 'null']
           maxLength: 1000
@@ -78,7 +89,8 @@ components:
           description: "If false, new events are skipped, and earlier ones wait."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: all
+            flag: {name: active, help: "Switch the webhook on or off. It gets no new events while it is off."}
         paused:
           type: boolean
           default: false
@@ -95,7 +107,7 @@ components:
           examples: [{Authorization: Bearer 6f1c…}]
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: all
             response: {type: object, maxProperties: 50, additionalProperties: {type: string}}
         ip_whitelist:
           type: [array, 'null']
@@ -104,7 +116,7 @@ components:
           description: "The only IP addresses and networks to which edgerelay may deliver. This can restrict what the server allows, but not extend it."
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readIPWhitelist
             flag: {placeholder: CIDR, help: "Deliver only to these addresses."}
         tls:
           anyOf: [{$ref: '#/components/schemas/TlsInput'}, {type: 'null'}]
@@ -112,18 +124,18 @@ components:
           description: "CA and client certificate. A change replaces the whole object. Null to trust the system's CA certificates and send no client certificate."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: all
             response: {anyOf: [{$ref: '#/components/schemas/Tls'}, {type: 'null'}]}
-            go: {server: '*tlsJSON', client: '*TLS', fields: '*TLS'}
+            go: {server: '*tlsJSON'}
         auth:
           anyOf: [{$ref: '#/components/schemas/BasicAuth'}, {$ref: '#/components/schemas/OAuth2'}, {$ref: '#/components/schemas/AwsAuth'}, {$ref: '#/components/schemas/SaslAuth'}, {type: 'null'}]
           default: null
           description: "How requests authenticate themselves in the header `Authorization` or `token_header`, which `headers` must not contain then, or how to log in at a broker. A change replaces the whole object. Null for not at all."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: all
             response: {anyOf: [{$ref: '#/components/schemas/Auth'}, {type: 'null'}]}
-            go: {server: '*authJSON', client: '*Auth', fields: '*Auth'}
+            go: {server: '*authJSON'}
         channels:
           type: [array, 'null']
           maxItems: 10
@@ -131,7 +143,7 @@ components:
           description: "If set, the webhook only receives events that have at least one of these channels."
           x-customers: create
           x-generate:
-            own-code: true
+            reader: readChannels
             flag: {placeholder: NAME, help: "Only events on one of these channels."}
         filter:
           anyOf: [{$ref: '#/components/schemas/Filter'}, {type: 'null'}, {const: ''}]
@@ -139,7 +151,7 @@ components:
           description: "Only events for which this expression is true are delivered; null delivers all events."
           x-customers: none
           x-generate:
-            own-code: true
+            reader: readFilter
             flag: {placeholder: CEL, help: "Only events that match this CEL expression, such as data.total > 100."}
         signing:
           enum: [[v1], [v1, v1a]]
@@ -147,7 +159,7 @@ components:
           description: "`v1` signs with HMAC-SHA256. `v1a` adds an Ed25519 signature, which the receiver verifies with `public_key`."
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readSigning
             response: {type: array, minItems: 1, maxItems: 2, items: {enum: [v1, v1a]}}
             flag: {placeholder: v1, help: "Signature schemes: v1, or v1,v1a."}
         signature_headers:
@@ -172,8 +184,8 @@ components:
           description: "An additional signature in the form of another system. A change replaces the whole object. Null for the one in the tenant's settings."
           x-customers: change
           x-generate:
-            own-code: true
-            go: {server: '*SignatureJSON', client: '*Signature', fields: '*Signature'}
+            own-code: all
+            go: {server: '*SignatureJSON'}
         timeout_seconds:
           type: integer
           minimum: 1
@@ -182,7 +194,7 @@ components:
           description: "Time limit of an attempt, from the DNS lookup to the response's status line. Headers and body may take up to one more second, and can't make the attempt fail."
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readInt
             flag: {help: "Timeout of a request (${timeout_seconds})."}
         max_retries:
           type: integer
@@ -192,21 +204,23 @@ components:
           description: "Maximum number of attempts, **including the first** (3 means 2 retries)."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
+            flag: {name: max-attempts, help: "Maximum attempts, including the first (${max_retries})."}
         retry:
           $ref: '#/components/schemas/RetryInput'
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
             response: {$ref: '#/components/schemas/Retry'}
             go: {server: 'relay.Retry', client: 'Retry', fields: '*RetryFields'}
+            only-given: true
         success:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
           default: null
           description: "A rule that decides which responses are a success; null accepts every 2xx status for which `back_off` and `give_up` are not true."
           x-customers: none
           x-generate:
-            own-code: true
+            reader: readResponseRule
             flag: {placeholder: CEL, help: "Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."}
         give_up:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
@@ -214,7 +228,7 @@ components:
           description: "A rule that is evaluated for every response that `success` has not accepted. If it is true, the delivery fails without further attempts. Without `success` and `batch.item_success`, that includes 2xx responses, unless the rule reads only `status` and is true for all of them."
           x-customers: none
           x-generate:
-            own-code: true
+            reader: readResponseRule
             flag: {placeholder: CEL, help: "Responses after which a delivery fails without retries, such as status == 422."}
         back_off:
           anyOf: [{$ref: '#/components/schemas/Rule'}, {type: 'null'}, {const: ''}]
@@ -222,7 +236,7 @@ components:
           description: "A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that applies to the events that would be retried."
           x-customers: none
           x-generate:
-            own-code: true
+            reader: readResponseRule
             flag: {placeholder: CEL, help: "Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."}
         rate_limit:
           anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}]
@@ -230,18 +244,19 @@ components:
           description: "Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams."
           x-customers: change
           x-generate:
-            own-code: true
+            reader: ReadRateLimit
             response: {anyOf: [{allOf: [{$ref: '#/components/schemas/RateLimit'}, {required: [burst]}]}, {type: 'null'}]}
-            go: {server: '*relay.RateLimit', client: '*RateLimit', fields: '*RateLimit'}
+            only-given: true
         batch:
           anyOf: [{$ref: '#/components/schemas/BatchLimitsInput'}, {type: 'null'}]
           default: null
           description: "If set, each request has several events, by default as a JSON array. It needs the format `json` and an HTTP URL. A change replaces the whole object, and `{}` takes the defaults. Null for one event per request."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
             response: {anyOf: [{$ref: '#/components/schemas/BatchLimits'}, {type: 'null'}]}
-            go: {server: '*relay.Batch', client: '*BatchLimits', fields: '*BatchFields', cleared: 'Off: true'}
+            go: {server: '*relay.Batch', client: '*BatchLimits', fields: '*BatchFields'}
+            flag: {help: "Send several events in each request. The flags below turn it on too."}
         max_in_flight:
           type: integer
           minimum: 1
@@ -250,7 +265,7 @@ components:
           description: "Maximum number of attempts in progress at the same time. The default is 3 for mail, and 1 for Slack and Teams."
           x-customers: change
           x-generate:
-            own-code: true
+            reader: readInt
             flag: {placeholder: N, help: "Maximum concurrent requests."}
         ordered:
           type: [boolean, 'null']
@@ -265,9 +280,8 @@ components:
           description: "If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left out. Null to send every event."
           x-customers: change
           x-generate:
-            own-code: true
+            own-code: read
             response: {anyOf: [{$ref: '#/components/schemas/LatestOnly'}, {type: 'null'}]}
-            go: {server: '*latestOnlyJSON', client: '*LatestOnly', fields: '*LatestOnly'}
         auto_replay:
           type: boolean
           default: true
@@ -282,7 +296,7 @@ components:
           description: "The plugins that transform the webhook's deliveries, in this order. Each one receives the output of the one before. A plugin may appear more than once."
           x-customers: none
           x-generate:
-            own-code: true
+            own-code: all
             response: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/PluginUse'}}
             go: {server: '[]chainEntryJSON', client: '[]PluginUse', fields: '[]PluginUse'}
     WebhookName: {type: string, minLength: 1, maxLength: 200, pattern: '\S', description: A name for people. At most 200 bytes.}
@@ -308,11 +322,21 @@ components:
       additionalProperties: false
       description: "The retry schedule of failed deliveries. A webhook that is created without `retry` and `max_retries` gets the default schedule of the tenant (`GET /api/settings`), or else of the node (flag `--default-retry`). If neither has set one, mail gets the preset `3d`, and Slack and Teams get `1h`. If you set only some of the fields, the others get the defaults shown here."
       properties:
-        preset: {enum: [default, guide, 1h, 1d, 3d], description: "A predefined schedule (`GET /api/retry-presets`) that sets the fields below and `max_retries`. Fields that you set as well take precedence. The webhook shows the resulting fields, not the preset's name."}
-        initial_delay_ms: {type: integer, minimum: 0, maximum: 86400000, default: 1000}
-        max_delay_ms: {type: integer, minimum: 0, maximum: 86400000, default: 60000, description: "At least `initial_delay_ms`."}
-        multiplier: {type: number, minimum: 1, maximum: 10, default: 2}
-        jitter: {type: number, minimum: 0, maximum: 1, default: 0, description: "Random variation of the delay: 0.1 means between 90 % and 110 %."}
+        preset:
+          {enum: [default, guide, 1h, 1d, 3d], description: "A predefined schedule (`GET /api/retry-presets`) that sets the fields below and `max_retries`. Fields that you set as well take precedence. The webhook shows the resulting fields, not the preset's name.",
+          x-generate: {flag: {name: retry, placeholder: PRESET, help: "Retry schedule: ${presets}, or default for that of new webhooks. The preset guide is the schedule of the shop platform OmniSales."}}}
+        initial_delay_ms:
+          {type: integer, minimum: 0, maximum: 86400000, default: 1000,
+          x-generate: {flag: {name: initial-delay, help: "Delay before the second attempt (${retry_initial_delay_ms})."}}}
+        max_delay_ms:
+          {type: integer, minimum: 0, maximum: 86400000, default: 60000, description: "At least `initial_delay_ms`.",
+          x-generate: {flag: {name: max-delay, help: "Longest delay between attempts (${retry_max_delay_ms})."}}}
+        multiplier:
+          {type: number, minimum: 1, maximum: 10, default: 2,
+          x-generate: {go: {fields: '*float64'}, flag: {name: multiplier, help: "Factor by which each delay grows (${retry_multiplier})."}}}
+        jitter:
+          {type: number, minimum: 0, maximum: 1, default: 0, description: "Random variation of the delay: 0.1 means between 90 % and 110 %.",
+          x-generate: {go: {fields: '*float64'}, flag: {name: jitter, placeholder: 0-1, help: "Random share of each delay, from 0 to 1 (${retry_jitter})."}}}
     Filter:
       type: string
       maxLength: 4096
@@ -328,7 +352,7 @@ components:
       additionalProperties: false
       description: "A signature in the form of another system: either a `preset` or the other fields. Both may have a `secret`. The manual explains the templates in *Keeping existing signatures*."
       properties:
-        preset: {enum: [none, convoy, github, outpost, shopify, stripe, svix], description: "The system. `none` means no additional signature, although the tenant's settings have one."}
+        preset: {enum: [none, convoy, github, outpost, shopify, stripe, svix], description: "The system whose form the signature has. `none` means no additional signature, although the tenant's settings have one."}
         headers:
           type: object
           maxProperties: 10
@@ -390,7 +414,7 @@ components:
       additionalProperties: false
       properties:
         type: {const: basic}
-        username: {type: string, maxLength: 1024, pattern: '^[^:\x00-\x1f\x7f]+$', description: "Without a colon."}
+        username: {type: string, maxLength: 1024, pattern: '^[^:\x00-\x1f\x7f]+$', description: "The user name. With `basic`, it has no colon."}
         password: {type: string, maxLength: 4096, x-secret: write-only, pattern: '^[^\x00-\x1f\x7f]*$', description: "Stored encrypted and never shown. The value `***` keeps the stored one."}
     SaslAuth:
       type: object
@@ -424,7 +448,9 @@ components:
         refresh_token: {type: string, maxLength: 8192, x-secret: write-only, description: "The refresh token from your login at the provider. edgerelay stores those that replace it, and sending the first one again changes nothing. Stored encrypted and never shown. The value `***` keeps the stored one."}
         jwt: {$ref: '#/components/schemas/Jwt'}
         token_header: {type: string, maxLength: 100, pattern: "^[A-Za-z0-9!#$%&'*+.^_`|~-]*$", default: Authorization, description: "The header that has the access token.", examples: [X-Shopify-Access-Token]}
-        token_prefix: {type: string, maxLength: 100, description: "The text before the access token. A space follows if it ends with a letter or digit. By default `Bearer` in the header `Authorization`, and nothing in another one."}
+        token_prefix:
+          {type: string, maxLength: 100, description: "The text before the access token. A space follows if it ends with a letter or digit. By default `Bearer` in the header `Authorization`, and nothing in another one.",
+          x-generate: {go: {fields: '*string'}}}
     Jwt:
       type: object
       required: [private_key]
@@ -454,8 +480,12 @@ components:
       additionalProperties: false
       description: "Attempts are spread evenly at `per_second`; after a pause, up to `burst` may start at once."
       properties:
-        per_second: {type: number, minimum: 0.001, maximum: 10000}
-        burst: {type: integer, minimum: 1, maximum: 10000, description: "By default, the number of attempts that `per_second` allows in 10 ms, but at least 1."}
+        per_second:
+          {type: number, minimum: 0.001, maximum: 10000,
+          x-generate: {hint: the number of attempts per second, flag: {name: rate-limit, placeholder: PER-SECOND, help: "Maximum requests per second. --clear rate-limit removes the limit."}}}
+        burst:
+          {type: integer, minimum: 1, maximum: 10000, description: "By default, the number of attempts that `per_second` allows in 10 ms, but at least 1.",
+          x-generate: {flag: {name: burst, help: "Burst size of --rate-limit."}}}
       examples: [{per_second: 50, burst: 10}]
     BatchLimits: {allOf: [{$ref: '#/components/schemas/BatchLimitsInput'}, {required: [max_events, max_bytes, max_wait_ms]}]}
     BatchLimitsInput:
@@ -463,14 +493,30 @@ components:
       additionalProperties: false
       description: "A batch is sent as soon as it reaches one of the three limits. Responses leave out the other fields while they have their defaults. Customers see and change only the limits."
       properties:
-        max_events: {type: integer, minimum: 1, maximum: 1000, default: 100, description: "Maximum number of events in a request."}
-        max_bytes: {type: integer, minimum: 1024, maximum: 1048576, default: 102400, description: "Maximum size of a request's body. A larger event is sent alone."}
-        max_wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 1000, description: "How long an event waits for others. With 0, a batch has only the events that are ready."}
-        format: {enum: [array, lines], default: array, description: "How the events are joined. With `lines`, each ends with a line feed (NDJSON), and raw bodies of plugins are joined too."}
-        body: {type: [string, 'null'], maxLength: 4096, description: "The request's body, in which `{items}` stands for the array or the lines. It is not secret.", examples: ['{"records":{items}}']}
-        path: {type: [string, 'null'], maxLength: 1024, description: "Appended to the URL, after a plugin's path. It must contain `{id}`, which is the same only for batches of the same events. `{date}` and `{time}` are those of the attempt in UTC, as in `2027-01-04` and `20270104T213005.123Z`. It is not secret.", examples: ['/{date}/{time}-{id}.ndjson']}
-        item_success: {type: [string, 'null'], maxLength: 4096, description: "A rule like `success` for each event of a request that has succeeded. `index` is the event's place in the request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.", examples: ['body[index].ok']}
-        item_give_up: {type: [string, 'null'], maxLength: 4096, description: "A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the event.", examples: ['body[index].status == 400']}
+        max_events:
+          {type: integer, minimum: 1, maximum: 1000, default: 100, description: "Maximum number of events in a request.",
+          x-generate: {flag: {name: batch-events, help: "Maximum events in a batch (${batch_max_events})."}}}
+        max_bytes:
+          {type: integer, minimum: 1024, maximum: 1048576, default: 102400, description: "Maximum size of a request's body. A larger event is sent alone.",
+          x-generate: {flag: {name: batch-bytes, placeholder: BYTES, help: "Maximum size of a batch, in bytes (${batch_max_bytes})."}}}
+        max_wait_ms:
+          {type: integer, minimum: 0, maximum: 30000, default: 1000, description: "How long an event waits for others. With 0, a batch has only the events that are ready.",
+          x-generate: {flag: {name: batch-wait, help: "Longest wait for more events of a batch (${batch_max_wait_ms})."}}}
+        format:
+          {enum: [array, lines], default: array, description: "How the events are joined. With `lines`, each ends with a line feed (NDJSON), and raw bodies of plugins are joined too.",
+          x-generate: {flag: {placeholder: FORMAT, help: "How events are joined: array (JSON) or lines (NDJSON)."}}}
+        body:
+          {type: [string, 'null'], maxLength: 4096, description: "The request's body, in which `{items}` stands for the array or the lines. It is not secret.", examples: ['{"records":{items}}'],
+          x-generate: {flag: {help: 'Envelope of a batch, such as {"records":{items}}. An empty text removes it.'}}}
+        path:
+          {type: [string, 'null'], maxLength: 1024, description: "Appended to the URL, after a plugin's path. It must contain `{id}`, which is the same only for batches of the same events. `{date}` and `{time}` are those of the attempt in UTC, as in `2027-01-04` and `20270104T213005.123Z`. It is not secret.", examples: ['/{date}/{time}-{id}.ndjson'],
+          x-generate: {flag: {placeholder: PATH, help: "Path after the URL, such as /{date}/{time}-{id}.ndjson. An empty text removes it."}}}
+        item_success:
+          {type: [string, 'null'], maxLength: 4096, description: "A rule like `success` for each event of a request that has succeeded. `index` is the event's place in the request, from 0, and `item` is what was sent for it. Only events for which it is not true are retried.", examples: ['body[index].ok'],
+          x-generate: {flag: {placeholder: CEL, help: "Events of a batch that have succeeded, such as body[index].ok."}}}
+        item_give_up:
+          {type: [string, 'null'], maxLength: 4096, description: "A rule like `give_up` for each event of a request that has succeeded, unless `item_success` has accepted the event.", examples: ['body[index].status == 400'],
+          x-generate: {flag: {placeholder: CEL, help: "Events of a batch that fail without retries, such as body[index].status == 400."}}}
       examples: [{max_events: 100, max_bytes: 102400, max_wait_ms: 1000}]
     LatestOnly: {allOf: [{$ref: '#/components/schemas/LatestOnlyInput'}, {required: [wait_ms, by]}]}
     LatestOnlyInput:
@@ -479,9 +525,15 @@ components:
       additionalProperties: false
       description: "The events of which the receiver needs only the newest. The deliveries of the others end as `superseded`."
       properties:
-        events: {type: array, minItems: 1, maxItems: 100, items: {type: string, examples: [product.updated]}, description: "Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An event of another type is never skipped or passed."}
-        wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 0, description: "How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are skipped only while the receiver is behind."}
-        by: {enum: [arrival, created_at], default: created_at, description: "Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal times, the one that was accepted last wins."}
+        events:
+          {type: array, minItems: 1, maxItems: 100, items: {type: string, examples: [product.updated]}, description: "Event types and patterns, as in the webhook's `events`. List only types whose events carry the whole state. An event of another type is never skipped or passed.",
+          x-generate: {hint: "a list of the event types that carry the whole state, such as product.updated", flag: {name: latest-only, placeholder: TYPE, help: "Event types of which only the newest waiting event of an ordering key is sent. The webhook must be ordered."}}}
+        wait_ms:
+          {type: integer, minimum: 0, maximum: 30000, default: 0, description: "How long an event waits for newer ones, counted from the oldest waiting event of its key. With 0, events are skipped only while the receiver is behind.",
+          x-generate: {flag: {name: latest-wait, help: "How long such an event waits for newer ones (${latest_only_wait_ms})."}}}
+        by:
+          {enum: [arrival, created_at], default: created_at, description: "Which event is the newest: the one that was accepted last, or the one with the latest `created_at`. Among equal times, the one that was accepted last wins.",
+          x-generate: {zero: arrival, flag: {name: latest-by, placeholder: WHAT, help: "What makes an event the newest: created_at (the default) or arrival."}}}
       examples: [{events: [product.updated, inventory.updated], wait_ms: 2000, by: created_at}]
     Customer: {type: string, pattern: '^[A-Za-z0-9_.:@-]{1,128}$', examples: [cus_456]}
     Channel: {type: string, pattern: '^[A-Za-z0-9_.:-]{1,64}$', examples: [eu]}

@@ -203,15 +203,14 @@ func settingsField(s *relay.Settings, key string, raw []byte) error {
 	case "built_in_event_types":
 		return ReadBuiltInTypes(raw, s)
 	case "customers":
-		return decode.Members(raw, key, func(key string, raw []byte) (err error) {
+		return decode.Members(raw, key, func(key string, raw []byte) error {
 			switch name := "customers." + key; key {
 			case "max_webhooks":
 				return decode.Int(raw, name, &s.Customers.MaxWebhooks, 1, 10_000)
 			case "plugins", "filter":
 				return nil
 			case "rate_limit":
-				s.Customers.RateLimit, err = webhooks.ReadRateLimit(raw, name)
-				return err
+				return webhooks.ReadRateLimit(raw, name, &s.Customers.RateLimit)
 			default:
 				return decode.UnknownField(name)
 			}

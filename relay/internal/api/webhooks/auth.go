@@ -8,35 +8,11 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // authJSON is the JSON of how a webhook authenticates itself. The API never returns its secrets.
-type authJSON struct {
-	Type string `json:"type"`
-
-	Mechanism string `json:"mechanism,omitempty"`
-	Username  string `json:"username,omitempty"`
-	Password  string `json:"password,omitempty"`
-
-	Grant         string            `json:"grant,omitempty"`
-	TokenURL      string            `json:"token_url,omitempty"`
-	ClientID      string            `json:"client_id,omitempty"`
-	ClientSecret  string            `json:"client_secret,omitempty"`
-	RefreshToken  string            `json:"refresh_token,omitempty"`
-	JWT           *jwtJSON          `json:"jwt,omitempty"`
-	Scopes        []string          `json:"scopes,omitzero"`
-	Parameters    map[string]string `json:"parameters,omitzero"`
-	CredentialsIn string            `json:"credentials_in,omitempty"`
-	TokenHeader   string            `json:"token_header,omitempty"`
-	TokenPrefix   *string           `json:"token_prefix,omitempty"`
-
-	Region          string `json:"region,omitempty"`
-	Service         string `json:"service,omitempty"`
-	AccessKeyID     string `json:"access_key_id,omitempty"`
-	SecretAccessKey string `json:"secret_access_key,omitempty"`
-	RoleARN         string `json:"role_arn,omitempty"`
-	ExternalID      string `json:"external_id,omitempty"`
-}
+type authJSON client.Auth
 
 // authFields has the fields of each type.
 var authFields = map[string][]string{
@@ -186,27 +162,6 @@ func parseAuth(raw []byte) (*authJSON, error) {
 
 func (a *authJSON) read(part string, raw []byte) error {
 	name := "auth." + part
-	texts := map[string]*string{
-		"mechanism":         &a.Mechanism,
-		"username":          &a.Username,
-		"password":          &a.Password,
-		"grant":             &a.Grant,
-		"token_url":         &a.TokenURL,
-		"client_id":         &a.ClientID,
-		"client_secret":     &a.ClientSecret,
-		"refresh_token":     &a.RefreshToken,
-		"token_header":      &a.TokenHeader,
-		"region":            &a.Region,
-		"service":           &a.Service,
-		"access_key_id":     &a.AccessKeyID,
-		"secret_access_key": &a.SecretAccessKey,
-		"role_arn":          &a.RoleARN,
-		"external_id":       &a.ExternalID,
-	}
-	if text := texts[part]; text != nil {
-		return readString(raw, name, text)
-	}
-
 	switch part {
 	case "type":
 		return decode.String(raw, name, &a.Type, maxAuthText)
@@ -214,8 +169,8 @@ func (a *authJSON) read(part string, raw []byte) error {
 		a.TokenPrefix = new("")
 		return readString(raw, name, a.TokenPrefix)
 	case "jwt":
-		a.JWT = &jwtJSON{}
-		return decode.Members(raw, name, a.JWT.read)
+		a.JWT = &client.JWT{}
+		return readJWT(raw, a.JWT)
 	case "scopes":
 		return decode.Strings(raw, name, &a.Scopes, maxOf(name))
 	case "parameters":
@@ -225,7 +180,7 @@ func (a *authJSON) read(part string, raw []byte) error {
 	case "grant_type": // the name in the providers' manuals
 		return relay.Invalid(name, "is not a field; write auth.grant")
 	}
-	return decode.UnknownField(name, fieldsOf("auth")...)
+	return readPart(raw, "auth", part, a)
 }
 
 func (a *authJSON) checkPassword() error {

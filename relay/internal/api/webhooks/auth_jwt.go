@@ -10,37 +10,22 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/input/certs"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
-
-// jwtJSON is the JSON of a relay.JWT.
-type jwtJSON struct {
-	PrivateKey string          `json:"private_key"`
-	Algorithm  string          `json:"algorithm"`
-	KeyID      string          `json:"key_id,omitempty"`
-	Claims     json.RawMessage `json:"claims,omitempty"`
-
-	hasIssuer bool // Claims has iss
-}
 
 // maxClaims limits the JSON of the claims, in bytes.
 const maxClaims = 4096
 
-func (j *jwtJSON) read(part string, raw []byte) error {
-	name := "auth.jwt." + part
-	switch part {
-	case "private_key":
-		return readString(raw, name, &j.PrivateKey)
-	case "algorithm":
-		return readString(raw, name, &j.Algorithm)
-	case "key_id":
-		return readString(raw, name, &j.KeyID)
-	case "claims":
-		return j.readClaims(raw, name)
-	}
-	return decode.UnknownField(name, fieldsOf("auth.jwt")...)
+func readJWT(raw []byte, j *client.JWT) error {
+	return decode.Members(raw, "auth.jwt", func(part string, raw []byte) error {
+		if part == "claims" {
+			return readClaims(raw, "auth.jwt.claims", j)
+		}
+		return readPart(raw, "auth.jwt", part, j)
+	})
 }
 
-func (j *jwtJSON) readClaims(raw []byte, field string) error {
+func readClaims(raw []byte, field string, j *client.JWT) error {
 	object, inexact, err := decode.Object(raw, field, maxClaims)
 	if err != nil {
 		return err
@@ -59,13 +44,18 @@ func (j *jwtJSON) readClaims(raw []byte, field string) error {
 		}
 	}
 
-	j.hasIssuer = claims["iss"] != nil
 	j.Claims, err = json.Marshal(claims) // sorted, so that equal claims have equal bytes
 	return err
 }
 
+// hasIssuer reports whether a JWT has the claim iss.
+func hasIssuer(j *client.JWT) bool {
+	var claims map[string]any
+	return json.Unmarshal(j.Claims, &claims) == nil && claims["iss"] != nil
+}
+
 // newJWT checks that the key fits the algorithm, and returns the settings to store. was has the stored ones, or is nil.
-func (in *Input) newJWT(s *jwtJSON, was *relay.JWT) (*relay.JWT, error) {
+func (in *Input) newJWT(s *client.JWT, was *relay.JWT) (*relay.JWT, error) {
 	var stored *relay.Sealed
 	if was != nil {
 		stored = &was.PrivateKey

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // newOAuth2JSON returns the settings without their secrets.
@@ -34,7 +35,7 @@ func newOAuth2JSON(a *relay.Auth) *authJSON {
 	}
 
 	if a.JWT != nil {
-		s.JWT = &jwtJSON{Algorithm: a.JWT.Algorithm, KeyID: a.JWT.KeyID, Claims: a.JWT.Claims}
+		s.JWT = &client.JWT{Algorithm: a.JWT.Algorithm, KeyID: a.JWT.KeyID, Claims: a.JWT.Claims}
 		if a.Grant != relay.GrantJWTBearer {
 			s.CredentialsIn = "assertion"
 		}
@@ -150,7 +151,7 @@ func (a *authJSON) checkClient() error {
 		return relay.Invalid("auth.client_secret", "is not used, because auth.credentials_in is assertion; remove it")
 	case a.ClientID == "" && (a.JWT == nil || a.ClientSecret != ""):
 		return relay.Invalid("auth.client_id", "is required")
-	case a.ClientID == "" && !a.JWT.hasIssuer:
+	case a.ClientID == "" && !hasIssuer(a.JWT):
 		return relay.Invalid("auth.client_id", "is required, unless auth.jwt.claims has iss")
 	case a.ClientSecret == "" && a.Grant == "" && a.JWT == nil:
 		return relay.Invalid("auth.client_secret", "is required")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/filter"
-	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 )
 
@@ -34,34 +33,20 @@ func (in *Input) readBatch(raw []byte) error {
 	}
 
 	in.Webhook.Batch = &b
-	err := decode.Members(raw, "batch", func(key string, raw []byte) error {
+	err := readParts(raw, "batch", &b, func(key string, raw []byte) error {
 		if byCustomer && !strings.HasPrefix(key, "max_") {
 			return relay.Invalid("batch."+key, "can't be set here; leave it out")
 		}
 
-		switch name := "batch." + key; key {
-		case "max_events":
-			return readInt(raw, name, &b.MaxEvents)
-		case "max_bytes":
-			return readInt(raw, name, &b.MaxBytes)
-		case "max_wait_ms":
-			return readInt(raw, name, &b.MaxWaitMs)
-		case "format":
-			return readPlain(raw, name, &b.Format, readString)
-		case "body":
-			if raw[0] == '{' || raw[0] == '[' {
-				return relay.Invalid(name, `must be a string; in YAML, put it in single quotes: '{"records":{items}}'`)
-			}
-			return readPlain(raw, name, &b.Body, readString)
-		case "path":
-			return readPlain(raw, name, &b.Path, readString)
-		case "item_success":
+		switch name := "batch." + key; {
+		case key == "body" && (raw[0] == '{' || raw[0] == '['):
+			return relay.Invalid(name, `must be a string; in YAML, put it in single quotes: '{"records":{items}}'`)
+		case key == "item_success":
 			return readRule(raw, name, &b.ItemSuccess, filter.CompileItemRule)
-		case "item_give_up":
+		case key == "item_give_up":
 			return readRule(raw, name, &b.ItemGiveUp, filter.CompileItemRule)
-		default:
-			return decode.UnknownField(name, fieldsOf("batch")...)
 		}
+		return readPart(raw, "batch", key, &b)
 	})
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func (h Handler) Rules() *relay.Webhook {
 // ReadRule reads the field plugins or filter of the rules for customers.
 func (h Handler) ReadRule(rules *relay.Webhook, key string, raw []byte) error {
 	in := Input{Handler: h, Webhook: rules, kept: map[string]bool{}}
-	read := in.readFilter
+	read := func(raw []byte) error { return readFilter(raw, "filter", &rules.Filter) }
 	if key == "plugins" {
 		read = in.readPlugins
 	}

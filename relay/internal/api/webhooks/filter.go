@@ -15,8 +15,8 @@ import (
 )
 
 // readFilter reads the filter expression. With null or "", every event passes.
-func (in *Input) readFilter(raw []byte) error {
-	return readRule(raw, "filter", &in.Webhook.Filter, filter.Compile)
+func readFilter(raw []byte, path string, to *string) error {
+	return readRule(raw, path, to, filter.Compile)
 }
 
 func readExpression(raw []byte) (expression string, err error) {

@@ -34,7 +34,6 @@ func (h Handler) NewJSON(w *relay.Webhook) (*JSON, error) {
 	_, switchedOn := w.TimeOff()
 	s := &JSON{
 		ID:            w.ID,
-		settingsJSON:  withOwnCode(w),
 		PublicKey:     w.PublicKey,
 		Status:        now.Status,
 		StatusReason:  web.OrNull(now.Reason),
@@ -44,6 +43,10 @@ func (h Handler) NewJSON(w *relay.Webhook) (*JSON, error) {
 		UpdatedAt:     relay.FormatTime(w.UpdatedAt),
 	}
 	s.showPlain(w)
+	s.IsActive = w.AcceptsEvents()
+	s.TLS = newTLSJSON(w.TLS)
+	s.Auth = newAuthJSON(w.Auth)
+	s.Signature = NewSignatureJSON(w.Signature)
 	s.ShowChain(w)
 	if w.NextSecret != nil && h.Node.Now().Unix() < w.RotationEnds {
 		s.RotationEnds = relay.FormatTime(w.RotationEnds)
@@ -64,34 +67,6 @@ func (h Handler) NewJSON(w *relay.Webhook) (*JSON, error) {
 		}
 	}
 	return s, err
-}
-
-// withOwnCode returns the settings that showPlain leaves out, except for headers and plugins.
-func withOwnCode(w *relay.Webhook) settingsJSON {
-	return settingsJSON{
-		Name:           w.Name,
-		URL:            w.URL,
-		Customer:       web.OrNull(w.Customer),
-		Events:         w.Events,
-		IsActive:       w.AcceptsEvents(),
-		IPWhitelist:    web.OrEmpty(w.IPWhitelist),
-		TLS:            newTLSJSON(w.TLS),
-		Auth:           newAuthJSON(w.Auth),
-		Channels:       web.OrEmpty(w.Channels),
-		Filter:         web.OrNull(w.Filter),
-		Signing:        w.Signing,
-		Signature:      NewSignatureJSON(w.Signature),
-		TimeoutSeconds: w.TimeoutSeconds,
-		MaxRetries:     w.MaxRetries,
-		Retry:          w.Retry,
-		Success:        web.OrNull(w.Success),
-		BackOff:        web.OrNull(w.BackOff),
-		GiveUp:         web.OrNull(w.GiveUp),
-		RateLimit:      w.RateLimit,
-		Batch:          w.Batch,
-		LatestOnly:     newLatestOnlyJSON(w.LatestOnly),
-		MaxInFlight:    w.MaxInFlight,
-	}
 }
 
 // addState adds a webhook's state and the numbers of its deliveries to its JSON.

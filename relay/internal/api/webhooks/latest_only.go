@@ -6,62 +6,30 @@ import (
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/catalogue"
-	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
-
-// byArrival is the value of latest_only.by that is stored as "".
-const byArrival = "arrival"
-
-// latestOnlyJSON is relay.LatestOnly with its defaults written out.
-type latestOnlyJSON struct {
-	Events []string `json:"events"`
-	WaitMs int      `json:"wait_ms"`
-	By     string   `json:"by"`
-}
-
-func newLatestOnlyJSON(l *relay.LatestOnly) *latestOnlyJSON {
-	if l == nil {
-		return nil
-	}
-	return &latestOnlyJSON{l.Events, l.WaitMs, cmp.Or(l.By, byArrival)}
-}
 
 // readLatestOnly reads the setting latest_only; null removes it. A field that is left out gets its default, but a
 // change keeps the value of by.
 func (in *Input) readLatestOnly(raw []byte) error {
+	const path = "latest_only"
 	if string(raw) == "null" {
 		in.Webhook.LatestOnly = nil
 		return nil
 	}
 
-	l := &relay.LatestOnly{By: relay.LatestByCreatedAt}
+	l := newObject[relay.LatestOnly](path)
 	if was := in.Webhook.LatestOnly; was != nil && !in.IsNew {
 		l.By = was.By
 	}
 
 	in.Webhook.LatestOnly = l
-	err := decode.Members(raw, "latest_only", func(key string, raw []byte) error {
-		switch name := "latest_only." + key; key {
-		case "events":
-			return readPatterns(raw, name, &l.Events)
-		case "wait_ms":
-			return readInt(raw, name, &l.WaitMs)
-		case "by":
-			return readString(raw, name, &l.By)
-		default:
-			return decode.UnknownField(name, fieldsOf("latest_only")...)
+	return readParts(raw, path, l, func(key string, raw []byte) error {
+		if key == "events" {
+			return readPatterns(raw, path+"."+key, &l.Events)
 		}
+		return readPart(raw, path, key, l)
 	})
-	if l.By == byArrival {
-		l.By = ""
-	}
-
-	if err == nil && l.Events == nil {
-		return relay.Invalid("latest_only.events", "is required: a list of the event types that carry the whole "+
-			"state, such as product.updated")
-	}
-	return err
 }
 
 // checkLatestOnly returns an error if latest_only lacks ordered or has an unknown type. was is the setting before the

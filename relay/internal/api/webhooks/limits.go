@@ -14,16 +14,21 @@ import (
 
 // The functions in this file read a field within the limits that package setting has for its path.
 
+// describe returns the description of a field. The tenant's settings have some settings of a webhook under customers.
+func describe(path string) setting.Field {
+	return setting.Fields[strings.TrimPrefix(path, "customers.")]
+}
+
 // maxOf returns the most bytes of a text, or the most entries of a collection.
 func maxOf(path string) int { return int(setting.Fields[path].Max) }
 
 func readInt[T int | int64](raw []byte, path string, to *T) error {
-	f := setting.Fields[path]
+	f := describe(path)
 	return decode.Int(raw, path, to, int64(f.Min), int64(f.Max))
 }
 
 func readFloat(raw []byte, path string, to *float64) error {
-	f := setting.Fields[path]
+	f := describe(path)
 	return decode.Float(raw, path, to, f.Min, f.Max)
 }
 
@@ -60,7 +65,7 @@ func checkText(path, text string, f setting.Field) error {
 }
 
 // readPlain reads a setting that has no code of its own. The default is stored as the zero value, which is left out of
-// the command. So nodes of an older release can apply that, although they don't know the setting. The exception is the
+// the command. So nodes of the previous release can apply that, although they don't know the setting. The exception is the
 // default true, which is stored as it is.
 func readPlain[T any](raw []byte, name string, to *T, read func([]byte, string, *T) error) error {
 	f := setting.Fields[name]

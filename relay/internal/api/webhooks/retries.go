@@ -60,22 +60,11 @@ func ReadRetry(raw []byte, s *retry.Schedule, byDefault retry.Schedule) (given b
 	if err != nil {
 		return given, err
 	}
-	c := &s.Retry
 	return given, decode.Members(raw, "retry", func(key string, raw []byte) error {
-		name := "retry." + key
-		switch key {
-		case "preset":
+		if key == "preset" {
 			return nil
-		case "initial_delay_ms":
-			return readInt(raw, name, &c.InitialDelayMS)
-		case "max_delay_ms":
-			return readInt(raw, name, &c.MaxDelayMS)
-		case "multiplier":
-			return readFloat(raw, name, &c.Multiplier)
-		case "jitter":
-			return readFloat(raw, name, &c.Jitter)
 		}
-		return decode.UnknownField(name)
+		return readPart(raw, "retry", key, &s.Retry)
 	})
 }
 

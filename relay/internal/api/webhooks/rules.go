@@ -21,14 +21,6 @@ func readRule[T any](raw []byte, field string, to *string, compile func(string) 
 	return nil
 }
 
-func (in *Input) readSuccess(raw []byte) error {
-	return readRule(raw, "success", &in.Webhook.Success, filter.CompileRule)
-}
-
-func (in *Input) readGiveUp(raw []byte) error {
-	return readRule(raw, "give_up", &in.Webhook.GiveUp, filter.CompileRule)
-}
-
-func (in *Input) readBackOff(raw []byte) error {
-	return readRule(raw, "back_off", &in.Webhook.BackOff, filter.CompileRule)
+func readResponseRule(raw []byte, path string, to *string) error {
+	return readRule(raw, path, to, filter.CompileRule)
 }

@@ -11,25 +11,12 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
-	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
-// The readers of settings with own-code are here, or in a file named after the setting. Input.readSetting calls them.
-
-func (in *Input) readName(raw []byte) error {
-	return readString(raw, "name", &in.Webhook.Name)
-}
+// The readers of settings that are not plain are here, or in a file named after the setting. Input.readSetting calls them.
 
 func (in *Input) readIsActive(raw []byte) error {
 	return decode.Bool(raw, "is_active", &in.Webhook.Active)
-}
-
-func (in *Input) readTimeoutSeconds(raw []byte) error {
-	return readInt(raw, "timeout_seconds", &in.Webhook.TimeoutSeconds)
-}
-
-func (in *Input) readMaxInFlight(raw []byte) error {
-	return readInt(raw, "max_in_flight", &in.Webhook.MaxInFlight)
 }
 
 func (in *Input) readURL(raw []byte) error {
@@ -82,10 +69,6 @@ func (in *Input) readCustomer(raw []byte) error {
 	}
 	in.Webhook.Customer = customer
 	return nil
-}
-
-func (in *Input) readEvents(raw []byte) error {
-	return readPatterns(raw, "events", &in.Webhook.Events)
 }
 
 // readPatterns reads a list of event types and patterns that must not be empty, and removes duplicates.
@@ -180,76 +163,44 @@ func (in *Input) readHeaders(raw []byte) error {
 	return err
 }
 
-func (in *Input) readIPWhitelist(raw []byte) error {
-	var list []string
-	if err := readStrings(raw, "ip_whitelist", &list); err != nil {
+func readIPWhitelist(raw []byte, path string, to *[]string) error {
+	if err := readStrings(raw, path, to); err != nil {
 		return err
 	}
-	if _, err := destination.ParseWhitelist(list); err != nil {
-		return relay.Invalid("ip_whitelist", err.Error())
+	if _, err := destination.ParseWhitelist(*to); err != nil {
+		return relay.Invalid(path, err.Error())
 	}
-	in.Webhook.IPWhitelist = list
 	return nil
 }
 
-func (in *Input) readChannels(raw []byte) error {
-	var list []string
-	if err := readStrings(raw, "channels", &list); err != nil {
+func readChannels(raw []byte, path string, to *[]string) error {
+	if err := readStrings(raw, path, to); err != nil {
 		return err
 	}
-	for _, c := range list {
+	for _, c := range *to {
 		if !relay.ValidChannel(c) {
-			return relay.Invalid("channels", "must be names of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
+			return relay.Invalid(path, "must be names of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
 		}
 	}
-	in.Webhook.Channels = list
 	return nil
 }
 
-func (in *Input) readSigning(raw []byte) error {
-	var list []string
-	if err := decode.Strings(raw, "signing", &list, 2); err != nil {
+func readSigning(raw []byte, path string, to *[]string) error {
+	if err := decode.Strings(raw, path, to, 2); err != nil {
 		return err
 	}
-	if len(list) == 0 || list[0] != "v1" || len(list) == 2 && list[1] != "v1a" {
-		return relay.Invalid("signing", `must be ["v1"] or ["v1","v1a"]`)
+	if !slices.Equal(*to, []string{"v1"}) && !slices.Equal(*to, []string{"v1", "v1a"}) {
+		return relay.Invalid(path, `must be ["v1"] or ["v1","v1a"]`)
 	}
-	in.Webhook.Signing = list
 	return nil
-}
-
-func (in *Input) readRateLimit(raw []byte) (err error) {
-	in.Webhook.RateLimit, err = ReadRateLimit(raw, "rate_limit")
-	return err
 }
 
 // ReadRateLimit reads a rate limit; null means none. The default burst is the number of attempts in 10 ms, because
 // timers cannot spread attempts more evenly.
-func ReadRateLimit(raw []byte, field string) (*relay.RateLimit, error) {
-	if string(raw) == "null" {
-		return nil, nil
-	}
-	var l relay.RateLimit
-	err := decode.Members(raw, field, func(key string, raw []byte) error {
-		limits := setting.Fields["rate_limit."+key]
-		switch name := field + "." + key; key {
-		case "per_second":
-			return decode.Float(raw, name, &l.PerSecond, limits.Min, limits.Max)
-		case "burst":
-			return decode.Int(raw, name, &l.Burst, int64(limits.Min), int64(limits.Max))
-		default:
-			return decode.UnknownField(name)
-		}
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case l.PerSecond == 0:
-		limits := setting.Fields["rate_limit.per_second"]
-		return nil, relay.Invalid(field+".per_second",
-			fmt.Sprintf("is required: the number of attempts per second, from %g to %g", limits.Min, limits.Max))
-	case l.Burst == 0:
+func ReadRateLimit(raw []byte, path string, to **relay.RateLimit) error {
+	err := readObject(raw, path, to)
+	if l := *to; l != nil && l.Burst == 0 {
 		l.Burst = max(1, int(l.PerSecond/100))
 	}
-	return &l, nil
+	return err
 }

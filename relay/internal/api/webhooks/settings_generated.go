@@ -4,9 +4,11 @@ package webhooks
 
 import (
 	"cmp"
+	"encoding/json"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
+	"github.com/omnisales/edgerelay/relay/internal/api/web"
 )
 
 // settingsJSON has the settings in the JSON of a webhook.
@@ -36,11 +38,11 @@ type settingsJSON struct {
 	Success             *string           `json:"success"`
 	GiveUp              *string           `json:"give_up"`
 	BackOff             *string           `json:"back_off"`
-	RateLimit           *relay.RateLimit  `json:"rate_limit"`
+	RateLimit           json.RawMessage   `json:"rate_limit"`
 	Batch               *relay.Batch      `json:"batch"`
 	MaxInFlight         int               `json:"max_in_flight"`
 	Ordered             bool              `json:"ordered"`
-	LatestOnly          *latestOnlyJSON   `json:"latest_only"`
+	LatestOnly          json.RawMessage   `json:"latest_only"`
 	AutoReplay          bool              `json:"auto_replay"`
 	Plugins             []chainEntryJSON  `json:"plugins"`
 }
@@ -49,7 +51,7 @@ type settingsJSON struct {
 func (in *Input) readSetting(key string, raw []byte) error {
 	switch key {
 	case "name":
-		return in.readName(raw)
+		return readString(raw, key, &in.Webhook.Name)
 	case "url":
 		return in.readURL(raw)
 	case "method":
@@ -59,7 +61,7 @@ func (in *Input) readSetting(key string, raw []byte) error {
 	case "customer":
 		return in.readCustomer(raw)
 	case "events":
-		return in.readEvents(raw)
+		return readPatterns(raw, key, &in.Webhook.Events)
 	case "description":
 		return readPlain(raw, key, &in.Webhook.Description, readString)
 	case "is_active":
@@ -69,17 +71,17 @@ func (in *Input) readSetting(key string, raw []byte) error {
 	case "headers":
 		return in.readHeaders(raw)
 	case "ip_whitelist":
-		return in.readIPWhitelist(raw)
+		return readIPWhitelist(raw, key, &in.Webhook.IPWhitelist)
 	case "tls":
 		return in.readTLS(raw)
 	case "auth":
 		return in.readAuth(raw)
 	case "channels":
-		return in.readChannels(raw)
+		return readChannels(raw, key, &in.Webhook.Channels)
 	case "filter":
-		return in.readFilter(raw)
+		return readFilter(raw, key, &in.Webhook.Filter)
 	case "signing":
-		return in.readSigning(raw)
+		return readSigning(raw, key, &in.Webhook.Signing)
 	case "signature_headers":
 		return readPlain(raw, key, &in.Webhook.SignatureHeaders, readString)
 	case "format":
@@ -87,23 +89,23 @@ func (in *Input) readSetting(key string, raw []byte) error {
 	case "signature":
 		return in.readSignature(raw)
 	case "timeout_seconds":
-		return in.readTimeoutSeconds(raw)
+		return readInt(raw, key, &in.Webhook.TimeoutSeconds)
 	case "max_retries":
 		return in.readMaxRetries(raw)
 	case "retry":
 		return in.readRetry(raw)
 	case "success":
-		return in.readSuccess(raw)
+		return readResponseRule(raw, key, &in.Webhook.Success)
 	case "give_up":
-		return in.readGiveUp(raw)
+		return readResponseRule(raw, key, &in.Webhook.GiveUp)
 	case "back_off":
-		return in.readBackOff(raw)
+		return readResponseRule(raw, key, &in.Webhook.BackOff)
 	case "rate_limit":
-		return in.readRateLimit(raw)
+		return ReadRateLimit(raw, key, &in.Webhook.RateLimit)
 	case "batch":
 		return in.readBatch(raw)
 	case "max_in_flight":
-		return in.readMaxInFlight(raw)
+		return readInt(raw, key, &in.Webhook.MaxInFlight)
 	case "ordered":
 		return readPlain(raw, key, &in.Webhook.Ordered, decode.Bool)
 	case "latest_only":
@@ -116,15 +118,33 @@ func (in *Input) readSetting(key string, raw []byte) error {
 	return in.otherField(key, raw)
 }
 
-// showPlain sets the settings that have no code of their own.
+// showPlain sets the settings that need no code of their own to be shown.
 func (s *settingsJSON) showPlain(w *relay.Webhook) {
+	s.Name = w.Name
+	s.URL = w.URL
 	s.Method = cmp.Or(w.Method, "POST")
 	s.AllowEncodedSlashes = w.AllowEncodedSlashes
+	s.Customer = web.OrNull(w.Customer)
+	s.Events = web.OrEmpty(w.Events)
 	s.Description = w.Description
 	s.Paused = w.Paused
+	s.IPWhitelist = web.OrEmpty(w.IPWhitelist)
+	s.Channels = web.OrEmpty(w.Channels)
+	s.Filter = web.OrNull(w.Filter)
+	s.Signing = web.OrEmpty(w.Signing)
 	s.SignatureHeaders = cmp.Or(w.SignatureHeaders, "both")
 	s.Format = cmp.Or(w.Format, "json")
+	s.TimeoutSeconds = cmp.Or(w.TimeoutSeconds, 30)
+	s.MaxRetries = cmp.Or(w.MaxRetries, 3)
+	s.Retry = w.Retry
+	s.Success = web.OrNull(w.Success)
+	s.GiveUp = web.OrNull(w.GiveUp)
+	s.BackOff = web.OrNull(w.BackOff)
+	s.RateLimit = showObject("rate_limit", w.RateLimit)
+	s.Batch = w.Batch
+	s.MaxInFlight = cmp.Or(w.MaxInFlight, 64)
 	s.Ordered = w.Ordered
+	s.LatestOnly = showObject("latest_only", w.LatestOnly)
 	s.AutoReplay = w.AutoReplay
 }
 

@@ -8,18 +8,11 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/decode"
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/webhooks/signature"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 // SignatureJSON is the JSON of an additional signature. The API never returns the secret, only the mask.
-type SignatureJSON struct {
-	Preset         string            `json:"preset,omitempty"`
-	Headers        map[string]string `json:"headers,omitempty"`
-	Content        string            `json:"content,omitempty"`
-	Algorithm      string            `json:"algorithm,omitempty"`
-	Encoding       string            `json:"encoding,omitempty"`
-	SecretEncoding string            `json:"secret_encoding,omitempty"`
-	Secret         string            `json:"secret,omitempty"`
-}
+type SignatureJSON client.Signature
 
 // NewSignatureJSON returns the JSON of an additional signature, or nil for none.
 func NewSignatureJSON(s *relay.Signature) *SignatureJSON {

@@ -1,7 +1,6 @@
 package webhooks
 
 import (
-	"bytes"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -35,22 +34,18 @@ func (in *Input) readTLS(raw []byte) error {
 		return nil
 	}
 
-	t, key := &relay.TLS{}, ""
-	err := decode.Members(raw, "tls", func(part string, raw []byte) error {
-		name := "tls." + part
-		switch part {
-		case "ca":
-			return readPEM(raw, name, &t.CA)
-		case "certificate":
-			return readPEM(raw, name, &t.Certificate)
-		case "key":
-			return readPEM(raw, name, &key)
-		}
-		return decode.UnknownField(name)
-	})
+	var given struct {
+		CA          string `json:"ca"`
+		Certificate string `json:"certificate"`
+		Key         string `json:"key"`
+	}
+	err := decode.Members(raw, "tls", func(part string, raw []byte) error { return readPart(raw, "tls", part, &given) })
 	if err != nil {
 		return err
 	}
+
+	t := &relay.TLS{CA: given.CA, Certificate: given.Certificate}
+	key := given.Key
 	if t.CA == "" && t.Certificate == "" && key == "" {
 		return nil
 	}
@@ -76,13 +71,6 @@ func (in *Input) readTLS(raw []byte) error {
 	sealed, err := secrets.Seal(in.Node, in.Webhook, "tls.key", []byte(in.credentials.Key))
 	t.Key = &sealed
 	return err
-}
-
-func readPEM(raw []byte, name string, to *string) error {
-	if bytes.Equal(raw, []byte("null")) {
-		return nil
-	}
-	return readString(raw, name, to)
 }
 
 // warnTLS warns about a certificate that will not be used or expires soon.

@@ -258,7 +258,7 @@ class AwsAuth(TypedDict):
 class BasicAuth(TypedDict):
     type: Literal["basic"]
     username: str
-    """Without a colon."""
+    """The user name. With `basic`, it has no colon."""
     password: NotRequired[str]
     """Stored encrypted and never shown. The value `***` keeps the stored one."""
 
@@ -2644,7 +2644,9 @@ class Signature(TypedDict):
     """
 
     preset: NotRequired[Literal["none", "convoy", "github", "outpost", "shopify", "stripe", "svix"]]
-    """The system. `none` means no additional signature, although the tenant's settings have one."""
+    """The system whose form the signature has. `none` means no additional signature, although the tenant's settings
+    have one.
+    """
     headers: NotRequired[dict[str, str]]
     """The headers to send, each with a template. One of them must contain `{signature}` or `{signatures:SEPARATOR}`.
     Further placeholders are `{id}`, `{event}`, `{timestamp}` and `{time}`.

@@ -29,15 +29,19 @@ var settingFiles = map[string]string{
 
 // setting and field have the methods that the templates call.
 type (
-	setting struct{ openapi.Setting }
-	field   struct{ openapi.Field }
+	setting struct {
+		field
+		Customers string
+		response  field
+	}
+	field struct{ openapi.Field }
 )
 
 // writeSettings returns the files that follow from the settings of a webhook.
 func writeSettings(described []openapi.Setting) (map[string]string, error) {
 	var settings []setting
 	for _, d := range described {
-		s := setting{d}
+		s := setting{field{d.Field}, d.Customers, field{d.Response}}
 		if err := s.check(); err != nil {
 			return nil, fmt.Errorf("the setting %s %w", s.Path, err)
 		}
@@ -69,20 +73,47 @@ func writeSettings(described []openapi.Setting) (map[string]string, error) {
 	return files, nil
 }
 
-// Plain reports whether generated code reads and shows the setting.
-func (s setting) Plain() bool { return s.Generate.Get("own-code") != true }
+// Plain reports whether generated code reads the setting.
+func (s setting) Plain() bool { return !s.Generate.Has("own-code") && !s.Generate.Has("reader") }
+
+// ShownPlain reports whether generated code shows the setting.
+func (s setting) ShownPlain() bool { return s.Generate.Text("own-code") != "all" }
+
+// NullInResponse reports whether a response has null for the setting's default.
+func (s setting) NullInResponse() bool { return s.response.Nullable }
+
+// FlagsKeepParts reports whether the CLI completes the flags of an object with its current parts.
+func (s setting) FlagsKeepParts() bool {
+	return slices.ContainsFunc(s.Members(), field.hasFlag) && s.Generate.Get("only-given") != true
+}
 
 // Clearable reports whether --clear takes the setting.
 func (s setting) Clearable() bool { return s.Nullable && s.Generate.Get("fixed") != true }
 
-// Fields returns the setting itself and its parts.
-func (s setting) Fields() []field {
-	all := []field{{s.Field}}
-	for _, part := range s.Parts {
-		all = append(all, field{part})
+// Members returns the parts of an object.
+func (f field) Members() (parts []field) {
+	for _, part := range f.Parts {
+		parts = append(parts, field{part})
+	}
+	return parts
+}
+
+// Fields returns the field itself and all fields inside it.
+func (f field) Fields() []field {
+	all := []field{f}
+	for _, part := range f.Members() {
+		all = append(all, part.Fields()...)
+	}
+	if f.Element != nil {
+		all = append(all, field{*f.Element}.Fields()...)
 	}
 	return all
 }
+
+// Key returns the last step of the path.
+func (f field) Key() string { return f.Path[strings.LastIndex(f.Path, ".")+1:] }
+
+func (f field) isObject() bool { return len(f.Parts) > 0 }
 
 // Input returns how the admin UI edits the setting.
 func (s setting) Input() string {
@@ -100,6 +131,14 @@ func (f field) Default() (string, error) {
 
 	text, err := json.Marshal(f.Schema.Get("default"))
 	return string(text), err
+}
+
+// Missing returns the error of a request that leaves out the field, or "" if it is optional.
+func (f field) Missing() string {
+	if !f.Required {
+		return ""
+	}
+	return strings.TrimSuffix("is required: "+f.Generate.Text("hint"), ": ")
 }
 
 // IsNumber reports whether the field is an integer or another number.
