@@ -208,7 +208,7 @@ func TestRequestsOfCommands(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		c := startCanned(t)
 		for _, v := range []struct{ asked, out, line string }{
-			{"GET /api/events?event=order.created&limit=5&since=2025-01-16T10%3A30%3A00Z&status=dead&text=ord_7&webhook_id=5a1e0000-0000-4000-8000-000000000001 ", "1 delivered, 2 failed", "events list --event order.created --text ord_7 --status dead --webhook 5a1e0000-0000-4000-8000-000000000001 --since 2025-01-16T10:30:00Z --limit 5"},
+			{"GET /api/events?event=order.created&limit=5&since=2025-01-16T10%3A30%3A00Z&summary=failed&text=ord_7&webhook_id=5a1e0000-0000-4000-8000-000000000001 ", "1 delivered, 2 failed", "events list --event order.created --text ord_7 --status failed --webhook 5a1e0000-0000-4000-8000-000000000001 --since 2025-01-16T10:30:00Z --limit 5"},
 			{"DELETE /api/events/evt_1/data ", "erased evt_1", "events erase evt_1"},
 			{`PUT /api/event-types/a.b {"description":"d","sample":{"x":1},"schema":{"type":"object"}}`, "a.b", `event-types put a.b --description d --sample {"x":1} --schema {"type":"object"}`},
 			{"DELETE /api/event-types/a.b ", "deleted a.b", "event-types delete a.b"},

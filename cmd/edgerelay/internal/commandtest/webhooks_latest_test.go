@@ -51,7 +51,7 @@ func TestCommandsShowReplacedEventsAsSkipped(t *testing.T) {
 		})
 
 		clitest.Run(t, n.URL, "events", "get", "old").Want(t, 0, "skipped", "replaced by new")
-		clitest.Run(t, n.URL, "events", "list", "--status", "superseded").Want(t, 0, "old", "1 skipped")
+		clitest.Run(t, n.URL, "events", "list", "--status", "skipped").Want(t, 0, "old", "1 skipped")
 
 		stats := clitest.Run(t, n.URL, "webhooks", "stats", id).Want(t, 0, "delivered 1, failed 0, replaced 1")
 		if got := strings.Join(strings.Fields(stats.Out), " "); !strings.Contains(got, "skipped 1 of those, replaced 1") {
