@@ -38,7 +38,7 @@ type capacity struct {
 	opt     *Options
 	hosts   map[string]*slots
 	node    slots
-	failing int // endpoints that only fail and whose breaker is closed; they share one attempt per failingPace
+	failing int // endpoints that only fail and whose breaker is closed; they share one attempt per failingInterval
 }
 
 // responsiveWithin is the time within which an attempt must end to prove that its endpoint returns slots soon.

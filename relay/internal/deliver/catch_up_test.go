@@ -155,7 +155,7 @@ func TestLaneDoesNotWaitForTheRowsOfAnother(t *testing.T) {
 func TestFastLaneTakesFewLargeEvents(t *testing.T) {
 	e, _ := newEngineWithoutWorkers(1, relay.Webhook{})
 	d := e.leadPartition()
-	d.lane(0).pace.perSecond = 10_000
+	d.lane(0).throughput.perSecond = 10_000
 
 	body := make([]byte, 1<<20)
 	for sequence := range uint64(1000) {

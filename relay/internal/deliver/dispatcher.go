@@ -51,7 +51,7 @@ type Dispatcher struct {
 	erasures        erasures
 	// ended has the deliveries that were skipped or withdrawn since the current round of reads began.
 	ended       map[deliveryKey]bool
-	steps       queue.Fair[uint32, *keyTurn] // that run can take, by webhook
+	steps       queue.Fair[uint32, *combination] // that run can take, by webhook
 	past        map[deliveryKey]*pastAttempts
 	queued      int           // deliveries that wait in memory
 	queuedNew   int           // those of them without a row, which hold the window

@@ -35,12 +35,12 @@ type endpoint struct {
 	sending                 int        // those that do not wait for their plugin chain
 	batchBytes              int        // its part of Engine.batchBytes
 	failed                  int        // failed attempts in a row on this node while the breaker was closed
-	failurePacing           time.Time  // next attempt on this node if the webhook only fails
+	afterFailure            time.Time  // next attempt on this node if the webhook only fails
 	draining                bool       // the node is about to stop, and this receiver is slow
 	wait                    limitWait
 
 	ramp     health.Ramp
-	order    turn.Order                   // of the classes on this node
+	order    turn.Order                   // of the categories on this node
 	jobRates map[uint64]*ratelimit.Bucket // by job
 	breaker  health.Breaker               // as limits last said
 	probing  bool                         // a probe is in flight on this node
@@ -176,7 +176,7 @@ func (e *Engine) demand(webhooks []uint32) []quota.Demand {
 
 // resumesAt returns until when the receiver must be left alone. Nothing needs to be read from disk for it before.
 func (ep *endpoint) resumesAt() time.Time {
-	return health.Later(ep.limits.ResumesAt(), ep.failurePacing)
+	return health.Later(ep.limits.ResumesAt(), ep.afterFailure)
 }
 
 func (ep *endpoint) mustWait(now time.Time) bool { return now.Before(ep.resumesAt()) }
@@ -184,8 +184,8 @@ func (ep *endpoint) mustWait(now time.Time) bool { return now.Before(ep.resumesA
 // mayStart reports whether an attempt may start now. If only the time has not come, it sets a timer that schedules the
 // endpoint's lanes again.
 func (ep *endpoint) mayStart() bool {
-	if !ep.failurePacing.IsZero() && ep.engine.opt.Now().Before(ep.failurePacing) {
-		ep.wakeAt(ep.failurePacing)
+	if !ep.afterFailure.IsZero() && ep.engine.opt.Now().Before(ep.afterFailure) {
+		ep.wakeAt(ep.afterFailure)
 		ep.allowed = 0
 		return false
 	}
@@ -303,7 +303,7 @@ func (ep *endpoint) start(dl *delivery, now time.Time, sends bool) (ok bool) {
 	ep.inFlight++
 	ep.engine.capacity.acquire(ep, dl)
 	if ep.failed >= failingAfter {
-		ep.failurePacing = now.Add(min(failingPace*time.Duration(ep.engine.capacity.failing), health.ProbeFirst))
+		ep.afterFailure = now.Add(min(failingInterval*time.Duration(ep.engine.capacity.failing), health.ProbeFirst))
 	}
 	return true
 }
@@ -335,7 +335,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case r.Breaker.Open():
 		ep.resetFailures()
 		ep.wait.since = time.Time{}
-	case result.RefusesEvent(): // the next event may be a good one, and must not wait for the pacing
+	case result.RefusesEvent(): // the next event may be a good one, and must not wait
 		ep.resetFailures()
 	case o.Error != "":
 		ep.failed++
@@ -366,7 +366,7 @@ func (ep *endpoint) learn(a *health.Attempt, accepted bool) {
 	ep.host.acceptedAt[ep.owner.Tenant] = a.Started.Add(a.Took)
 }
 
-// resetFailures ends the pacing of an endpoint that only failed.
+// resetFailures ends the waits of an endpoint that only failed.
 func (ep *endpoint) resetFailures() {
 	if ep.failed >= failingAfter {
 		ep.engine.capacity.failing--

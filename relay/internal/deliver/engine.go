@@ -132,7 +132,7 @@ type Engine struct {
 	chains          *pluginchain.Scheduler
 	pluginErrors    pluginchain.Errors
 	costlyRules     ruleSlots
-	attemptsPerPass int // see burstPace
+	attemptsPerPass int // see burstRest
 
 	// mu guards all fields from workers to batchBytes, and everything that dispatchers, lanes and endpoints share.
 	mu         sync.Mutex
@@ -144,7 +144,7 @@ type Engine struct {
 	endpoints  map[uint32]*endpoint
 	refusedBy  map[uint32]health.NodeRefusal // for the endpoints whose last attempt has failed
 	capacity   capacity
-	bursts     burstPace
+	bursts     burstRest
 	details    detailsWindow
 	batchBytes share.Pool // of the batches in flight
 	quit       chan struct{}

@@ -19,7 +19,7 @@ type lane struct {
 	webhook    uint32
 	endpoint   *endpoint
 	queued     bool       // it is in workers.ready
-	awaitsPass bool       // it is in burstPace.lanes
+	awaitsPass bool       // it is in burstRest.lanes
 	wokenBy    *semaphore // has scheduled it, and wakes its next endpoint after the lane's turn; nil: none has
 	paused     bool       // the webhook is paused, off or quarantined
 	waitsFor   relay.Wait // the last result of obstacle
@@ -47,7 +47,7 @@ type lane struct {
 	// read may still return them. It is nil at other times.
 	settledDuringRead map[uint64]bool
 	ordering          *orderQueues // nil: the webhook is not ordered
-	pace              pace
+	throughput        throughput
 	batching          batching
 	holdsEnded        [maxReleases + 1]int64 // the last ones, the oldest first, unix ms
 
@@ -236,7 +236,7 @@ func (l *lane) popFirst() *delivery {
 	l.countQueued(dl, -1)
 
 	l.requestEvents()
-	if l.hasRows(dl.source) && l.queue.LenOf(dl.source) <= min(l.pace.recent(), l.longQueue()/2)/2 {
+	if l.hasRows(dl.source) && l.queue.LenOf(dl.source) <= min(l.throughput.recent(), l.longQueue()/2)/2 {
 		l.d.wake()
 	}
 	return dl
@@ -265,7 +265,7 @@ func (l *lane) take() *delivery {
 	if l.endpoint.ramp.Silent() && !l.sendsLatestOnly() {
 		l.preferNewest()
 	}
-	if l.yieldToEarlier() || l.sendsLatestOnly() && l.beginTurns() {
+	if l.yieldToEarlier() || l.sendsLatestOnly() && l.beginCombinations() {
 		return nil
 	}
 
@@ -282,7 +282,7 @@ func (l *lane) take() *delivery {
 	if l.inBurst() {
 		l.d.engine.countBurstAttempt(now)
 	}
-	l.endpoint.order.Served(l.rankOf(dl).Class)
+	l.endpoint.order.Served(l.rankOf(dl).Category)
 	l.queue.Served(dl.source)
 	l.openBatch(dl, now)
 	l.startFirst(now)
@@ -303,11 +303,11 @@ func (l *lane) startFirst(now time.Time) {
 
 // A receiver that refuses connections immediately would be retried as fast as the node can, which is pointless and
 // costs everyone CPU. After failingAfter consecutive failures, all webhooks that only fail share one attempt per
-// failingPace, until one of them succeeds and leaves the group.
+// failingInterval, until one of them succeeds and leaves the group.
 // Giving them fewer slots instead would delay the retries to receivers that hang.
 const (
-	failingAfter = health.FailingAttempts
-	failingPace  = 5 * time.Millisecond
+	failingAfter    = health.FailingAttempts
+	failingInterval = 5 * time.Millisecond
 )
 
 // finish frees the webhook's slot that a delivery holds, and ends all attempts that have used it.
@@ -334,7 +334,7 @@ func (l *lane) endAttempt(dl *delivery) {
 		return
 	}
 	l.inFlight.remove(dl)
-	l.pace.finished++
+	l.throughput.finished++
 	l.d.inFlight--
 	if dl.endedEarly && l.ordering != nil {
 		l.ordering.releaseEnded(dl)
@@ -358,22 +358,22 @@ func (l *lane) prepare(w *relay.Webhook) *sender.Webhook {
 	return ready
 }
 
-// pace measures how many attempts of a lane end per second.
-type pace struct {
+// throughput measures how many attempts of a lane end per second.
+type throughput struct {
 	finished, measured int       // attempts that ended: in total, and at the last measurement
 	measuredAt         time.Time // zero: never
 	perSecond          float64
 }
 
-// measure updates the pace if the last measurement is at least a second old.
-func (p *pace) measure(now time.Time) {
-	took := now.Sub(p.measuredAt)
+// measure updates the throughput if the last measurement is at least a second old.
+func (t *throughput) measure(now time.Time) {
+	took := now.Sub(t.measuredAt)
 	if took < time.Second {
 		return
 	}
-	p.perSecond = float64(p.finished-p.measured) / took.Seconds()
-	p.measured, p.measuredAt = p.finished, now
+	t.perSecond = float64(t.finished-t.measured) / took.Seconds()
+	t.measured, t.measuredAt = t.finished, now
 }
 
 // recent returns about how many attempts have ended in the last second or two.
-func (p *pace) recent() int { return int(p.perSecond) + p.finished - p.measured }
+func (t *throughput) recent() int { return int(t.perSecond) + t.finished - t.measured }

@@ -33,10 +33,10 @@ type orderQueue struct {
 	failedAt time.Time
 
 	// Only relay.LatestOnly needs these fields.
-	turn         *keyTurn  // nil unless its deliveries are being combined, or winners of that are left
-	combined     keyRows   // when replaceFailedHead last began a turn
-	attempted    bool      // the outcome of an attempt was committed in this leader term
-	unansweredAt time.Time // when that attempt began, if it has timed out
+	combination  *combination // nil unless its deliveries are being combined, or winners of that are left
+	combined     keyRows      // when replaceFailedHead last began a combination
+	attempted    bool         // the outcome of an attempt was committed in this leader term
+	unansweredAt time.Time    // when that attempt began, if it has timed out
 }
 
 // keyRows tells whether the rows of an ordering key have changed.
@@ -67,7 +67,7 @@ type orderQueues struct {
 
 	latest        *relay.LatestOnly // nil: all deliveries are sent
 	combining     int               // the number of queues with headCombining
-	combiningTook time.Duration     // in the last turn that has skipped deliveries
+	combiningTook time.Duration     // in the last combination that has skipped deliveries
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -197,16 +197,16 @@ func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
 
 	o.setHead(q, dl.sequence)
 	if !q.hasWon(dl) {
-		q.turn = nil
+		q.combination = nil
 	}
 	if !q.keepsTurn() {
 		o.lane.add(dl)
 		return
 	}
 
-	q.turn.started++
-	dl.since = q.turn.since
-	dl.waitsSince = q.turn.waitsSince
+	q.combination.started++
+	dl.since = q.combination.since
+	dl.waitsSince = q.combination.waitsSince
 	if dl.parked {
 		o.lane.park(dl)
 	}
@@ -329,8 +329,8 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		q.head = 0
 		if out.State == relay.Backlog { // deliveries behind it must not overtake
 			o.spillWaiting(q)
-		} else if q.turn != nil && out.Sequence >= q.turn.lastWinner {
-			q.turn = nil
+		} else if q.combination != nil && out.Sequence >= q.combination.lastWinner {
+			q.combination = nil
 		}
 	}
 	if !out.State.Terminal() {
@@ -342,7 +342,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	case 0:
 		o.startNext(q)
 	case headCombining:
-		q.turn.requestStep()
+		q.combination.requestStep()
 	default:
 		o.replaceFailedHead(q)
 	}

@@ -15,10 +15,10 @@ const maxRun = 1000
 // maxWinnersInARow is how many winners of a key pass the other keys. A key may have the events of many customers.
 const maxWinnersInARow = 8
 
-// keyTurn is the turn of an ordering key whose waiting deliveries are combined. Dispatcher.run records the replaced
+// combination is the choice among the waiting deliveries of an ordering key. Dispatcher.run records the replaced
 // ones as superseded. When that is committed, the others, the winners, go from the front of the lane's queue, one after
 // the other. Engine.mu guards it.
-type keyTurn struct {
+type combination struct {
 	queues *orderQueues
 	q      *orderQueue
 
@@ -29,7 +29,7 @@ type keyTurn struct {
 	began   time.Time
 	started int // winners so far
 
-	newest      uint64 // the partition's last event when the turn began; a steady stream can't prolong the turn
+	newest      uint64 // the partition's last event when it began; a steady stream can't prolong it
 	firstWinner uint64 // sequences, as far as the deliveries have been combined
 	lastWinner  uint64
 	awaited     uint64 // the next step waits for the key's outcomes up to this sequence
@@ -37,15 +37,15 @@ type keyTurn struct {
 	decided     bool   // the next step ends the combining
 }
 
-// beginTurn has the deliveries of a key combined, from its active one on. The caller has returned that one to the
+// beginCombination has the deliveries of a key combined, from its active one on. The caller has returned that one to the
 // waiting ones, or left it in its row. The winners take over its wait.
-func (o *orderQueues) beginTurn(q *orderQueue, since time.Time, waitsSince int64) {
+func (o *orderQueues) beginCombination(q *orderQueue, since time.Time, waitsSince int64) {
 	head := q.head
 	delete(o.groupOf, head)
 	q.head = headCombining
 
 	o.combining++
-	q.turn = &keyTurn{
+	q.combination = &combination{
 		queues:      o,
 		q:           q,
 		since:       since,
@@ -56,73 +56,75 @@ func (o *orderQueues) beginTurn(q *orderQueue, since time.Time, waitsSince int64
 		lastWinner:  head,
 		awaited:     o.lane.d.newest,
 	}
-	q.turn.requestStep()
+	q.combination.requestStep()
 }
 
 // keepsTurn reports whether the key's next winner goes before the other keys.
-func (q *orderQueue) keepsTurn() bool { return q.turn != nil && q.turn.started < maxWinnersInARow }
+func (q *orderQueue) keepsTurn() bool {
+	return q.combination != nil && q.combination.started < maxWinnersInARow
+}
 
 // awaitsOutcomes reports whether the key's rows are about to change, so that they must not be read yet.
-func (t *keyTurn) awaitsOutcomes() bool {
-	return slices.ContainsFunc(t.q.uncommitted, func(sequence uint64) bool { return sequence <= t.awaited })
+func (c *combination) awaitsOutcomes() bool {
+	return slices.ContainsFunc(c.q.uncommitted, func(sequence uint64) bool { return sequence <= c.awaited })
 }
 
 // requestStep has Dispatcher.run take the next step, unless outcomes must be committed first.
-func (t *keyTurn) requestStep() {
-	if t.queued || t.awaitsOutcomes() {
+func (c *combination) requestStep() {
+	if c.queued || c.awaitsOutcomes() {
 		return
 	}
 
-	t.queued = true
-	l := t.queues.lane
-	l.d.steps.Push(l.webhook, t)
+	c.queued = true
+	l := c.queues.lane
+	l.d.steps.Push(l.webhook, c)
 	l.d.wake()
 }
 
 // step combines the next deliveries of the key, or starts its first winner. It returns the outcomes that the caller
 // must record, and releases Engine.mu meanwhile.
-func (t *keyTurn) step() (skips []*relay.Outcome, combined int, err error) {
-	o := t.queues
-	if o.lane.ordering != o || t.awaitsOutcomes() { // its deliveries may have got rows since the request
-		t.queued = false
+func (c *combination) step() (skips []*relay.Outcome, combined int, err error) {
+	o := c.queues
+	if o.lane.ordering != o || c.awaitsOutcomes() { // its deliveries may have got rows since the request
+		c.queued = false
 		return nil, 0, nil
 	}
 
 	var run []*delivery
 	latest := o.latest
-	if !t.decided {
-		run, err = t.readRun(latest)
+	if !c.decided {
+		run, err = c.readRun(latest)
 	}
 
-	t.queued = false
+	c.queued = false
 	if err != nil || o.lane.ordering != o {
-		t.requestStep()
+		c.requestStep()
 		return nil, 0, err
 	}
 
-	skips = t.supersede(run, latest)
+	skips = c.supersede(run, latest)
 	if len(skips) == 0 {
-		err = t.startWinner()
+		err = c.startWinner()
 	}
 	return skips, len(run), err
 }
 
 // readRun returns the first deliveries of the key, up to one that can't be replaced. Those from rows have no data. It
 // releases Engine.mu meanwhile.
-func (t *keyTurn) readRun(latest *relay.LatestOnly) (run []*delivery, err error) {
-	l := t.queues.lane
-	q := t.q
+func (c *combination) readRun(latest *relay.LatestOnly) (run []*delivery, err error) {
+	l := c.queues.lane
+	q := c.q
 
 	var rows []*delivery
 	l.settledDuringRead = map[uint64]bool{}
 	defer func() { l.settledDuringRead = nil }()
 
 	if q.hasRows && q.waiting.Len() < maxRun {
-		after := t.firstWinner - 1
+		after := c.firstWinner - 1
 		if n := q.waiting.Len(); n > 0 {
 			after = q.waiting.At(n - 1).sequence
 		}
-		before := t.queues.firstGap(q)
+		before := c.queues.firstGap(q)
 
 		l.d.engine.mu.Unlock()
 		rows, err = l.readReplaceable(latest, q.group, after, before)
@@ -182,7 +184,7 @@ func (l *lane) readReplaceable(latest *relay.LatestOnly, group, after, before ui
 }
 
 // supersede keeps the newest delivery of each subject in a run, and returns the outcomes of the others.
-func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []*relay.Outcome) {
+func (c *combination) supersede(run []*delivery, latest *relay.LatestOnly) (skips []*relay.Outcome) {
 	if len(run) == 0 {
 		return nil
 	}
@@ -195,42 +197,42 @@ func (t *keyTurn) supersede(run []*delivery, latest *relay.LatestOnly) (skips []
 		}
 	}
 
-	o := t.queues
+	o := c.queues
 	replaced := map[*delivery]bool{}
 	last := run[len(run)-1].sequence
-	t.firstWinner = last
+	c.firstWinner = last
 	for _, dl := range run {
 		winner := winners[dl.subject()]
 		if dl == winner {
-			t.firstWinner = min(t.firstWinner, dl.sequence)
-			t.lastWinner = dl.sequence
+			c.firstWinner = min(c.firstWinner, dl.sequence)
+			c.lastWinner = dl.sequence
 			continue
 		}
 
 		skips = append(skips, supersededOutcome(dl, winner.id))
 		replaced[dl] = true
-		o.awaitOutcome(t.q, dl.sequence)
+		o.awaitOutcome(c.q, dl.sequence)
 	}
 
 	if len(skips) == 0 {
 		return nil
 	}
 
-	for _, dl := range t.q.waiting.Remove(func(dl *delivery) bool { return replaced[dl] }) {
+	for _, dl := range c.q.waiting.Remove(func(dl *delivery) bool { return replaced[dl] }) {
 		o.lane.countQueued(dl, -1)
 	}
 	o.lane.requestEvents()
 
 	// Each step reads the winners again, so it is repeated only while most deliveries are replaced.
-	t.decided = len(skips) < maxRun/2 || last >= t.newest
-	t.awaited = max(t.awaited, last)
+	c.decided = len(skips) < maxRun/2 || last >= c.newest
+	c.awaited = max(c.awaited, last)
 	return skips
 }
 
 // startWinner ends the combining. It releases Engine.mu meanwhile.
-func (t *keyTurn) startWinner() (err error) {
-	o := t.queues
-	q := t.q
+func (c *combination) startWinner() (err error) {
+	o := c.queues
+	q := c.q
 
 	q.head = 0
 	if q.waiting.Len() == 0 && q.hasRows {
@@ -241,8 +243,8 @@ func (t *keyTurn) startWinner() (err error) {
 	}
 
 	o.combining--
-	if t.decided {
-		o.combiningTook = time.Since(t.began)
+	if c.decided {
+		o.combiningTook = time.Since(c.began)
 	}
 	for _, l := range o.lane.endpoint.lanes {
 		l.d.engine.schedule(l)

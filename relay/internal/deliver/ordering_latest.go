@@ -16,7 +16,7 @@ import (
 // ones, so erasure, expiry and spilling need no special case for it.
 const (
 	headGathering = math.MaxUint64 - 1 // it waits for relay.LatestOnly.WaitMs
-	headCombining = math.MaxUint64 - 2 // see keyTurn
+	headCombining = math.MaxUint64 - 2 // see combination
 )
 
 // configureLatest applies the webhook's setting.
@@ -34,7 +34,7 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 
 	for _, q := range o.byGroup {
 		if q.head != headCombining {
-			q.turn = nil // its winners may be outdated
+			q.combination = nil // its winners may be outdated
 		}
 		if changed {
 			o.stopGathering(q)
@@ -48,7 +48,7 @@ func (l *lane) sendsLatestOnly() bool { return l.ordering != nil && l.ordering.l
 // hasWon reports whether a delivery was kept when its key had the turn. It is not replaced any more, because one of
 // two alternating event types would otherwise never be sent.
 func (q *orderQueue) hasWon(dl *delivery) bool {
-	return q != nil && q.turn != nil && dl.sequence <= q.turn.lastWinner
+	return q != nil && q.combination != nil && dl.sequence <= q.combination.lastWinner
 }
 
 // gatherTime returns how long after its acceptance a delivery waits for newer ones.
@@ -102,7 +102,7 @@ func (l *lane) hurryToNewest() {
 	const soon = 10 // seconds
 
 	p := &l.position
-	if l.sendsLatestOnly() && p.behind() && p.lastUnread-p.firstUnread > uint64(soon*l.pace.recent()) {
+	if l.sendsLatestOnly() && p.behind() && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
 		l.hurryTo(p.lastUnread)
 	}
 }
@@ -126,7 +126,7 @@ func (q *orderQueue) noteAttempt(out *relay.Outcome) {
 		return
 	}
 
-	q.turn = nil
+	q.combination = nil
 	if out.TimedOut() {
 		q.unansweredAt = time.UnixMilli(out.StartedAt)
 	}
@@ -163,7 +163,7 @@ func (o *orderQueues) replaceFailedHead(q *orderQueue) {
 	q.hasRows = true
 	q.combined = rows
 	now := l.d.engine.opt.Now()
-	o.beginTurn(q, now, now.UnixMilli())
+	o.beginCombination(q, now, now.UnixMilli())
 }
 
 // awaitsWinners reports whether the lane's next request waits until some keys are combined.
@@ -200,7 +200,7 @@ func (ep *endpoint) mayCombine() bool {
 
 		events := l.batching.maxEvents()
 		requests += (l.ordering.combining + events - 1) / events
-		perSecond += l.pace.recent() / events
+		perSecond += l.throughput.recent() / events
 		ahead = max(ahead, 2*l.ordering.combiningTook)
 		behind = behind || l.position.behind()
 	}
@@ -211,9 +211,9 @@ func (ep *endpoint) mayCombine() bool {
 	return float64(requests) <= float64(perSecond)*min(ahead, maxCombineAhead).Seconds()
 }
 
-// beginTurns takes the deliveries that may have been replaced out of the lane's next request, and has their keys
+// beginCombinations takes the deliveries that may have been replaced out of the lane's next request, and has their keys
 // combined. It reports whether there were any. They use no permit of the webhook.
-func (l *lane) beginTurns() bool {
+func (l *lane) beginCombinations() bool {
 	o := l.ordering
 	first := l.queue.At(0)
 	if o.byGroup[first.orderingGroup].hasWon(first) {
@@ -229,7 +229,7 @@ func (l *lane) beginTurns() bool {
 		return false
 	}
 
-	l.pace.measure(l.d.engine.opt.Now())
+	l.throughput.measure(l.d.engine.opt.Now())
 	l.queue.Served(first.source)
 
 	var unchanged []*delivery
@@ -238,7 +238,7 @@ func (l *lane) beginTurns() bool {
 			q := o.byGroup[dl.orderingGroup]
 			q.waiting.PushFront(dl)
 			l.countQueued(dl, 1)
-			o.beginTurn(q, dl.since, dl.waitsSince)
+			o.beginCombination(q, dl.since, dl.waitsSince)
 		} else {
 			unchanged = append(unchanged, dl)
 		}

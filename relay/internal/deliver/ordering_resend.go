@@ -97,7 +97,7 @@ func (o *orderQueues) yieldFailedHead(q *orderQueue) {
 func (o *orderQueues) deactivate(q *orderQueue) {
 	delete(o.groupOf, q.head)
 	q.head = 0
-	q.turn = nil
+	q.combination = nil
 
 	if q.preceded {
 		q.hasRows = true

@@ -89,8 +89,8 @@ func (l *lane) findOrderedRows() error {
 // groupRowsAtOnce is how many rows of a queue one read returns, in addition to the number of attempts in flight.
 const groupRowsAtOnce = 8
 
-// slowPace is the number of attempts per second below which a lane can afford a read for each.
-const slowPace = 20
+// lowThroughput is the number of attempts per second below which a lane can afford a read for each.
+const lowThroughput = 20
 
 // groupRows are the first rows of an ordering group.
 type groupRows struct {
@@ -112,7 +112,7 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	l.settledDuringRead = map[uint64]bool{}
 
 	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
-	othersWaitLong := l.pace.recent() < slowPace && o.wanting(o.byGroup[group].source).Len() > groupRowsAtOnce
+	othersWaitLong := l.throughput.recent() < lowThroughput && o.wanting(o.byGroup[group].source).Len() > groupRowsAtOnce
 	if othersWaitLong {
 		limit = 1 // further rows would pass the unread groups
 	}

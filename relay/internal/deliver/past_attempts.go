@@ -14,7 +14,7 @@ type pastAttempts struct {
 	refusals   int       // see noteFailedResend
 	resentAt   time.Time // start of the last automatic resend
 	timedOutAt time.Time // start of the last attempt that has timed out
-	doubtful   bool      // its next retry has the class turn.Doubtful
+	doubtful   bool      // its next retry has the category turn.Doubtful
 }
 
 // past returns the past attempts of a delivery whose attempt has failed.

@@ -91,7 +91,7 @@ func TestRefusingReceiverIsPaced(t *testing.T) {
 		return len(came) == 150
 	})
 	const free = failingAfter + 8 // these may be in flight when the last of failingAfter attempts fails
-	if took, least := came[149].Sub(began), (149-free)*failingPace; took < least {
+	if took, least := came[149].Sub(began), (149-free)*failingInterval; took < least {
 		t.Errorf("%d attempts at a receiver that refuses everything took %v, want at least %v", 149-free, took, least)
 	}
 	fixed.Store(true)

@@ -28,7 +28,7 @@ const (
 // readAhead returns how many deliveries to read at once: what the lane attempts in about a second, or one batch.
 // So the backlogs of receivers that hang or fail take little memory.
 func (l *lane) readAhead() int {
-	return min(max(l.pace.recent(), minReadAhead, l.eventsPerBatch()), max(l.longQueue()/2, 1))
+	return min(max(l.throughput.recent(), minReadAhead, l.eventsPerBatch()), max(l.longQueue()/2, 1))
 }
 
 // longQueue returns from how many deliveries on the lane's queue counts as long. They can fill two batches, unless
@@ -127,7 +127,7 @@ func (d *Dispatcher) refillLanes() (err error) {
 	var steps []func() error
 	now := e.opt.Now()
 	for l := range d.needMaintenance {
-		l.pace.measure(now)
+		l.throughput.measure(now)
 		switch {
 		case l.ordering != nil && l.ordering.rowsUnknown:
 			steps = append(steps, l.findOrderedRows)

@@ -22,12 +22,12 @@ type ruleSlots struct {
 // wait takes a slot. The caller must call release.
 func (s *ruleSlots) wait(tenant uint32) (release func()) {
 	v, _ := s.tenants.LoadOrStore(tenant, new(sync.Mutex))
-	turn := v.(*sync.Mutex)
-	turn.Lock()
+	waiting := v.(*sync.Mutex)
+	waiting.Lock()
 	s.taken <- struct{}{}
 	return func() {
 		<-s.taken
-		turn.Unlock()
+		waiting.Unlock()
 	}
 }
 

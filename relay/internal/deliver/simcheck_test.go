@@ -210,7 +210,7 @@ func (s *sim) explain(e *Engine) {
 			s.t.Logf(
 				"endpoint: %d in flight, paced for %v, limits %+v",
 				ep.inFlight,
-				ep.failurePacing.Sub(now),
+				ep.afterFailure.Sub(now),
 				ep.limits,
 			)
 			if l.ordering == nil {

@@ -37,7 +37,7 @@ func (d *Dispatcher) checkLanes() {
 	d.cursor.dropSettled()
 	for _, l := range d.cursor.holders {
 		l.rowsThrough = max(l.rowsThrough, wanted)
-		l.pace.measure(now)
+		l.throughput.measure(now)
 		l.hurryToNewest()
 		l.spillLongWaiting(now)
 		l.requestEvents()

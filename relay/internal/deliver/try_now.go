@@ -12,7 +12,7 @@ func (e *Engine) tryNow(webhook uint32, request int64) {
 		e.Tokens.TryNow(w)
 	}
 	if ep := e.endpoints[webhook]; ep != nil {
-		ep.failurePacing = time.Time{}
+		ep.afterFailure = time.Time{}
 		ep.probedAt = time.Time{}
 		ep.resentAt = time.Time{}
 		ep.schedule()

@@ -12,11 +12,11 @@ import (
 
 // rankOf returns the rank of the first delivery of a source.
 func (l *lane) rankOf(dl *delivery) turn.Rank {
-	class := dl.source.Class()
+	category := dl.source.Category()
 	if dl.source == turn.FromBacklog && l.backlog.setAside {
-		class = turn.Doubtful
+		category = turn.Doubtful
 	}
-	return turn.Rank{Class: class, Since: time.UnixMilli(dl.waitsSince)}
+	return turn.Rank{Category: category, Since: time.UnixMilli(dl.waitsSince)}
 }
 
 var sourcesThatWait = [...]turn.Source{
@@ -56,7 +56,7 @@ func (l *lane) arrange() {
 // preferNewest lets the newest delivery go next, if it is the turn of first attempts.
 func (l *lane) preferNewest() {
 	source := l.queue.At(0).source
-	if source.Class() != turn.First || l.queue.LenOf(source) == 1 {
+	if source.Category() != turn.First || l.queue.LenOf(source) == 1 {
 		return
 	}
 

@@ -332,7 +332,7 @@ func (l *Limits) queueGrant(loan *loan, urgent bool) {
 type summary struct {
 	hold            health.Hold
 	degraded, mixed bool
-	paced           bool // attempts need permits
+	needsPermits    bool // attempts need permits
 	failing, outage bool // the streak decides whether failures are resent
 	slots           int
 	until           time.Time
@@ -340,14 +340,14 @@ type summary struct {
 
 func (l *Limits) summary() summary {
 	return summary{
-		hold:     l.receiver.Breaker.Hold,
-		mixed:    l.receiver.Pace.Mixed,
-		paced:    l.rate.Interval > 0,
-		degraded: l.receiver.Degraded(),
-		failing:  l.receiver.Streak.Failures > 0,
-		outage:   l.config.AutoReplay && l.receiver.Streak.Long(),
-		slots:    l.clusterSlots(),
-		until:    l.receiver.PausedUntil,
+		hold:         l.receiver.Breaker.Hold,
+		mixed:        l.receiver.Pace.Mixed,
+		needsPermits: l.rate.Interval > 0,
+		degraded:     l.receiver.Degraded(),
+		failing:      l.receiver.Streak.Failures > 0,
+		outage:       l.config.AutoReplay && l.receiver.Streak.Long(),
+		slots:        l.clusterSlots(),
+		until:        l.receiver.PausedUntil,
 	}
 }
 
@@ -360,7 +360,7 @@ func (l *Limits) notifyBorrowers(was summary) {
 	if is == was {
 		return
 	}
-	urgent := is.hold != was.hold || is.slots < was.slots || is.paced != was.paced ||
+	urgent := is.hold != was.hold || is.slots < was.slots || is.needsPermits != was.needsPermits ||
 		is.until != was.until || is.outage != was.outage
 	for _, loan := range l.lent.loans {
 		l.queueGrant(loan, urgent)

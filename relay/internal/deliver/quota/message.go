@@ -100,15 +100,15 @@ func (r *usageReport) visit(f *fields) {
 	f.past(&r.claim.rank.Since)
 	f.int(&r.claim.permits)
 	f.duration(&r.claim.delay)
-	f.int((*int)(&r.claim.rank.Class))
+	f.int((*int)(&r.claim.rank.Category))
 	f.int(&o.Rejected)
 	f.int((*int)(&o.Hold))
 	f.bool(&o.Tested)
 	f.signs(&o.Signs)
 	f.pace(&r.receiver)
 
-	if !r.claim.rank.Class.Known() {
-		r.claim.rank.Class = turn.First
+	if !r.claim.rank.Category.Known() {
+		r.claim.rank.Category = turn.First
 	}
 }
 

@@ -53,7 +53,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 				more:      true,
 				reports: []usageReport{
 					{webhook: 5, inFlight: 1, wants: 70_000, outcomes: outcomes, receiver: h},
-					{webhook: 6, claim: claim{rank: turn.Rank{Class: turn.Resend, Since: ago(9)}}},
+					{webhook: 6, claim: claim{rank: turn.Rank{Category: turn.Resend, Since: ago(9)}}},
 				},
 			},
 			{partition: 3},

@@ -20,9 +20,9 @@ const (
 	sources
 )
 
-// Class returns the class of a source's deliveries.
-func (s Source) Class() Class {
-	return [sources]Class{
+// Category returns the category of a source's deliveries.
+func (s Source) Category() Category {
+	return [sources]Category{
 		FromDoubt: Doubtful, FromRetry: Retry, FromResend: Resend, FromResentKey: Resend, FromResendRetry: Resend,
 		FromFailure: Resend,
 	}[s]
@@ -32,7 +32,7 @@ func (s Source) Class() Class {
 func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry || s == FromFailure }
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
-// its own, so that it can be refilled alone. Sources of the same class take turns. A batch starts with the source that
+// its own, so that it can be refilled alone. Sources of the same category take turns. A batch starts with the source that
 // has the turn, and fills up from the following ones.
 type Queue[T any] struct {
 	bySource [sources]queue.Ring[T]
@@ -144,8 +144,8 @@ func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) 
 
 		rank := rankOf(q.FirstOf(s))
 		before := o.Compare(rank, best) < 0
-		sameClass := !best.Since.IsZero() && rank.Class == best.Class
-		if sameClass && q.servedAt[s] < q.servedAt[next] || !sameClass && before {
+		sameCategory := !best.Since.IsZero() && rank.Category == best.Category
+		if sameCategory && q.servedAt[s] < q.servedAt[next] || !sameCategory && before {
 			next = s
 		}
 		if before {

@@ -1,5 +1,5 @@
 // Package turn decides which of a webhook's deliveries goes next. The rule is the same within a partition, between
-// partitions and between nodes: classes take turns, and within a class the longest wait is first.
+// partitions and between nodes: categories take turns, and within a category the longest wait is first.
 //
 // Its types have no locks, and time is an argument.
 package turn
@@ -10,35 +10,35 @@ import (
 	"time"
 )
 
-// Class is a kind of deliveries that must not wait for the other kinds. Nodes exchange the numbers.
-type Class int
+// Category is a kind of deliveries that must not wait for the other kinds. Nodes exchange the numbers.
+type Category int
 
 const (
 	// First deliveries wait for their first attempt.
-	First Class = iota
+	First Category = iota
 	// Doubtful deliveries were caught up in the failures of others. Only an attempt shows whether they are good.
 	Doubtful
 	// Retry deliveries have failed.
 	Retry
 	// Resend deliveries belong to a replay or a resend, also after they have failed.
 	Resend
-	classes
+	categories
 )
 
 // Rank is a place in the line for a webhook's limits. The zero value means that nothing waits, and is last.
 type Rank struct {
-	Class Class
-	Since time.Time // when the wait began
+	Category Category
+	Since    time.Time // when the wait began
 }
 
-// Order says which classes come before others at the moment. The zero value is the order of the constants.
+// Order says which categories come before others at the moment. The zero value is the order of the constants.
 type Order struct {
-	servedAt [classes]uint64 // the number of the last request of each class
+	servedAt [categories]uint64 // the number of the last request of each category
 	requests uint64
 }
 
-// Served moves a class to the end, because it has started a request.
-func (o *Order) Served(c Class) {
+// Served moves a category to the end, because it has started a request.
+func (o *Order) Served(c Category) {
 	o.requests++
 	o.servedAt[c] = o.requests
 }
@@ -49,9 +49,9 @@ func OrderAt(now time.Time) (o Order) {
 	second := uint64(now.Unix())
 
 	const goldenRatio = 0x9e3779b97f4a7c15 // its multiples spread evenly, whichever of them are picked
-	shift, _ := bits.Mul64(second/2*goldenRatio, uint64(classes-1))
-	for i := range classes - 1 {
-		o.Served(Doubtful + (Class(shift)+i)%(classes-1))
+	shift, _ := bits.Mul64(second/2*goldenRatio, uint64(categories-1))
+	for i := range categories - 1 {
+		o.Served(Doubtful + (Category(shift)+i)%(categories-1))
 	}
 
 	if bits.OnesCount64(second)%2 == 0 { // in one second of each pair
@@ -65,11 +65,11 @@ func (o *Order) Compare(a, b Rank) int {
 	switch {
 	case a.Since.IsZero() || b.Since.IsZero():
 		return b.Since.Compare(a.Since)
-	case a.Class != b.Class:
-		return cmp.Or(cmp.Compare(o.servedAt[a.Class], o.servedAt[b.Class]), cmp.Compare(a.Class, b.Class))
+	case a.Category != b.Category:
+		return cmp.Or(cmp.Compare(o.servedAt[a.Category], o.servedAt[b.Category]), cmp.Compare(a.Category, b.Category))
 	}
 	return a.Since.Compare(b.Since)
 }
 
-// Known reports whether this release has the class.
-func (c Class) Known() bool { return c >= 0 && c < classes }
+// Known reports whether this release has the category.
+func (c Category) Known() bool { return c >= 0 && c < categories }

@@ -15,7 +15,7 @@ type item struct {
 }
 
 func (i item) rank() Rank {
-	return Rank{i.source.Class(), start.Add(time.Duration(i.since) * time.Second)}
+	return Rank{i.source.Category(), start.Add(time.Duration(i.since) * time.Second)}
 }
 
 // node is the model of a node with two partitions.
@@ -57,7 +57,7 @@ func (c *cluster) send(now time.Time) item {
 	lane.Arrange(&winner.order, item.rank)
 	sent := lane.Pop()
 	lane.Served(sent.source)
-	winner.order.Served(rank.Class)
+	winner.order.Served(rank.Category)
 	return sent
 }
 
@@ -114,11 +114,11 @@ func longestWaits(busy []Source, at []int, interval time.Duration) (longest [sou
 	return longest
 }
 
-var oneOfEachClass = []Source{FromLog, FromDoubt, FromRetry, FromResend}
+var oneOfEachCategory = []Source{FromLog, FromDoubt, FromRetry, FromResend}
 
-func TestClassesTakeTurnsRequestByRequestOnANode(t *testing.T) {
-	placements(len(oneOfEachClass), 2, func(at []int) {
-		if waits := longestWaits(oneOfEachClass, at, time.Millisecond); slices.Max(waits[:]) >= int(classes) {
+func TestCategoriesTakeTurnsRequestByRequestOnANode(t *testing.T) {
+	placements(len(oneOfEachCategory), 2, func(at []int) {
+		if waits := longestWaits(oneOfEachCategory, at, time.Millisecond); slices.Max(waits[:]) >= int(categories) {
 			t.Errorf("in the places %v, the sources wait for %v requests", at, waits)
 		}
 	})
@@ -135,13 +135,13 @@ func TestSourcesOfAClassTakeTurnsInAPartition(t *testing.T) {
 func TestNoClassStarvesBetweenNodes(t *testing.T) {
 	for _, seconds := range []time.Duration{1, 2, 3, 4, 10, 30} {
 		t.Run(fmt.Sprint(seconds*time.Second), func(t *testing.T) {
-			placements(len(oneOfEachClass), 3, func(nodes []int) {
+			placements(len(oneOfEachCategory), 3, func(nodes []int) {
 				var at []int
 				for _, n := range nodes {
 					at = append(at, 2*n)
 				}
 
-				waits := longestWaits(oneOfEachClass, at, seconds*time.Second)
+				waits := longestWaits(oneOfEachCategory, at, seconds*time.Second)
 				if waits[FromLog] > 16 || slices.Max(waits[:]) > 40 {
 					t.Fatalf("on the nodes %v, the sources wait for %v requests", nodes, waits)
 				}
@@ -151,7 +151,7 @@ func TestNoClassStarvesBetweenNodes(t *testing.T) {
 }
 
 func TestNewEventsWaitAtMostTwoSecondsForTheOtherNodes(t *testing.T) {
-	if waits := longestWaits(oneOfEachClass, []int{0, 2, 3, 4}, time.Second); waits[FromLog] > 2 {
+	if waits := longestWaits(oneOfEachCategory, []int{0, 2, 3, 4}, time.Second); waits[FromLog] > 2 {
 		t.Errorf("they wait for %d seconds", waits[FromLog])
 	}
 }

@@ -49,7 +49,7 @@ func TestBurstRestsOnlyBesideAQuietLane(t *testing.T) {
 		wantAttempts("beside a quiet lane", [2]int{bulk: 4, quiet: 10})
 		wantAttempts("in the next pass", [2]int{bulk: 4})
 
-		time.Sleep(paceFor + time.Second)
+		time.Sleep(restFor + time.Second)
 		wantAttempts("alone again", [2]int{bulk: 20})
 
 		publish(quiet)

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// burstPace lets bursts use only the CPU time that quiet webhooks leave. Taking turns is not enough, because Go's
+// burstRest lets bursts use only the CPU time that quiet webhooks leave. Taking turns is not enough, because Go's
 // scheduler has no priorities: at each step from its publish to its receiver, an order would wait behind all requests
 // of a burst that are ready to run.
 //
 // While both have deliveries, bursts start their attempts in passes. The rest between two passes grows with the time
 // that goroutines wait for a core. Engine.mu guards all fields.
-type burstPace struct {
+type burstRest struct {
 	burstAt time.Time // when a burst last started an attempt
 	quietAt time.Time // when a quiet lane last got a delivery during a burst
 	started int       // attempts in this pass
@@ -20,8 +20,8 @@ type burstPace struct {
 }
 
 const (
-	// paceFor is how long bursts are paced after a delivery of a quiet lane.
-	paceFor = 2 * time.Second
+	// restFor is how long bursts rest regularly after a delivery of a quiet lane.
+	restFor = 2 * time.Second
 	// attemptsPerCore is the size of a pass.
 	attemptsPerCore = 16
 	// A rest takes as long as a goroutine has just waited for a core, and maxRest at most.
@@ -34,36 +34,36 @@ func (l *lane) inBurst() bool {
 }
 
 // noteQuiet records that a lane with an empty queue has got a delivery.
-func (p *burstPace) noteQuiet(now time.Time) {
-	if now.Sub(p.burstAt) < 2*maxRest {
-		p.quietAt = now
+func (r *burstRest) noteQuiet(now time.Time) {
+	if now.Sub(r.burstAt) < 2*maxRest {
+		r.quietAt = now
 	}
 }
 
 // holdsBack reports whether a lane must wait for the next pass, which then schedules it.
-func (p *burstPace) holdsBack(l *lane) bool {
-	if !p.resting || !l.inBurst() {
+func (r *burstRest) holdsBack(l *lane) bool {
+	if !r.resting || !l.inBurst() {
 		return false
 	}
 	if !l.awaitsPass {
 		l.awaitsPass = true
-		p.lanes = append(p.lanes, l)
+		r.lanes = append(r.lanes, l)
 	}
 	return true
 }
 
 // countBurstAttempt ends the pass if the attempt is its last one. The caller holds mu.
 func (e *Engine) countBurstAttempt(now time.Time) {
-	p := &e.bursts
-	p.burstAt = now
-	if now.Sub(p.quietAt).Abs() > paceFor {
+	r := &e.bursts
+	r.burstAt = now
+	if now.Sub(r.quietAt).Abs() > restFor {
 		return
 	}
 
-	p.started++
-	if p.started >= e.attemptsPerPass {
-		p.started = 0
-		p.resting = true
+	r.started++
+	if r.started >= e.attemptsPerPass {
+		r.started = 0
+		r.resting = true
 		e.stopping.Go(e.restBursts)
 	}
 }
@@ -76,11 +76,11 @@ func (e *Engine) restBursts() {
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	p := &e.bursts
-	p.resting = false
-	for _, l := range p.lanes {
+	r := &e.bursts
+	r.resting = false
+	for _, l := range r.lanes {
 		l.awaitsPass = false
 		e.schedule(l)
 	}
-	p.lanes = nil
+	r.lanes = nil
 }
