@@ -23,6 +23,7 @@ type attempt struct {
 // attemptResult is what the engine knows about an attempt beside its outcome. It is zero if nothing was sent.
 type attemptResult struct {
 	egress.Result
+	sender.Meaning
 	items   []sender.Result // by attempt, if rules have judged them one by one
 	sent    bool            // the result says something about the receiver
 	tooFast bool            // see health.Pace.TooFast
@@ -119,6 +120,7 @@ func (w *worker) complete(webhook *sender.Webhook, attempts ...attempt) {
 	for i, a := range attempts {
 		if result.items != nil {
 			result.Result.Result = result.items[i]
+			result.Meaning = sender.Classify(&result.items[i])
 		}
 
 		dl, o := a.dl, a.o
@@ -207,8 +209,14 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		a.o.LaterInBatch = i != counted && i != throttled
 	}
 
-	sent := !r.Uncounted.ForReceiver()
-	return attemptResult{Result: r, items: items, sent: sent, method: m.Method, contentType: m.ContentType()}
+	return attemptResult{
+		Result:      r,
+		Meaning:     sender.Classify(&r.Result),
+		items:       items,
+		sent:        !r.Uncounted.ForReceiver(),
+		method:      m.Method,
+		contentType: m.ContentType(),
+	}
 }
 
 // route sends a message from a node that reaches the receiver. A test event shows what this node reaches.
@@ -297,7 +305,7 @@ func (dl *delivery) describe(o *relay.Outcome, result *attemptResult) health.Att
 		a.Class = result.Class
 		a.MayBeAboutEvent = result.MayBeAboutEvent() && !o.AcceptedFault // each accepted fault loses an event
 		a.Answered = result.Answered() || result.HungUp()
-		a.SlowDown = result.SlowDown()
+		a.SlowDown = result.SlowDown
 		a.TooFast = result.tooFast
 	}
 	return a

@@ -21,7 +21,7 @@ const (
 
 // resendWait returns when a delivery that has used up its attempts is resent. ok is false if its failure is final.
 func (dl *delivery) resendWait(w *relay.Webhook, result *attemptResult) (wait time.Duration, ok bool) {
-	if !w.AutoReplay || !result.sent || result.BlamesEvent() {
+	if !w.AutoReplay || !result.sent || result.Hopeless {
 		return 0, false
 	}
 	if !dl.failed {

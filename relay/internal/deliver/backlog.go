@@ -66,11 +66,7 @@ func (l *lane) addBacklogRow(sequence uint64) {
 
 // scanBacklog queues the next backlog rows, at most n.
 func (l *lane) scanBacklog(n int) error {
-	e := l.d.engine
-	e.mu.Lock()
-	through := l.backlog.beginScan()
-	e.mu.Unlock()
-
+	through := l.beginBacklogScan()
 	rows, err := partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, through, n)
 	sequences := l.skipOrdered(rows)
 	taken := 0
@@ -85,11 +81,17 @@ func (l *lane) scanBacklog(n int) error {
 		through = rows[len(rows)-1].Sequence
 	}
 
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
 	l.backlog.endScan(through, err != nil || taken < len(sequences) || len(rows) == n)
 	l.updateSetAside()
 	return err
+}
+
+func (l *lane) beginBacklogScan() (through uint64) {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	return l.backlog.beginScan()
 }
 
 // skipOrdered returns the sequences of the rows that belong to no ordering key. The key's queue reads the others.

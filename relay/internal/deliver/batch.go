@@ -71,32 +71,58 @@ func (dl *delivery) timeOfBatch() int64 {
 // deliverBatch is deliver for the newest delivery of a batch. It runs the plugins of one delivery after the other, and
 // sends the batch when no more can join it.
 func (w *worker) deliverBatch(dl *delivery) *delivery {
-	e, l, b := w.engine, dl.lane, dl.batch
+	l, b := dl.lane, dl.batch
 	for {
 		o, ready := w.prepare(dl)
 		if o == nil {
 			return nil
 		}
+
 		a := attempt{dl, o}
-		fits := w.offer(a, ready)
-		e.mu.Lock()
-		if fits {
-			if next := l.nextInBatch(dl); next != nil {
-				e.mu.Unlock()
-				dl = next
-				continue
-			}
-		} else if !l.putBack(dl) {
-			e.mu.Unlock()
+		next, step := l.continueBatch(dl, w.offer(a, ready))
+		if step == batchGrows {
+			dl = next
+			continue
+		}
+
+		if step == batchLeavesOver {
 			a.postpone()
 			w.report(o, dl)
-			e.mu.Lock()
+			next = l.sealAfterReport(dl)
 		}
-		dl = l.sealBatch(dl)
-		e.mu.Unlock()
 		w.sendBatch(l, b)
-		return dl
+		return next
 	}
+}
+
+// batchStep is what follows after a delivery was offered to its batch.
+type batchStep uint8
+
+const (
+	batchGrows      batchStep = iota // another delivery joins it
+	batchIsSealed                    // it can be sent
+	batchLeavesOver                  // the delivery fits neither in the batch nor back in the queue
+)
+
+// continueBatch returns the next delivery of a batch that grows, or the result of sealBatch.
+func (l *lane) continueBatch(dl *delivery, fits bool) (*delivery, batchStep) {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+
+	if fits {
+		if next := l.nextInBatch(dl); next != nil {
+			return next, batchGrows
+		}
+	} else if !l.putBack(dl) {
+		return nil, batchLeavesOver
+	}
+	return l.sealBatch(dl), batchIsSealed
+}
+
+func (l *lane) sealAfterReport(dl *delivery) *delivery {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	return l.sealBatch(dl)
 }
 
 // offer adds an attempt to its batch, or ends it if it needs no request. It returns false if the attempt doesn't fit.

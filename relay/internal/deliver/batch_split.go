@@ -40,8 +40,8 @@ func (w *worker) retrySmaller(o *relay.Outcome, dl *delivery, r *attemptResult, 
 	defer w.engine.mu.Unlock()
 	l := dl.lane
 
-	cause := r.BatchCause()
-	if cause == sender.CauseReceiver && r.SlowDown() != 0 && dl.past().tooFast.all >= maxTooFast {
+	cause := r.Cause
+	if cause == sender.CauseReceiver && r.SlowDown != 0 && dl.past().tooFast.all >= maxTooFast {
 		cause = sender.CauseUnknown // slowing down has not helped
 	}
 	if cause == sender.CauseReceiver || cause == sender.CauseItem {

@@ -90,29 +90,34 @@ func (d *Dispatcher) savePositions() {
 }
 
 // restorePositions lets each lane continue where the previous leader has left it.
-func (d *Dispatcher) restorePositions() error {
-	d.engine.mu.Lock()
-	restoring := d.cursor.restoring
-	cursor := d.cursor.at
-	newest := d.newest
-	d.engine.mu.Unlock()
-	if !restoring {
-		return nil
-	}
+func (d *Dispatcher) restorePositions() (err error) {
+	d.engine.withReads(func() *rowRead {
+		if !d.cursor.restoring {
+			return nil
+		}
 
-	firstUnread, err := d.findUnread(cursor, newest)
-	if err != nil {
-		return err
-	}
+		cursor := d.cursor.at
+		newest := d.newest
+		var firstUnread map[uint32]uint64
+		return &rowRead{
+			load: func() { firstUnread, err = d.findUnread(cursor, newest) },
+			resume: func() *rowRead {
+				if err == nil {
+					d.endRestoring(firstUnread, newest)
+				}
+				return nil
+			},
+		}
+	})
+	return err
+}
 
-	d.engine.mu.Lock()
-	defer d.engine.mu.Unlock()
+func (d *Dispatcher) endRestoring(firstUnread map[uint32]uint64, newest uint64) {
 	for webhook, first := range firstUnread {
 		d.lane(webhook).leaveUnread(first, newest)
 	}
 	d.cursor.restoring = false
 	d.advanceCursor()
-	return nil
 }
 
 // findUnread returns for each webhook the first event up to newest that it may not have finished.

@@ -103,10 +103,14 @@ func (d *Dispatcher) lookUpDeleted() {
 
 	for _, l := range lanes {
 		if d.partition.Deleted(l.webhook) {
-			d.engine.mu.Lock()
-			l.deleted = true
-			l.refresh()
-			d.engine.mu.Unlock()
+			l.markDeleted()
 		}
 	}
+}
+
+func (l *lane) markDeleted() {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	l.deleted = true
+	l.refresh()
 }

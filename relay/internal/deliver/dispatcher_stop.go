@@ -60,29 +60,39 @@ func (d *Dispatcher) persistInFlight() {
 
 func (d *Dispatcher) shutdown(left func()) {
 	d.once.Do(func() {
-		e := d.engine
-		e.mu.Lock()
-		d.stopped = true
-		for _, l := range d.lanes {
-			l.abandon()
-		}
-		d.signalIfEmpty()
-		e.mu.Unlock()
+		d.abandonLanes()
 		d.cancel()
 		d.wg.Wait()
+
 		select {
 		case <-d.empty:
 		case <-time.After(stopTime):
 			left()
 		}
-		e.mu.Lock()
-		delete(e.leading, d)
-		for _, l := range d.lanes {
-			l.endpoint.removeLane(l)
-			l.endpoint.dropIfIdle()
-		}
-		e.mu.Unlock()
+		d.removeLanes()
 	})
+}
+
+func (d *Dispatcher) abandonLanes() {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	d.stopped = true
+	for _, l := range d.lanes {
+		l.abandon()
+	}
+	d.signalIfEmpty()
+}
+
+func (d *Dispatcher) removeLanes() {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	delete(d.engine.leading, d)
+	for _, l := range d.lanes {
+		l.endpoint.removeLane(l)
+		l.endpoint.dropIfIdle()
+	}
 }
 
 // signalIfEmpty ends the wait of shutdown if the dispatcher is stopped and nothing is in flight.

@@ -335,7 +335,7 @@ func (ep *endpoint) record(dl *delivery, o *relay.Outcome, result *attemptResult
 	case r.Breaker.Open():
 		ep.resetFailures()
 		ep.wait.since = time.Time{}
-	case result.RefusesEvent(): // the next event may be a good one, and must not wait
+	case result.RefusesEvent: // the next event may be a good one, and must not wait
 		ep.resetFailures()
 	case o.Error != "":
 		ep.failed++

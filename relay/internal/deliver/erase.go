@@ -142,15 +142,18 @@ func (d *Dispatcher) readErasedRows() error {
 	d.engine.mu.Unlock()
 
 	for _, row := range rows {
-		d.engine.mu.Lock()
-		l := d.lane(row.Webhook)
-		d.engine.mu.Unlock()
-
-		if _, err := l.queueRows([]uint64{row.Sequence}, turn.FromRetry); err != nil {
+		if _, err := d.findLane(row.Webhook).queueRows([]uint64{row.Sequence}, turn.FromRetry); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// findLane is lane for a caller that doesn't hold Engine.mu.
+func (d *Dispatcher) findLane(webhook uint32) *lane {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+	return d.lane(webhook)
 }
 
 // includes reports whether an event is erased, including since it was read.

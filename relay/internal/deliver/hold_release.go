@@ -33,21 +33,26 @@ func (l *lane) releaseRetries(now time.Time) {
 
 // commitReleases works off Dispatcher.releases. Webhooks that recover together share one scan of the timers.
 func (d *Dispatcher) commitReleases() {
-	e := d.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	for len(d.releases) > 0 && !d.stopped {
-		webhooks := d.releases
-		stamp := d.clock.now().UnixMilli()
-		d.releases = map[uint32]int64{}
-		d.releaseStamp = stamp
-
-		e.mu.Unlock()
+	for webhooks, stamp := d.takeReleases(); webhooks != nil; webhooks, stamp = d.takeReleases() {
 		if err := d.partition.MakeDue(d.ctx, webhooks, stamp); err != nil && d.ctx.Err() == nil {
-			e.opt.Logger.Warn("failed to start retries after an outage: they follow their schedule", "error", err)
+			d.engine.opt.Logger.Warn("failed to start retries after an outage: they follow their schedule", "error", err)
 		}
-		e.mu.Lock()
 	}
-	d.releases = nil
+}
+
+// takeReleases returns the webhooks whose retries become due, and the time for that. If there are none, it returns nil,
+// and commitReleases must end.
+func (d *Dispatcher) takeReleases() (webhooks map[uint32]int64, stamp int64) {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	if len(d.releases) == 0 || d.stopped {
+		d.releases = nil
+		return nil, 0
+	}
+
+	webhooks = d.releases
+	d.releases = map[uint32]int64{}
+	d.releaseStamp = d.clock.now().UnixMilli()
+	return webhooks, d.releaseStamp
 }

@@ -81,58 +81,91 @@ func (c *combination) requestStep() {
 	l.d.wake()
 }
 
-// step combines the next deliveries of the key, or starts its first winner. It returns the outcomes that the caller
-// must record, and releases Engine.mu meanwhile.
-func (c *combination) step() (skips []*relay.Outcome, combined int, err error) {
-	o := c.queues
-	if o.lane.ordering != o || c.awaitsOutcomes() { // its deliveries may have got rows since the request
-		c.queued = false
-		return nil, 0, nil
-	}
-
-	var run []*delivery
-	latest := o.latest
-	if !c.decided {
-		run, err = c.readRun(latest)
-	}
-
-	c.queued = false
-	if err != nil || o.lane.ordering != o {
-		c.requestStep()
-		return nil, 0, err
-	}
-
-	skips = c.supersede(run, latest)
-	if len(skips) == 0 {
-		err = c.startWinner()
-	}
-	return skips, len(run), err
+// stepResult is what a step of a combination has done.
+type stepResult struct {
+	skips    []*relay.Outcome // the caller must record them
+	combined int
+	err      error
 }
 
-// readRun returns the first deliveries of the key, up to one that can't be replaced. Those from rows have no data. It
-// releases Engine.mu meanwhile.
-func (c *combination) readRun(latest *relay.LatestOnly) (run []*delivery, err error) {
+// takeSteps takes some of the steps that combinations have asked for. Unlike the other functions here, it takes
+// Engine.mu.
+func (d *Dispatcher) takeSteps() error {
+	for done, found := 0, true; done < maxRun && found; {
+		var result stepResult
+		d.engine.withReads(func() *rowRead {
+			found = d.steps.Len() > 0
+			if !found {
+				return nil
+			}
+			return d.steps.Pop().step(&result)
+		})
+		done += 1 + result.combined
+
+		d.engine.stats.superseded.Add(uint64(len(result.skips)))
+		for _, o := range result.skips {
+			d.partition.RecordOutcome(o)
+		}
+		if result.err != nil {
+			return result.err
+		}
+	}
+	return nil
+}
+
+// step combines the next deliveries of the key, or starts its first winner.
+func (c *combination) step(result *stepResult) *rowRead {
 	l := c.queues.lane
 	q := c.q
+	latest := c.queues.latest
+
+	switch {
+	case l.ordering != c.queues || c.awaitsOutcomes(): // its deliveries may have got rows since the request
+		c.queued = false
+		return nil
+	case c.decided:
+		return c.endStep(nil, latest, result)
+	case !q.hasRows || q.waiting.Len() >= maxRun:
+		return c.endStep(c.runOf(nil, latest), latest, result)
+	}
+
+	after := c.firstWinner - 1
+	if n := q.waiting.Len(); n > 0 {
+		after = q.waiting.At(n - 1).sequence
+	}
+	before := c.queues.firstGap(q)
 
 	var rows []*delivery
 	l.settledDuringRead = map[uint64]bool{}
-	defer func() { l.settledDuringRead = nil }()
-
-	if q.hasRows && q.waiting.Len() < maxRun {
-		after := c.firstWinner - 1
-		if n := q.waiting.Len(); n > 0 {
-			after = q.waiting.At(n - 1).sequence
-		}
-		before := c.queues.firstGap(q)
-
-		l.d.engine.mu.Unlock()
-		rows, err = l.readReplaceable(latest, q.group, after, before)
-		l.d.engine.mu.Lock()
-		if err != nil {
-			return nil, err
-		}
+	return &rowRead{
+		load: func() { rows, result.err = l.readReplaceable(latest, q.group, after, before) },
+		resume: func() *rowRead {
+			run := c.runOf(rows, latest)
+			l.settledDuringRead = nil
+			return c.endStep(run, latest, result)
+		},
 	}
+}
+
+func (c *combination) endStep(run []*delivery, latest *relay.LatestOnly, result *stepResult) *rowRead {
+	c.queued = false
+	if result.err != nil || c.queues.lane.ordering != c.queues {
+		c.requestStep()
+		return nil
+	}
+
+	result.skips = c.supersede(run, latest)
+	result.combined = len(run)
+	if len(result.skips) > 0 {
+		return nil
+	}
+	return c.startWinner(result)
+}
+
+// runOf returns the first deliveries of the key, up to one that can't be replaced. rows follow those in memory.
+func (c *combination) runOf(rows []*delivery, latest *relay.LatestOnly) (run []*delivery) {
+	l := c.queues.lane
+	q := c.q
 
 	// A delivery that has ended or will be cancelled must not win.
 	ended := func(dl *delivery) bool {
@@ -143,7 +176,7 @@ func (c *combination) readRun(latest *relay.LatestOnly) (run []*delivery, err er
 		switch dl := q.waiting.At(i); {
 		case ended(dl) || l.isExpired(dl):
 		case len(run) == maxRun || !isReplaceable(latest, dl):
-			return run, nil
+			return run
 		default:
 			run = append(run, dl)
 		}
@@ -154,7 +187,7 @@ func (c *combination) readRun(latest *relay.LatestOnly) (run []*delivery, err er
 		}
 		run = append(run, dl)
 	}
-	return run, nil
+	return run
 }
 
 // readReplaceable returns the deliveries of an ordering group's rows between two sequences, without their data. It stops
@@ -229,19 +262,25 @@ func (c *combination) supersede(run []*delivery, latest *relay.LatestOnly) (skip
 	return skips
 }
 
-// startWinner ends the combining. It releases Engine.mu meanwhile.
-func (c *combination) startWinner() (err error) {
-	o := c.queues
+// startWinner ends the combining.
+func (c *combination) startWinner(result *stepResult) *rowRead {
 	q := c.q
-
 	q.head = 0
-	if q.waiting.Len() == 0 && q.hasRows {
-		q.wantsRows = true
-		err = o.lane.readNextOfGroup(q.group)
-	} else {
-		o.startNext(q)
+	if q.waiting.Len() > 0 || !q.hasRows {
+		c.queues.startNext(q)
+		c.end()
+		return nil
 	}
 
+	q.wantsRows = true
+	return c.queues.lane.readNextOfGroup(q.group, func(err error) {
+		result.err = err
+		c.end()
+	})
+}
+
+func (c *combination) end() {
+	o := c.queues
 	o.combining--
 	if c.decided {
 		o.combiningTook = time.Since(c.began)
@@ -249,5 +288,4 @@ func (c *combination) startWinner() (err error) {
 	for _, l := range o.lane.endpoint.lanes {
 		l.d.engine.schedule(l)
 	}
-	return err
 }

@@ -248,25 +248,3 @@ func (l *lane) beginCombinations() bool {
 	}
 	return true
 }
-
-// takeSteps takes some of the steps that turns have asked for. Unlike the other functions here, it takes Engine.mu.
-func (d *Dispatcher) takeSteps() (err error) {
-	e := d.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	for done := 0; done < maxRun && d.steps.Len() > 0 && err == nil; {
-		var skips []*relay.Outcome
-		var work int
-		skips, work, err = d.steps.Pop().step()
-		done += 1 + work
-
-		e.mu.Unlock()
-		e.stats.superseded.Add(uint64(len(skips)))
-		for _, o := range skips {
-			d.partition.RecordOutcome(o)
-		}
-		e.mu.Lock()
-	}
-	return err
-}

@@ -36,37 +36,41 @@ func (o *orderQueues) positionMoved() {
 }
 
 // readKeys reads the next rows of at most n ordering groups.
-func (l *lane) readKeys(n int, s turn.Source) error {
-	l.d.engine.mu.Lock()
-	defer l.d.engine.mu.Unlock()
-
-	for ; n > 0 && l.hasRows(s) && l.hasMemoryFor(s); n-- {
-		if err := l.readNextOfGroup(l.ordering.wanting(s).Pop()); err != nil {
-			return err
-		}
+func (l *lane) readKeys(n int, s turn.Source) (err error) {
+	for wanted := true; n > 0 && wanted && err == nil; n-- {
+		l.d.engine.withReads(func() *rowRead {
+			wanted = l.hasRows(s) && l.hasMemoryFor(s)
+			if !wanted {
+				return nil
+			}
+			return l.readNextOfGroup(l.ordering.wanting(s).Pop(), func(readErr error) { err = readErr })
+		})
 	}
-	return nil
+	return err
 }
 
 // findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
 // get rows too, because they may belong before or behind the existing ones.
-func (l *lane) findOrderedRows() error {
-	l.d.engine.mu.Lock()
+func (l *lane) findOrderedRows() (err error) {
+	l.d.engine.withReads(func() *rowRead {
+		o := l.ordering
+		var groups []uint64
+		return &rowRead{
+			load: func() { groups, err = partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook) },
+			resume: func() *rowRead {
+				// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
+				if err == nil && o != nil && o == l.ordering {
+					l.adoptOrderedRows(groups)
+				}
+				return nil
+			},
+		}
+	})
+	return err
+}
+
+func (l *lane) adoptOrderedRows(groups []uint64) {
 	o := l.ordering
-	l.d.engine.mu.Unlock()
-
-	groups, err := partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook)
-	if err != nil {
-		return err
-	}
-
-	l.d.engine.mu.Lock()
-	defer l.d.engine.mu.Unlock()
-	// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
-	if o == nil || o != l.ordering {
-		return nil
-	}
-
 	o.rowsUnknown = false
 	for _, group := range groups {
 		o.queue(group).hasRows = true
@@ -83,7 +87,6 @@ func (l *lane) findOrderedRows() error {
 	l.d.wake()
 	l.d.engine.schedule(l)
 	l.dropIfDeleted()
-	return nil
 }
 
 // groupRowsAtOnce is how many rows of a queue one read returns, in addition to the number of attempts in flight.
@@ -102,10 +105,11 @@ type groupRows struct {
 	nextSource    turn.Source // of the row behind them; FromKey if that is not known
 }
 
-// readNextOfGroup reads the next rows of an ordering group into memory. It releases Engine.mu meanwhile.
-func (l *lane) readNextOfGroup(group uint64) error {
+// readNextOfGroup reads the next rows of an ordering group into memory. Then it calls done, with Engine.mu.
+func (l *lane) readNextOfGroup(group uint64, done func(error)) *rowRead {
 	o := l.ordering
 	if o.byGroup[group] == nil {
+		done(nil)
 		return nil
 	}
 	written := o.byGroup[group].written
@@ -118,16 +122,25 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	}
 	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
 
-	l.d.engine.mu.Unlock()
-	rows, err := l.readGroup(group, limit)
-	l.d.engine.mu.Lock()
-
-	settled := l.settledDuringRead
-	l.settledDuringRead = nil
-	if l.ordering != o || o.byGroup[group] == nil {
-		return err
+	var rows groupRows
+	var err error
+	return &rowRead{
+		load: func() { rows, err = l.readGroup(group, limit) },
+		resume: func() *rowRead {
+			settled := l.settledDuringRead
+			l.settledDuringRead = nil
+			if q := o.byGroup[group]; l.ordering == o && q != nil {
+				o.useRows(q, rows, settled, q.written != written, err != nil)
+			}
+			done(err)
+			return nil
+		},
 	}
-	q := o.byGroup[group]
+}
+
+// useRows continues a queue with the rows that were read. outdated means that it has got a row meanwhile, which may
+// belong before them.
+func (o *orderQueues) useRows(q *orderQueue, rows groupRows, settled map[uint64]bool, outdated, failed bool) {
 	q.wantsRows = false
 
 	first := rows.later
@@ -137,8 +150,8 @@ func (l *lane) readNextOfGroup(group uint64) error {
 
 	switch {
 	case q.head != 0:
-	case q.written != written: // a row that was written meanwhile may belong before those that were read
-		l.ordering.startNext(q)
+	case outdated:
+		o.startNext(q)
 	case first != 0 && o.holdBack(q, first):
 	case len(rows.deliveries) > 0 && rows.deliveries[0].source != q.source:
 		// Each source reads only what it has room for.
@@ -147,9 +160,8 @@ func (l *lane) readNextOfGroup(group uint64) error {
 	default:
 		q.preceded = false
 		q.source = rows.nextSource // a new event must not wait among the resent ones of other keys
-		l.ordering.admitRows(q, rows, settled, err != nil)
+		o.admitRows(q, rows, settled, failed)
 	}
-	return err
 }
 
 // firstGap returns the sequence from which a queue's rows may be incomplete.

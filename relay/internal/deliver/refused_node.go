@@ -20,7 +20,7 @@ func (ep *endpoint) noteNodeRefusal(dl *delivery, o *relay.Outcome, result *atte
 	}
 
 	failedHere := o.Error != "" && result.sent && result.Via == ""
-	if failedHere && !result.RefusesEvent() {
+	if failedHere && !result.RefusesEvent {
 		refusal := e.refusedBy[ep.webhook]
 		refusal.Add(dl.id, dl.orderingGroup, result.DeniesAccess(), streak, e.opt.Now())
 		refusal.LastError = result.ErrorCode()

@@ -62,38 +62,43 @@ func timerBefore(a, b partitionstate.RetryTimer) bool {
 
 // takeDueTimers tells the lanes which of their deliveries have become due. It reads once in a round, so that a large
 // replay does not keep other lanes from their reads.
-func (d *Dispatcher) takeDueTimers() (err error) {
-	e := d.engine
-	defer func() {
-		if err != nil { // deliveries that were taken but not started would be lost
-			e.mu.Lock()
-			d.timers.reread = true
-			e.mu.Unlock()
-		}
-	}()
+func (d *Dispatcher) takeDueTimers() error {
+	due, err := d.readDueTimers()
+	for i := 0; i < len(due) && err == nil; i++ {
+		err = d.listDue(due[i])
+	}
 
+	if err != nil { // deliveries that were taken but not started would be lost
+		d.engine.mu.Lock()
+		defer d.engine.mu.Unlock()
+		d.timers.reread = true
+	}
+	return err
+}
+
+func (d *Dispatcher) readDueTimers() (due []partitionstate.RetryTimer, err error) {
 	now := d.clock.now().UnixMilli()
-	e.mu.Lock()
-	due, from, read := d.timers.beginRead(now)
-	e.mu.Unlock()
-
-	if read {
-		rows, upcoming, err := partitionstate.Timers(d.partition.Reader(), from, now, timersAtOnce)
-		if err != nil {
-			return err
+	d.engine.withReads(func() *rowRead {
+		known, from, needsRead := d.timers.beginRead(now)
+		due = known
+		if !needsRead {
+			return nil
 		}
-		e.mu.Lock()
-		d.timers.endRead(rows, now, upcoming)
-		e.mu.Unlock()
-		due = append(due, rows...)
-	}
 
-	for _, t := range due {
-		if err := d.listDue(t); err != nil {
-			return err
+		var rows []partitionstate.RetryTimer
+		var upcoming int64
+		return &rowRead{
+			load: func() { rows, upcoming, err = partitionstate.Timers(d.partition.Reader(), from, now, timersAtOnce) },
+			resume: func() *rowRead {
+				if err == nil {
+					d.timers.endRead(rows, now, upcoming)
+					due = append(due, rows...)
+				}
+				return nil
+			},
 		}
-	}
-	return nil
+	})
+	return due, err
 }
 
 // listDue adds a delivery to those that its lane reads when it has room.

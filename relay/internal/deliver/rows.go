@@ -187,50 +187,65 @@ func (l *lane) refillFrom(s turn.Source) error {
 
 // queueListed queues the first deliveries of a list, at most n, and removes them from the list.
 func (l *lane) queueListed(list *queue.Numbers, n int, s turn.Source) error {
-	e := l.d.engine
-	e.mu.Lock()
-	sequences := list.Peek(n)
-	e.mu.Unlock()
+	taken, err := l.queueRows(l.peek(list, n), s)
 
-	taken, err := l.queueRows(sequences, s)
-
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
 	for range taken {
 		list.Pop()
 	}
 	return err
 }
 
+func (l *lane) peek(list *queue.Numbers, n int) []uint64 {
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	return list.Peek(n)
+}
+
 // queueRows queues the deliveries of some events, and returns for how many the lane had room. The row of each delivery
 // decides whether it may start, so a sequence may be outdated or repeated. Only Dispatcher.run calls it.
 func (l *lane) queueRows(sequences []uint64, s turn.Source) (taken int, err error) {
-	e := l.d.engine
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	l.settledDuringRead = map[uint64]bool{}
-	defer func() { l.settledDuringRead = nil }()
-
-	for taken < len(sequences) {
+	var readMore func() *rowRead
+	readMore = func() *rowRead {
 		n := min(len(sequences)-taken, rowsPerLoad, 1+bytesPerLoad/max(l.typicalBody, 1))
 		next := sequences[taken : taken+n]
 		onDisk := slices.DeleteFunc(slices.Clone(next), func(sequence uint64) bool { return l.parked[sequence] != nil })
 
-		e.mu.Unlock()
-		loaded, err := l.loadDue(onDisk, s)
-		e.mu.Lock()
-		if err != nil {
-			return taken, err
-		}
+		var loaded map[uint64]*delivery
+		l.settledDuringRead = map[uint64]bool{}
+		return &rowRead{
+			load: func() { loaded, err = l.loadDue(onDisk, s) },
+			resume: func() *rowRead {
+				admitted := 0
+				if err == nil {
+					admitted = l.admitLoaded(next, loaded)
+				}
+				l.settledDuringRead = nil
 
-		for _, sequence := range next {
-			if dl := loaded[sequence]; dl != nil && !l.admitParked(dl) {
-				return taken, nil
-			}
-			taken++
+				taken += admitted
+				if admitted < n || taken == len(sequences) {
+					return nil
+				}
+				return readMore()
+			},
 		}
 	}
-	return taken, nil
+
+	if len(sequences) > 0 {
+		l.d.engine.withReads(readMore)
+	}
+	return taken, err
+}
+
+// admitLoaded queues the loaded deliveries of some events, and returns for how many events the lane had room.
+func (l *lane) admitLoaded(sequences []uint64, loaded map[uint64]*delivery) int {
+	for i, sequence := range sequences {
+		if dl := loaded[sequence]; dl != nil && !l.admitParked(dl) {
+			return i
+		}
+	}
+	return len(sequences)
 }
 
 // loadDue returns those deliveries of some events that may start now, by sequence.

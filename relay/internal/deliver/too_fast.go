@@ -48,7 +48,7 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 
 	// A receiver whose quota is used up refuses all events until the next period begins.
 	count.first = cmp.Or(count.first, dl.since)
-	hasQuota := result.SlowDown() == relay.SlowDownRateLimit || paced
+	hasQuota := result.SlowDown == relay.SlowDownRateLimit || paced
 	if usedUp := hasQuota && pace.Latest.Answered.Before(count.first); !usedUp {
 		count.counted++
 	}
@@ -65,7 +65,7 @@ func (w *worker) retryTooFast(o *relay.Outcome, dl *delivery, result *attemptRes
 
 // cameTooFast reports whether a request has failed because a working receiver gets too many.
 func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
-	if !result.sent || result.SlowDown() == 0 {
+	if !result.sent || result.SlowDown == 0 {
 		return false
 	}
 
@@ -81,7 +81,7 @@ func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
 	defer ep.engine.mu.Unlock()
 
 	attempt.HostAccepted = ep.host.acceptedAt[ep.owner.Tenant]
-	if result.SlowDown() == relay.SlowDownTimeout {
+	if result.SlowDown == relay.SlowDownTimeout {
 		p := dl.past()
 		attempt.TimedOutAt = p.timedOutAt
 		p.timedOutAt = dl.since

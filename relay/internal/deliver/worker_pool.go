@@ -49,19 +49,30 @@ func (e *Engine) schedule(l *lane) {
 // runWorker makes one attempt after the other until there is no work.
 func (e *Engine) runWorker() {
 	w := e.workers.spare.Get().(*worker)
-	e.mu.Lock()
-	for dl := e.nextDelivery(); dl != nil; dl = e.nextDelivery() {
-		e.mu.Unlock()
-		ended := w.deliver(dl)
-		e.mu.Lock()
-		e.workers.looking++
-		if ended != nil {
-			e.finishDelivery(ended)
-		}
+	for dl := e.firstDelivery(); dl != nil; {
+		dl = e.deliveryAfter(w.deliver(dl))
 	}
-	e.mu.Unlock()
+
 	w.chainCall = pluginchain.Call{}
 	e.workers.spare.Put(w)
+}
+
+func (e *Engine) firstDelivery() *delivery {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.nextDelivery()
+}
+
+// deliveryAfter finishes the delivery that a worker has ended, if any, and returns the worker's next one.
+func (e *Engine) deliveryAfter(ended *delivery) *delivery {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	e.workers.looking++
+	if ended != nil {
+		e.finishDelivery(ended)
+	}
+	return e.nextDelivery()
 }
 
 // nextDelivery waits for the next delivery and returns nil if the worker must end. The caller holds mu, and is counted

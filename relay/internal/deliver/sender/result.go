@@ -10,10 +10,10 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 )
 
-// Result is how an attempt has ended. The engine only records StatusCode and Error. Class and the methods say what
-// they mean.
+// Result is how an attempt has ended. The engine only records StatusCode and Error. Classify says what they mean.
 //
-// Nodes exchange a Result as JSON. Older nodes would not set a new field or class, so a new meaning is a method.
+// Nodes exchange a Result as JSON. Nodes of the previous release would not set a new field or class, so a new fact
+// belongs in Meaning.
 type Result struct {
 	Class      relay.Class
 	RetryAfter string // the pause that the receiver asks for, as in the header Retry-After; "": none
@@ -47,17 +47,6 @@ func (r Result) TimedOut() bool { return r.Error.Code == relay.AttemptTimeout }
 // HungUp reports whether the receiver has closed the connection without a response.
 func (r Result) HungUp() bool { return r.Error.Code == relay.AttemptConnectionReset }
 
-// RefusesEvent reports whether the receiver has said that it works, and that the event is at fault.
-func (r Result) RefusesEvent() bool {
-	return r.Class.Has(relay.ClassRejected|relay.ClassUp) && r.unreadable == ""
-}
-
-// BlamesEvent reports whether sending the event again is useless or harmful: the receiver has answered as for a bad
-// event, a rule has given it up, or a mail has reached some of its recipients. A 2xx that a rule refuses may be an outage.
-func (r Result) BlamesEvent() bool {
-	return r.Class.Has(relay.ClassFinal) || r.Class.Has(relay.ClassUp) && r.Error.Code != relay.AttemptRule
-}
-
 // DeniesAccess reports whether the receiver has answered as an allow list does.
 func (r Result) DeniesAccess() bool {
 	return r.Error.Status == http.StatusUnauthorized || r.Error.Status == http.StatusForbidden
@@ -70,28 +59,6 @@ func (r Result) ErrorCode() string { return r.Error.FullCode() }
 func (r Result) WithoutItemResult() Result {
 	r.Error = r.Error.WithoutItemResult()
 	return r
-}
-
-// MayBeAboutEvent reports whether another event might have succeeded instead of this failure.
-func (r Result) MayBeAboutEvent() bool { return r.BatchCause() != CauseReceiver }
-
-// SlowDown returns how the receiver may have shown that it gets too many requests, or 0.
-func (r Result) SlowDown() relay.SlowDown {
-	switch {
-	case r.TimedOut() && !r.Busy:
-		return relay.SlowDownTimeout
-	case !r.Class.Has(relay.ClassOverloaded):
-		return 0
-	case r.StatusCode == http.StatusTooManyRequests:
-		return relay.SlowDownRateLimit
-	case r.Error.BackedOff():
-		return relay.SlowDownUnavailable
-	case r.StatusCode == http.StatusGatewayTimeout:
-		return relay.SlowDownTimeout
-	case r.StatusCode == http.StatusBadGateway:
-		return relay.SlowDownBadGateway
-	}
-	return relay.SlowDownUnavailable
 }
 
 // AcceptedFault reports whether the rule success has accepted a status with which a receiver says that it is in
@@ -109,69 +76,6 @@ func (r Result) FinalReason() string {
 		return "the rule " + r.Error.Rule + " ended the delivery"
 	}
 	return "the mail server refused the mail permanently"
-}
-
-// Cause says why a batch has failed.
-type Cause int
-
-const (
-	// CauseReceiver means that any other message would have failed too.
-	CauseReceiver Cause = iota
-	// CauseUnknown means that an event may be the cause, but more often is not, as with 404, 410, 500 or a timeout.
-	CauseUnknown
-	// CauseEvent means that the receiver refuses at least one of the events.
-	CauseEvent
-	// CauseSize means that the batch or its response is too large.
-	CauseSize
-	// CauseItem means that the receiver has refused this event, whatever became of the others.
-	CauseItem
-)
-
-// BatchCause returns why a request has failed, whether it had one event or several.
-func (r Result) BatchCause() Cause {
-	askedToWait := r.SlowDown() == relay.SlowDownRateLimit || r.SlowDown() == relay.SlowDownUnavailable
-
-	switch {
-	case r.Error.BackedOff():
-		return CauseReceiver
-	case r.StatusCode == http.StatusRequestEntityTooLarge, string(r.unreadable) == wire.ErrTextTooLong.Error():
-		return CauseSize
-	case r.ofItem && r.unreadable == "":
-		return CauseItem
-	case r.notAboutEvent, refusesRequest(r.StatusCode):
-		return CauseReceiver
-	case r.Class.Has(relay.ClassFinal):
-		return CauseEvent
-	case askedToWait:
-		return CauseReceiver
-	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusNotFound, r.StatusCode == http.StatusGone:
-		return CauseUnknown
-	case r.unreadable != "":
-		return CauseUnknown
-	case r.Class.Has(relay.ClassRejected):
-		return CauseEvent
-	case r.Answered():
-		return CauseUnknown
-	}
-
-	switch r.Error.Code {
-	case relay.AttemptTimeout, relay.AttemptConnectionReset, relay.AttemptProtocol:
-		return CauseUnknown // the receiver may have read the events
-	}
-	return CauseReceiver
-}
-
-// refusesRequest reports whether a status is about the address, the login, the method or the headers of a request.
-func refusesRequest(status int) bool {
-	switch status {
-	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusMethodNotAllowed, http.StatusNotAcceptable,
-		http.StatusProxyAuthRequired, http.StatusLengthRequired, http.StatusRequestURITooLong,
-		http.StatusUnsupportedMediaType, http.StatusMisdirectedRequest, http.StatusUpgradeRequired,
-		http.StatusPreconditionRequired, http.StatusRequestHeaderFieldsTooLarge, http.StatusNotImplemented,
-		http.StatusHTTPVersionNotSupported, http.StatusNetworkAuthenticationRequired:
-		return true
-	}
-	return status >= 300 && status < 400
 }
 
 // SizeError returns the error of a batch that has failed with CauseSize.

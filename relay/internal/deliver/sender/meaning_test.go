@@ -25,12 +25,12 @@ func TestCauseOfABatchWithAResponse(t *testing.T) {
 		{503, CauseReceiver, CauseEvent},
 	} {
 		r := Result{Class: relay.HTTPClass(c.status), StatusCode: c.status, Error: statusError(c.status)}
-		if got := r.BatchCause(); got != c.want {
+		if got := Classify(&r).Cause; got != c.want {
 			t.Errorf("status %d has cause %d, want %d", c.status, got, c.want)
 		}
 
 		r.Class |= relay.ClassFinal
-		if got := r.BatchCause(); got != c.afterGiveUp {
+		if got := Classify(&r).Cause; got != c.afterGiveUp {
 			t.Errorf("status %d has cause %d after give_up, want %d", c.status, got, c.afterGiveUp)
 		}
 	}
@@ -47,7 +47,7 @@ func TestCauseOfABatchWithoutAResponse(t *testing.T) {
 		relay.AttemptToken:             CauseReceiver,
 	} {
 		r := noResponse(wire.NewError(code, "detail"), 0)
-		if got := r.BatchCause(); got != want {
+		if got := Classify(&r).Cause; got != want {
 			t.Errorf("%s has cause %d, want %d", code, got, want)
 		}
 	}
