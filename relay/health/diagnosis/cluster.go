@@ -17,18 +17,18 @@ type Cluster struct {
 	ExceededShares  []ExceededShare
 }
 
-// Partition is the state of a partition, summed up from the reports of its nodes.
+// Partition is the state of a partition, summed up from the reports of its nodes. The API shows it with these JSON names.
 type Partition struct {
-	ID       uint32
-	State    string // PartitionOpen, PartitionClosed or PartitionComing
-	Leader   string // "": none
-	Replicas []string
-	Voters   int      // 0: unknown
-	Behind   []string // running nodes whose replicas can't stand in for another one yet
-	Moving   bool     // some replicas are not yet on their planned nodes, or are behind
+	ID       uint32   `json:"id"`
+	State    string   `json:"state"` // PartitionOpen, PartitionClosed or PartitionComing
+	Leader   string   `json:"-"`     // "": none
+	Replicas []string `json:"replicas"`
+	Voters   int      `json:"voters"` // 0: unknown
+	Behind   []string `json:"behind"` // running nodes whose replicas can't stand in for another one yet
+	Moving   bool     `json:"moving"` // some replicas are not yet on their planned nodes, or are behind
 
-	MajorityLost bool
-	Missing      []string // with MajorityLost: the nodes whose replicas are not available
+	MajorityLost bool     `json:"-"`
+	Missing      []string `json:"-"` // with MajorityLost: the nodes whose replicas are not available
 }
 
 // The states of a partition. The values are those of the API.

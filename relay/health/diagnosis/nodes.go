@@ -159,7 +159,8 @@ func (f *findings) refusedNodes(nodes []relay.NodeStatus) {
 				remedy += ". Until then, run: edgerelay cluster drain " + n.Node.ID
 			}
 			*f = append(*f, Finding{
-				Check: string(p.Kind), Severity: concern.SeverityNotice, Message: p.Message, Remedy: remedy, Node: n.Node.ID,
+				Check: string(p.Kind), Severity: concern.SeverityNotice, Node: n.Node.ID,
+				Message: p.Message, Remedy: remedy,
 			})
 		}
 	}

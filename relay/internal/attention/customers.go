@@ -41,7 +41,7 @@ func (r *review) addCustomers() {
 				Counted(len(theirs), "webhook of a customer has", "webhooks of customers have"),
 				worst.Webhook.ID, worst.Webhook.Customer, worst.Summary),
 			Remedy:  "Customers can repair their webhooks in the portal.",
-			Command: "To list them, run " + remedy.Problems(r.tenant),
+			Command: "To list them, run " + remedy.Command(r.tenant, "webhooks list --status problem"),
 			Link:    problemsPage,
 		}
 

@@ -37,7 +37,7 @@ func (r *review) addFailed(p *Problem, failed int, outage partitionstate.Outage)
 	if c.Count > 0 && (!outage.More || outage.Deliveries == 0) {
 		c.Text = Counted(c.Count, more+"failed delivery", more+"failed deliveries") + " to " + w.Name + " can be resent."
 		c.Remedy = "Remove the cause first."
-		c.Command = "To see them, run " + remedy.Failures(w.ID, r.tenant)
+		c.Command = "To see them, run " + remedy.Command(r.tenant, "webhooks failures", w.ID)
 		r.add(c)
 	}
 }
@@ -59,7 +59,7 @@ func (r *review) addOutage(c concern.Concern, outage partitionstate.Outage) {
 	case w.AutoReplay && outage.Automatic == outage.Deliveries:
 		c.Remedy = "They are resent when it works again."
 	case outage.ResendFrom == 0 || outage.More || changedSince || w.Customer != "":
-		c.Command = "To resend them, run " + remedy.Replay(w.ID, r.tenant, outage.Since)
+		c.Command = "To resend them, run " + remedy.Resend(r.tenant, w.ID, "--failed", outage.Since)
 	default:
 		c.Command = r.commandForRange(w, outage.ResendFrom)
 	}
@@ -68,7 +68,7 @@ func (r *review) addOutage(c concern.Concern, outage partitionstate.Outage) {
 	if !w.AutoReplay {
 		advice := about(w, concern.KindAdvice, concern.SeverityWarning)
 		advice.Text = "After the next outage, edgerelay can resend failed deliveries to " + w.Name + " by itself."
-		advice.Command = "To turn this on, run " + remedy.AutoReplay(w.ID, r.tenant)
+		advice.Command = "To turn this on, run " + remedy.Command(r.tenant, "webhooks update", w.ID, "--auto-replay")
 		r.add(advice)
 	}
 }

@@ -64,10 +64,11 @@ func (r *review) addLimits() {
 			continue
 		}
 
-		flag := strings.ReplaceAll(string(p.Limit), "_", "-")
+		flag := "--" + strings.ReplaceAll(string(p.Limit), "_", "-")
 		c := about(p.Webhook, concern.KindLimit, concern.SeverityNotice)
 		c.Text = fmt.Sprintf("A limit has delayed %s%s. %s", p.Webhook.Name, p.sinceText(), reason)
-		c.Command = "If the receiver can take more, run " + remedy.Limit(p.Webhook.ID, r.tenant, flag)
+		c.Command = "If the receiver can take more, run " +
+			remedy.Command(r.tenant, "webhooks update", p.Webhook.ID, flag, "N")
 		r.add(c)
 	}
 

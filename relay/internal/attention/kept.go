@@ -57,7 +57,7 @@ func (r *review) addKept() error {
 			Detail:    "The plugin has failed, or an event is too large. They reach no webhook until they are retried.",
 			Link:      inboundPage + "/" + e.Name,
 			Remedy:    "Correct or attach a plugin. Then retry the requests, for example on the endpoint's page.",
-			Command:   "To retry them, run " + remedy.RetryInbound(e.Name, r.tenant),
+			Command:   "To retry them, run " + remedy.Command(r.tenant, "inbound retry", e.Name),
 		})
 	}
 	return err

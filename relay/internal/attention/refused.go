@@ -94,7 +94,7 @@ func (r *review) addRefused() error {
 }
 
 func (r *review) commandForRefused() string {
-	return "When that is settled, run " + remedy.DismissRefused(r.tenant)
+	return "When that is settled, run " + remedy.Command(r.tenant, "events refused --dismiss")
 }
 
 // findBlocking returns the refusals that go on while nothing is accepted.

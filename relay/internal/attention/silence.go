@@ -29,7 +29,7 @@ func (r *review) addSilences() error {
 		}
 
 		c := r.silenceConcern(silence)
-		c.Command = "If this is intended, run " + remedy.Dismiss(c.DismissID, r.tenant)
+		c.Command = "If this is intended, run " + remedy.Command(r.tenant, "doctor --dismiss", c.DismissID)
 		r.add(c)
 	}
 	return err

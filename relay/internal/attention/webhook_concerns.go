@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -92,11 +93,16 @@ func (r *review) addState(state Condition, lastError string) {
 
 	switch state.Wait {
 	case relay.WaitOnHold, relay.WaitRetryAfter, relay.WaitRetry:
-		c.Command = "To try now, run " + remedy.TryNow(w.ID, r.tenant)
+		c.Command = "To try now, run " + remedy.Command(r.tenant, "webhooks resend", w.ID, "--waiting")
 	case relay.WaitKeyBlocked:
-		c.Command = "To free the key, run " + remedy.GiveUp(w.ID, r.tenant, state.EventID)
+		words := []string{"webhooks give-up", w.ID}
+		if strings.HasPrefix(state.EventID, "-") { // it would be read as a flag
+			words = append(words, "--")
+		}
+		c.Command = "To free the key, run " + remedy.Command(r.tenant, append(words, state.EventID)...)
 	case relay.WaitPluginStopped:
-		c.Command = "To try the same version again, run " + remedy.Release(w.ID, r.tenant, state.Plugin)
+		c.Command = "To try the same version again, run " +
+			remedy.Command(r.tenant, "plugins release", w.ID, state.Plugin)
 	}
 
 	if r.Reader != nil {
@@ -121,13 +127,14 @@ func (r *review) addUnsent(p *Problem) {
 	// A time range could include events that earlier settings kept from a customer.
 	c.Command = r.commandForRange(w, p.Counts.Unsent.Since)
 	if w.Customer != "" {
-		c.Command = "To resend them, run " + remedy.ResendUnsent(w.ID, r.tenant, p.Counts.Unsent.Since)
+		c.Command = "To resend them, run " +
+			remedy.Resend(r.tenant, w.ID, "--while-switched-off", p.Counts.Unsent.Since)
 	}
 	r.add(c)
 }
 
 func (r *review) commandForRange(w *relay.Webhook, since int64) string {
-	return "To resend all that has not arrived since then, run " + remedy.Resend(w.ID, r.tenant, since)
+	return "To resend all that has not arrived since then, run " + remedy.Resend(r.tenant, w.ID, "--missing", since)
 }
 
 func (r *review) addLate(p *Problem) {

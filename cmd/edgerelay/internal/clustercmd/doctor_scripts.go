@@ -32,7 +32,9 @@ func (c *tenantCheck) scripts(ctx context.Context) {
 		if len(named[newest.Name]) > 0 {
 			advice = "Upload it again, and then name the new version in its webhooks. " + keepConfig + ". To upload it, run "
 		}
-		c.script(newest, advice+remedy.UploadAgain(c.name, fmt.Sprintf("%s@%d", newest.Name, newest.Version)))
+		ref := fmt.Sprintf("%s@%d", newest.Name, newest.Version)
+		pull := remedy.Command(c.name, "plugins pull", ref)
+		c.script(newest, advice+pull+" && "+remedy.Command(c.name, "plugins push", ref+".js"))
 
 		// The list has only the newest versions. Uploading an earlier one would replace the newest one in all webhooks.
 		if slices.ContainsFunc(named[newest.Name], func(version int) bool { return version != newest.Version }) {

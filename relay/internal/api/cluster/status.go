@@ -58,27 +58,20 @@ type certificateJSON struct {
 }
 
 type partitionJSON struct {
-	ID           uint32   `json:"id"`
-	Leader       *string  `json:"leader"`
-	Replicas     []string `json:"replicas"`
-	Term         uint64   `json:"term"`
-	AppliedIndex uint64   `json:"applied_index"`
-	Backlog      int      `json:"backlog"`
-	Load         uint64   `json:"load"` // approximate number of events accepted and attempts made in the last minute
+	diagnosis.Partition
+	LeaderOrNull *string `json:"leader"`
+	Term         uint64  `json:"term"`
+	AppliedIndex uint64  `json:"applied_index"`
+	Backlog      int     `json:"backlog"`
+	Load         uint64  `json:"load"` // approximate number of events accepted and attempts made in the last minute
 	// BacklogSince is when the event of the oldest unfinished delivery was accepted.
 	BacklogSince *string `json:"backlog_since"`
 	// Lag is how many log entries the slowest reachable replica is behind.
-	Lag    uint64 `json:"lag"`
-	Moving bool   `json:"moving"` // some replicas are not yet on their planned nodes, or are behind
-	// Behind lists the running nodes whose replicas can't stand in for another one yet.
-	Behind []string `json:"behind"`
-	Voters int      `json:"voters"` // replicas that vote; 0: unknown
+	Lag uint64 `json:"lag"`
 	// Arrived is the progress of copying a replica to another node, in percent.
 	Arrived *int `json:"arrived_percent"`
-	// State is open, closed (accepts no more events) or coming (does not accept events yet).
-	State string `json:"state"`
-	// MajorityLost is null unless the partition can't elect a leader.
-	MajorityLost *lostJSON `json:"majority_lost"`
+	// Lost is null unless the partition can't elect a leader.
+	Lost *lostJSON `json:"majority_lost"`
 
 	settled uint64 // the newest placement that its members match
 }
@@ -152,7 +145,7 @@ func (h Handler) Get() error {
 		s.Partitions = newPartitionsJSON(c.Nodes, c.Placement)
 	}
 	for _, p := range s.Partitions {
-		c.Partitions = append(c.Partitions, p.facts())
+		c.Partitions = append(c.Partitions, p.Partition)
 	}
 
 	s.Findings = diagnosis.Findings(c, h.Node.Now())
@@ -166,7 +159,7 @@ func (h Handler) readFacts() (*diagnosis.Cluster, error) {
 	deleted, deletedErr := h.Cluster.DeletedFailures()
 	lastBackup, backupErr := h.Cluster.LastBackup()
 	c := &diagnosis.Cluster{
-		MetaLeader:      newPartitionJSON(nodes, 0).leader(),
+		MetaLeader:      newPartitionJSON(nodes, 0).Leader,
 		Nodes:           nodes,
 		Placement:       placed,
 		Pauses:          h.Cluster.Pauses(),
@@ -192,9 +185,11 @@ func newPartitionsJSON(nodes []relay.NodeStatus, placed *relay.Placement) []part
 		p := newPartitionJSON(nodes, place.Group)
 		p.Replicas = place.Replicas
 		changes := p.settled != placed.Version || willResize(nodes, p.Replicas, placed.WantedReplicas())
-		p.Moving = p.Leader != nil && (changes || len(p.Behind) > 0)
+		p.Moving = p.Leader != "" && (changes || len(p.Behind) > 0)
 		if at := slices.IndexFunc(lost, func(l placement.Lost) bool { return l.Group == p.ID }); at >= 0 {
-			p.MajorityLost = newLostJSON(&lost[at])
+			p.MajorityLost = true
+			p.Missing = lost[at].Missing
+			p.Lost = newLostJSON(&lost[at])
 		}
 
 		switch {
@@ -208,25 +203,6 @@ func newPartitionsJSON(nodes []relay.NodeStatus, placed *relay.Placement) []part
 		all = append(all, p)
 	}
 	return all
-}
-
-func (p partitionJSON) leader() string {
-	if p.Leader == nil {
-		return ""
-	}
-	return *p.Leader
-}
-
-func (p partitionJSON) facts() diagnosis.Partition {
-	facts := diagnosis.Partition{
-		ID: p.ID, State: p.State, Leader: p.leader(), Replicas: p.Replicas, Voters: p.Voters, Behind: p.Behind,
-		Moving: p.Moving,
-	}
-	if p.MajorityLost != nil {
-		facts.MajorityLost = true
-		facts.Missing = p.MajorityLost.Missing
-	}
-	return facts
 }
 
 // willResize reports whether a partition has too many replicas, or too few while a node could take one.
@@ -283,7 +259,7 @@ func newNodeJSON(n *relay.NodeStatus, distrusted []string) nodeJSON {
 // newPartitionJSON returns the state of a raft group as its leader reports it. If two nodes claim to be the leader, the
 // one with the later term counts.
 func newPartitionJSON(nodes []relay.NodeStatus, group uint32) partitionJSON {
-	s := partitionJSON{ID: group, Behind: []string{}}
+	s := partitionJSON{Partition: diagnosis.Partition{ID: group, Behind: []string{}}}
 	least := uint64(0)
 	for i := range nodes {
 		if slices.Contains(nodes[i].Behind, group) {
@@ -300,8 +276,9 @@ func newPartitionJSON(nodes []relay.NodeStatus, group uint32) partitionJSON {
 			if g.SnapshotPercent != nil {
 				s.Arrived = g.SnapshotPercent
 			}
-			if g.Leader && (s.Leader == nil || g.Term > s.Term) {
-				s.Leader = &nodes[i].Node.ID
+			if g.Leader && (s.Leader == "" || g.Term > s.Term) {
+				s.Leader = nodes[i].Node.ID
+				s.LeaderOrNull = &nodes[i].Node.ID
 				s.Term = g.Term
 				s.Voters = g.Voters
 				s.AppliedIndex = g.Applied

@@ -156,7 +156,8 @@ func (l *outageLog) end(w *relay.Webhook, since int64) {
 
 // replay returns the attributes that say how to replay a webhook's failures since a time.
 func (l *outageLog) replay(w *relay.Webhook, since int64) []any {
-	return []any{"auto_replay", w.AutoReplay, "replay", remedy.Replay(w.ID, l.KeyStore.TenantName(w.Tenant), since)}
+	command := remedy.Resend(l.KeyStore.TenantName(w.Tenant), w.ID, "--failed", since)
+	return []any{"auto_replay", w.AutoReplay, "replay", command}
 }
 
 func (l *outageLog) write(w *relay.Webhook, message string, since int64, more ...any) {
