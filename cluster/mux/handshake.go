@@ -115,7 +115,7 @@ func (m *Mesh) checkPeer(nc net.Conn, self, p Peer) error {
 		return ErrDialedSelf
 	case p.Node == self.Node:
 		return fmt.Errorf("%w: %q", ErrNameTaken, p.Node)
-	case p.Format < m.opt.MinFormat:
+	case p.Format < m.opt.MinFormat && p.Address != "": // a caller without an address has no replicas, and no format
 		return fmt.Errorf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the version of "+
 			"node %s; upgrade one release at a time, or stop all older nodes and upgrade them together", p.Node, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && (p.Origin.Cluster == self.Cluster || self.Origin.Cluster == p.Cluster):

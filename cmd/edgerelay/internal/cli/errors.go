@@ -144,6 +144,7 @@ var parserMessages = []struct {
 	{regexp.MustCompile(`^(--[a-z-]+): (?:missing value|expected .* value but got "EOL").*`), "$1 needs a value"},
 	{regexp.MustCompile(`^(--[a-z-]+): expected duration but got ("[^"]*").*`), "$1: $2 is not a duration such as 30s or 36h"},
 	{regexp.MustCompile(`^(--[a-z-]+): expected a valid \d+ bit int but got ("[^"]*").*`), "$1: $2 is not a whole number"},
+	{regexp.MustCompile(`,"" but got`), " but got"}, // the default of an optional enum
 	{regexp.MustCompile(`^expected "<webhook>.*`), "missing argument <webhook>: `edgerelay webhooks list` shows names and ids"},
 	{regexp.MustCompile(`^expected "(<[a-z-]+>).*`), "missing argument $1"},
 	{regexp.MustCompile(`^missing positional arguments (.*)`), "missing arguments $1"},

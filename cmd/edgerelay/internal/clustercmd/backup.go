@@ -12,7 +12,6 @@ import (
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/backup"
-	"github.com/omnisales/edgerelay/sdk/client"
 )
 
 type clusterBackupCmd struct {
@@ -136,12 +135,7 @@ func (c *clusterBackupCmd) request(ctx context.Context, s *cli.Session) (io.Read
 	if !c.NoEvents {
 		return s.Backup(ctx)
 	}
-
-	body, err := s.BackupWithoutEvents(ctx)
-	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Field == "no_events" {
-		return nil, errors.New("the node's version is too old for --no-events: upgrade the node, or make a full backup")
-	}
-	return body, err
+	return s.BackupWithoutEvents(ctx)
 }
 
 // download stores a backup, and returns its header and size. where names the destination for the user.

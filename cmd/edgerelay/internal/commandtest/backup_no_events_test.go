@@ -2,8 +2,6 @@ package commandtest_test
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -151,19 +149,6 @@ func TestBackupWithoutEventsIsNamedAndAudited(t *testing.T) {
 		if strings.Count(log, "no_events") != 1 || strings.Count(log, "cluster.backup") != 3 {
 			t.Errorf("want one backup without events and both full ones in %s", log)
 		}
-	})
-}
-
-func TestBackupWithoutEventsNeedsANewerNode(t *testing.T) {
-	servertest.Run(t, func(t *testing.T) {
-		older := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.WriteHeader(http.StatusBadRequest)
-			io.WriteString(w, `{"success":false,"error":{"code":"invalid","message":"unknown","field":"no_events"}}`)
-		}))
-
-		dir := t.TempDir()
-		backUp(t, older.URL, "--no-events", "--dir", dir).Want(t, 1, "upgrade the node")
-		wantFiles(t, dir)
 	})
 }
 

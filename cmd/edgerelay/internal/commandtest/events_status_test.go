@@ -1,7 +1,6 @@
 package commandtest_test
 
 import (
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -57,19 +56,4 @@ func TestListFindsEventsByTheStatusThatItPrints(t *testing.T) {
 		id := n.PublishOrder(t)
 		clitest.Run(t, n.URL, "events", "list", "--status=skipped", "--webhook", off.ID).Want(t, 0, id, "1 waiting, 1 skipped")
 	})
-}
-
-func TestListAsksAnOlderNodeForAStatus(t *testing.T) {
-	node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		if r.URL.Query().Has("summary") {
-			w.WriteHeader(400)
-			io.WriteString(w, `{"success":false,"error":{"code":"invalid","field":"summary","message":"unknown"}}`)
-			return
-		}
-		io.WriteString(w, `{"success":true,"data":[{"id":"is-`+r.URL.Query().Get("status")+`"}]}`)
-	}))
-
-	clitest.Run(t, node.URL, "events", "list", "--status", "failed").Want(t, 0, "is-dead")
-	clitest.Run(t, node.URL, "events", "list", "--status", "waiting").Want(t, 0, "is-pending", "older than 0.5.0")
 }

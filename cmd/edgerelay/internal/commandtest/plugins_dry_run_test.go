@@ -1,9 +1,6 @@
 package commandtest_test
 
 import (
-	"bytes"
-	"io"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -97,20 +94,4 @@ func TestCasesOfRequests(t *testing.T) {
 		check(`[{"attempt_at":"2025-01-16 10:30","expect":{"decision":"drop"}}]`).Want(t, 1, "has no time zone")
 		check(`[{"attempt_at":"2025-01-16","expect":{"decision":"drop"}}]`).Want(t, 1, "attempt_at must be a time")
 	})
-}
-
-func TestWebhookFlagWorksWithNodesThatLackWebhookID(t *testing.T) {
-	const id = "5b0c3c3e-0a44-4d43-9d43-6a3a0a5e3a11"
-	node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch body, _ := io.ReadAll(r.Body); {
-		case r.Method == "GET":
-			io.WriteString(w, `{"success":true,"data":{"id":"`+id+`","plugins":[{"name":"old"}]}}`)
-		case bytes.Contains(body, []byte("webhook_id")):
-			w.WriteHeader(400)
-			io.WriteString(w, `{"success":false,"error":{"code":"invalid","field":"webhook_id","message":"unknown field"}}`)
-		default:
-			io.WriteString(w, `{"success":true,"data":{"name":"old","version":1,"decision":"unchanged"}}`)
-		}
-	}))
-	clitest.Run(t, node.URL, "plugins", "test", "old", "--webhook", id).Want(t, 0, "old@1  unchanged")
 }

@@ -80,16 +80,16 @@ func TestStrictPushRefusesFailingVersions(t *testing.T) {
 	})
 }
 
-func TestPushToNodeWithoutPreviews(t *testing.T) {
+func TestPushWhenThePreviewFails(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		node, _ := url.Parse(startWithShape(t).URL)
 		direct := &http.Transport{DialContext: servertest.Dial, DisableKeepAlives: true}
-		older := servertest.NewServer(t, &httputil.ReverseProxy{Transport: direct, Rewrite: func(r *httputil.ProxyRequest) {
+		proxy := servertest.NewServer(t, &httputil.ReverseProxy{Transport: direct, Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(node)
 			r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "/preview", "/unknown", 1)
 		}})
-		pushShape(t, older.URL, "e.more = 1", "--strict").Want(t, 1, "nothing was uploaded", "older")
-		pushShape(t, older.URL, "e.more = 2").Want(t, 0, "shape@2", "there is no preview")
+		pushShape(t, proxy.URL, "e.more = 1", "--strict").Want(t, 1, "nothing was uploaded")
+		pushShape(t, proxy.URL, "e.more = 2").Want(t, 0, "shape@2", "there is no preview")
 	})
 }
 

@@ -74,7 +74,7 @@ func TestVerbsOnPlugins(t *testing.T) {
 	clitest.Run(t, n.URL, "webhooks", "update", w.ID, "--plugin", `probe@1={"do":"log","size":2}`, "--plugin", `probe={"do":"return","code":2,"reason":"none of it"}`).Want(t, 0, "probe=")
 	clitest.Run(t, n.URL, "publish", "order.created", "--data", `{}`).Want(t, 0)
 	servertest.Eventually(t, "the drop with its reason and the log", func() bool {
-		out := clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "filtered").Want(t, 0).Out
+		out := clitest.Run(t, n.URL, "webhooks", "logs", w.ID, "--status", "skipped").Want(t, 0).Out
 		return strings.Contains(out, "probe@1 drop  none of it\n") && strings.Contains(out, "  probe  info: xx\n")
 	})
 	clitest.Run(t, n.URL, "plugins", "release", w.ID, "probe").Want(t, 1, "not_found")
