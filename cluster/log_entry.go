@@ -41,7 +41,7 @@ func appendEntry(b []byte, version byte, l *raft.Log, data []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, entrySum(l.Index, b[start:]))
 }
 
-// encodeForPeer appends an entry for a node that can decompress it.
+// encodeForPeer appends an entry for another node.
 func (g *Group) encodeForPeer(b []byte, l *raft.Log) []byte {
 	block := l.Extensions
 	if block == nil && l.Type == raft.LogCommand {

@@ -38,6 +38,9 @@ func (n *Node) SetPeers(addresses map[string]string) { n.mesh.SetPeers(addresses
 // Peers returns the state of the connection to each other node.
 func (n *Node) Peers() map[string]Status { return n.mesh.Peers() }
 
+// MinPeerFormat returns Options.MinPeerFormat.
+func (n *Node) MinPeerFormat() int { return n.opt.MinPeerFormat }
+
 // ID returns the group's id.
 func (g *Group) ID() GroupID { return g.id }
 

@@ -44,7 +44,7 @@ var firstImports = []hostFunc{
 	{"env", "abort", "iiii", "", abort},
 }
 
-// laterImports are unknown to nodes before command format 8: see relay.Plugin.LaterImports.
+// laterImports can change more of a request than its body and headers: see relay.Plugin.LaterImports.
 var laterImports = []hostFunc{
 	{"edgerelay", "output_raw", "iiii", "i", outputRaw},
 	{"edgerelay", "method_set", "ii", "i", methodSet},

@@ -71,8 +71,8 @@ func (o *Outcome) TimedOut() bool {
 	return o.StatusCode == 504 || ParseAttemptError(o.Error).Code == AttemptTimeout
 }
 
-// AttemptDetails are the details of an attempt that is kept in full. The request's path, headers and body are not stored:
-// they are rebuilt from the event by running its plugin chain again. Only those of a test are stored.
+// AttemptDetails are the details of an attempt that is kept in full. The request's path, headers and body are not
+// stored: they are rebuilt from the event by running its plugin chain again. Only those of a test are stored.
 type AttemptDetails struct {
 	ResponseHeaders [][2]string  `json:"h,omitempty"`
 	ResponseBody    []byte       `json:"b,omitempty"`

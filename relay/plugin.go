@@ -18,7 +18,7 @@ type Plugin struct {
 	Size    int    `json:"size"`    // of the uploaded module, bytes
 	// Engine is the SHA-256 of the module that runs this one, in hex, if this one is a script. That module is stored, too.
 	Engine string `json:"engine,omitempty" since:"6"`
-	// LaterImports is true if the module or its engine imports a function that nodes before command format 8 lack.
+	// LaterImports is true if the module or its engine imports a function that came with format 8, as for a path.
 	LaterImports bool `json:"later_imports,omitempty" since:"8"`
 
 	Exports []string `json:"exports"`

@@ -137,8 +137,8 @@ func ReservedHeader(name string) bool {
 	return slices.Contains(OwnHeaders, low) || strings.HasPrefix(low, "x-webhook-") || strings.HasPrefix(low, "webhook-")
 }
 
-// Signature describes an additional signature of requests, in the form of another system, for receivers that verify that
-// form. It has either a Preset or the other fields; both may have a Secret. Package signature explains templates.
+// Signature describes an additional signature of requests, in the form of another system, for receivers that verify
+// that form. It has either a Preset or the other fields; both may have a Secret. Package signature explains templates.
 type Signature struct {
 	Preset    string            `json:"preset,omitempty" values:"none,convoy,github,outpost,shopify,stripe,svix"`
 	Headers   map[string]string `json:"headers,omitempty"` // a template for each header

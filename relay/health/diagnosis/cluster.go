@@ -17,7 +17,8 @@ type Cluster struct {
 	ExceededShares  []ExceededShare
 }
 
-// Partition is the state of a partition, summed up from the reports of its nodes. The API shows it with these JSON names.
+// Partition is the state of a partition, summed up from the reports of its nodes. The API shows it with these JSON
+// names.
 type Partition struct {
 	ID       uint32   `json:"id"`
 	State    string   `json:"state"` // PartitionOpen, PartitionClosed or PartitionComing

@@ -37,8 +37,8 @@ type combination struct {
 	decided     bool   // the next step ends the combining
 }
 
-// beginCombination has the deliveries of a key combined, from its active one on. The caller has returned that one to the
-// waiting ones, or left it in its row. The winners take over its wait.
+// beginCombination has the deliveries of a key combined, from its active one on. The caller has returned that one to
+// the waiting ones, or left it in its row. The winners take over its wait.
 func (o *orderQueues) beginCombination(q *orderQueue, since time.Time, waitsSince int64) {
 	head := q.head
 	delete(o.groupOf, head)

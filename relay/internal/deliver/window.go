@@ -120,7 +120,8 @@ func (l *lane) hasRoom() bool {
 	}
 }
 
-// supply returns how many new deliveries a lane needs in memory to keep its throughput. Large events leave room for fewer.
+// supply returns how many new deliveries a lane needs in memory to keep its throughput. Large events leave room for
+// fewer.
 func (l *lane) supply() int {
 	if l.d.window.bytes.Load() >= 2*l.d.engine.bounds.bytes {
 		return 1

@@ -24,7 +24,7 @@ package state
 const Format = Format12
 
 // MinFormat is the format of the previous release. A node refuses connections with nodes of older formats, and raises
-// older data to this format before it serves: see metadata.Group.ActivateFormat. So other code asks only about newer
+// older data to this format before it serves: see upgrade.go in replica/reconcile. So other code asks only about newer
 // formats. The older ones remain in the tags and tables of stored data.
 const MinFormat = Format11
 

@@ -66,7 +66,7 @@ func (c *Export) Run(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	endpoints, err := inboundEndpoints(ctx, s.Client)
+	endpoints, err := cli.Collect(s.ListInbound(ctx))
 	if err != nil {
 		return err
 	}

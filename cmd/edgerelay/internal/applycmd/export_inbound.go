@@ -1,19 +1,13 @@
 package applycmd
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
-
-func inboundEndpoints(ctx context.Context, api *client.Client) ([]*client.Inbound, error) {
-	return cli.Collect(api.ListInbound(ctx))
-}
 
 // exportInbound adds the inbound endpoints to files, and the variables for their secrets to found. Without endpoints it
 // adds no file.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 	"github.com/omnisales/edgerelay/sdk/client"
@@ -77,7 +78,7 @@ func newVariables(ctx context.Context, api *client.Client) *variables {
 
 		_, found, err := webhookNodes(webhooks)
 		_, settingsErr := settingsNode(settings, found)
-		endpoints, listErr := inboundEndpoints(ctx, api)
+		endpoints, listErr := cli.Collect(api.ListInbound(ctx))
 		_, inboundErr := inboundNodes(endpoints, found)
 		return found, cmp.Or(err, settingsErr, listErr, inboundErr)
 	})}

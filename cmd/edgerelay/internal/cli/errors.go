@@ -76,8 +76,6 @@ var RouteCommands = []struct{ Route, Command string }{
 	{"GET /api/plugins/{name}/versions", "plugins list {name}"},
 	{"GET /api/tenants", "tenants list"},
 	{"POST /api/tenants", "tenants create"},
-	{"GET /api/tenants", "tenants list"},
-	{"POST /api/tenants", "tenants create"},
 	{"GET /api/portal-links", "portal list"},
 	{"GET /api/keys", "keys list"},
 	{"POST /api/keys", "keys create"},

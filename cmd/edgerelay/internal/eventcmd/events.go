@@ -90,7 +90,7 @@ func countByStatus(e *client.Event) string {
 	for _, d := range e.Deliveries {
 		by[statusOf(&d)+cli.Unless(!d.WillResend, " (will be resent)")]++
 	}
-	if e.FailedFilters > by["failed"]+by["waiting"] { // nodes before 0.6.0 have no deliveries for them
+	if e.FailedFilters > by["failed"]+by["waiting"] { // events from before 0.6.0 have no deliveries for them
 		by["failed"] += e.FailedFilters
 	}
 	return cmp.Or(joinCounts(by), "skipped")

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -19,14 +20,20 @@ const dataDirName = "data-dir"
 // chooseDataDir sets the data directory. If the text of the setting itself names a directory with data, it returns an
 // error, because the node would otherwise start empty beside that data.
 func (c *ConfigFile) chooseDataDir(k *kong.Context, f *kong.Flag) error {
-	text, _ := c.source(k, f)
+	text, source := c.source(k, f)
 	dir, err := c.expandDataDir(f, text)
 	if err != nil {
 		return err
 	}
 
-	if text != dir && hasData(text) && !isSameFile(text, dir) {
-		return fmt.Errorf("the setting stands for %q, but the directory named %q has data; move or rename it", dir, text)
+	literals := []string{text}
+	if variable, isSet := os.LookupEnv(cli.Variable(f.Name)); isSet && source != fromFlag && !c.used[f.Name] {
+		literals = append(literals, cmp.Or(variable, ".")) // with its quotes and comments
+	}
+	for _, literal := range literals {
+		if hasData(literal) && !isSameFile(literal, dir) {
+			return fmt.Errorf("the setting stands for %q, but the directory %q has data; move or rename it", dir, literal)
+		}
 	}
 
 	f.Target.SetString(dir)

@@ -38,7 +38,7 @@ func TestDataDirIsExpandedUnlessItsTextNamesData(t *testing.T) {
 		"data-dir: $HOME/relay":               "$HOME/relay",
 		"data-dir: ${NOT_SET:-~}/relay":       "${NOT_SET:-~}/relay",
 		"data-dir: “~/relay”\u00a0\nzone: a":  "“~/relay”\u00a0",
-		"EDGERELAY_DATA_DIR=~/relay # volume": "~/relay",
+		"EDGERELAY_DATA_DIR=~/relay # volume": "~/relay # volume",
 		"--data-dir=~/relay":                  "~/relay",
 	} {
 		t.Run("", func(t *testing.T) {

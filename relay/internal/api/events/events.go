@@ -40,7 +40,7 @@ type Store interface {
 	Resend(
 		ctx context.Context, w *relay.Webhook, partition int, sequence uint64, opt partitionstate.ResendOptions,
 	) (int, error)
-	// EndWait makes a delivery that waits for its retry due now, or gives up an unfinished one.
+	// GiveUp turns an unfinished delivery into a failure.
 	GiveUp(ctx context.Context, webhook uint32, partition int, sequence uint64) error
 	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
 	TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error

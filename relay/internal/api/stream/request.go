@@ -4,7 +4,7 @@ package stream
 type Request struct {
 	Tenant  uint32
 	After   string                      // id of the last message received; "": start now
-	Kind    Kind                  // 0: both
+	Kind    Kind                        // 0: both
 	Type    func(eventType string) bool // nil: every type
 	Webhook uint32                      // only its attempts and events; 0: of all webhooks
 	// Allowed is called before each write, and from time to time. The stream ends when it returns false.

@@ -65,8 +65,8 @@ func checkText(path, text string, f setting.Field) error {
 }
 
 // readPlain reads a setting that has no code of its own. The default is stored as the zero value, which is left out of
-// the command. So nodes of the previous release can apply that, although they don't know the setting. The exception is the
-// default true, which is stored as it is.
+// the command. So nodes of the previous release can apply that, although they don't know the setting. The exception is
+// the default true, which is stored as it is.
 func readPlain[T any](raw []byte, name string, to *T, read func([]byte, string, *T) error) error {
 	f := setting.Fields[name]
 	isNull := f.Nullable && string(raw) == "null"

@@ -13,7 +13,8 @@ import (
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
-// The readers of settings that are not plain are here, or in a file named after the setting. Input.readSetting calls them.
+// The readers of settings that are not plain are here, or in a file named after the setting. Input.readSetting calls
+// them.
 
 func (in *Input) readIsActive(raw []byte) error {
 	return decode.Bool(raw, "is_active", &in.Webhook.Active)

@@ -32,8 +32,8 @@ func (s Source) Category() Category {
 func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry || s == FromFailure }
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
-// its own, so that it can be refilled alone. Sources of the same category take turns. A batch starts with the source that
-// has the turn, and fills up from the following ones.
+// its own, so that it can be refilled alone. Sources of the same category take turns. A batch starts with the source
+// that has the turn, and fills up from the following ones.
 type Queue[T any] struct {
 	bySource [sources]queue.Ring[T]
 	held     [sources]bool

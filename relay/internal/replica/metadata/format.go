@@ -38,8 +38,7 @@ func (g *Group) RequireFormat(ctx context.Context, needs state.Needs) error {
 	}
 }
 
-// ActivateFormat activates the newest format that all members know, unless that format is active already. It raises
-// older data at least to state.MinFormat. A node calls it before it opens its partitions.
+// ActivateFormat activates the newest format that all members know, unless that format is active already.
 func (g *Group) ActivateFormat(ctx context.Context) error {
 	known := g.knownFormat()
 	if g.FormatActive(known) {
@@ -51,21 +50,7 @@ func (g *Group) ActivateFormat(ctx context.Context) error {
 		return err
 	}
 
-	// A member that is too old can't connect before it is upgraded, so its record must not hold the others back.
-	ctx = relay.WithAudit(ctx, nil)
-	for _, member := range g.Members.All() {
-		if member.CommandFormat >= known {
-			continue
-		}
-
-		raised := *member
-		raised.CommandFormat = known
-		if _, err := g.Propose(ctx, &metastate.PutNode{Node: &raised}); err != nil {
-			return err
-		}
-	}
-
-	if _, err := g.Propose(ctx, &metastate.RaiseFormat{Format: known}); err != nil {
+	if _, err := g.Propose(relay.WithAudit(ctx, nil), &metastate.RaiseFormat{Format: known}); err != nil {
 		return err
 	}
 	return g.CatchUp(ctx) // the leader doesn't wait for this node if its lease has expired meanwhile
@@ -74,11 +59,11 @@ func (g *Group) ActivateFormat(ctx context.Context) error {
 // activeFormat returns the newest active format. The formats of the first release need no activation.
 func (g *Group) activeFormat() int { return max(state.FormatDeleteReplayed, int(g.usedFormat.Load())) }
 
-// knownFormat returns the newest format that every member knows when it is connected.
+// knownFormat returns the newest format that all members have reported.
 func (g *Group) knownFormat() int {
 	known := g.opt.Self.CommandFormat
 	for _, member := range g.Members.All() {
-		known = min(known, max(member.CommandFormat, state.MinFormat))
+		known = min(known, member.CommandFormat)
 	}
 
 	for _, id := range NodesOf(g.group) {
@@ -116,7 +101,7 @@ func (g *Group) CheckCommand(ctx context.Context, check func([]byte, int) ([]byt
 }
 
 // lockOutOlderReleases makes the data directory unreadable for programs that lack the format in use. They would drop
-// fields that they don't know. Data below state.MinFormat gets no mark, so that its release can still open it.
+// fields that they don't know. Data below state.MinFormat gets no mark, because releases before format 8 refuse any.
 func (g *Group) lockOutOlderReleases() {
 	if used := int(g.usedFormat.Load()); used >= state.MinFormat {
 		_ = g.opt.Node.RequireFormat(used) // a failed write ends the process

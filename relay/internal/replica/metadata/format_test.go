@@ -84,7 +84,8 @@ func TestCommandIsWholeIfItsFormatBecomesActiveDuringTheCheck(t *testing.T) {
 	})
 }
 
-// The leader may be the older node, which would not understand the URL. So the node that creates the command rejects it.
+// The leader may be the older node, which would not understand the URL. So the node that creates the command rejects
+// it.
 func TestNewFeatureWaitsForAllNodes(t *testing.T) {
 	t.Parallel()
 	replicatest.WithThreeNodesOf(t, state.MinFormat, func(r *replicatest.Cluster) {

@@ -72,6 +72,9 @@ func (n *Node) run() {
 		return
 	}
 	n.retry("compare the clocks", n.clocks.compare)
+	n.wg.Go(n.followUpgrade)
+	n.retry("raise the format of old members", n.raiseOldMembers)
+
 	var placed *relay.Placement
 	n.retry("register this node and read the placement", func(ctx context.Context) (err error) {
 		if err = n.Metadata.RegisterSelf(ctx); err == nil {
@@ -79,7 +82,6 @@ func (n *Node) run() {
 		}
 		return err
 	})
-	n.wg.Go(n.followUpgrade)
 	n.retry("activate the command format", n.Metadata.ActivateFormat)
 	if n.ctx.Err() != nil {
 		return

@@ -117,3 +117,21 @@ func TestOldNodeThatReturnsGetsNothingUntilItIsUpgraded(t *testing.T) {
 		}
 	})
 }
+
+func TestFormatStaysWhileThePreviousReleaseServesAnOldNode(t *testing.T) {
+	t.Parallel()
+	withOldCluster(t, func(r *replicatest.Cluster, restart func(int, ...string)) {
+		restart(state.MinFormat, "n1", "n2")
+		r.Ready()
+
+		restart(state.Format, "n1")
+		n := r.Nodes["n1"]
+		r.WaitFor("the reason is logged", func() bool { return n.Log.Times("upgrade or stop it") > 0 })
+		if n.Service.Metadata.FormatActive(state.MinFormat) || n.Service.Cluster.Ready() == nil {
+			r.Error("the new node has raised the format, or serves without it")
+		}
+
+		restart(state.MinFormat, "n3")
+		r.Ready()
+	})
+}

@@ -126,6 +126,12 @@ func (c *Cluster) Open(name string) {
 		secrets = n.SecretFile
 	}
 	n.Host, n.Dead, n.Instance = c.Net.Host(name), false, &Instance{Registry: registry.New(), Attach: c.attach, SecretFile: secrets}
+
+	minPeerFormat := 0 // as in earlier releases
+	if c.Format == state.Format {
+		minPeerFormat = state.MinFormat
+	}
+
 	var err error
 	n.Node, err = cluster.Open(cluster.Options{
 		Dir:           "data",
@@ -133,7 +139,7 @@ func (c *Cluster) Open(name string) {
 		NodeID:        name,
 		Merge:         partitionstate.MergeCounters,
 		Format:        c.Format,
-		MinPeerFormat: min(c.Format, state.MinFormat),
+		MinPeerFormat: minPeerFormat,
 		Layout:        cluster.Layout(partitionstate.Layout),
 		Listener:      n.Host.Listen(name + c.AddressSuffix),
 		Advertise:     name + c.AddressSuffix,

@@ -28,10 +28,10 @@ const permitted = {
   admin: ['read', 'replay', 'resend', 'customer', 'manage', 'admin'],
 };
 
-/** tenantIn returns the tenant that an address names, or ''. */
+/** tenantIn returns the tenant that an address names, or ''. The docs of 0.6.0 show ?store= for bookmarks. */
 export function tenantIn(address = globalThis.location?.search || '') {
   const params = new URLSearchParams(address.match(/\?[^#]*/)?.[0]);
-  return params.get('tenant') || '';
+  return params.get('tenant') || params.get('store') || '';
 }
 
 // roleIn returns the role that the session has in a tenant as an admin, or through a person's groups.

@@ -38,8 +38,8 @@ func (s setting) FieldsType() string {
 	return cmp.Or(s.Generate.At("go").Text("fields"), derived)
 }
 
-// sentType returns the type of a part in requests. Its zero value is not sent, so it is a pointer if a zero differs from
-// the default.
+// sentType returns the type of a part in requests. Its zero value is not sent, so it is a pointer if a zero differs
+// from the default.
 func (f field) sentType() string {
 	derived := f.ClientType()
 	mayBeZero := derived == "bool" || f.IsNumber() && f.allowsZero()
