@@ -123,8 +123,10 @@ type NodeStatus struct {
 	// ClockOffset is how far the clock is ahead of most nodes' clocks, as the asking node computes it; nil: unknown.
 	ClockOffset *time.Duration `json:"-"`
 	// ConnectionError is why the asking node has no connection to this one, or "".
-	ConnectionError string       `json:"-"`
-	Certificates    Certificates `json:"certificates,omitzero"`
+	ConnectionError string `json:"-"`
+	// TooOld means that the asking node refuses the version of this one.
+	TooOld       bool         `json:"-"`
+	Certificates Certificates `json:"certificates,omitzero"`
 	// Behind has the groups in which the node can't stand in for another one yet.
 	Behind []uint32 `json:"behind,omitempty"`
 	// DiskFull means that the partitions that the node leads accept no events.

@@ -16,6 +16,9 @@ var (
 // ErrNameTaken means that another node uses this node's name.
 var ErrNameTaken = errors.New("another node has the same name: give each its own id")
 
+// errTooOld means that a node's Peer.Format is below Options.MinFormat.
+var errTooOld = errors.New("runs a version of edgerelay that is too old for a rolling upgrade")
+
 // ErrDialedSelf means that an address given for another node is this node's own.
 var ErrDialedSelf = errors.New("this is the node itself")
 

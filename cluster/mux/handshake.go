@@ -116,8 +116,8 @@ func (m *Mesh) checkPeer(nc net.Conn, self, p Peer) error {
 	case p.Node == self.Node:
 		return fmt.Errorf("%w: %q", ErrNameTaken, p.Node)
 	case p.Format < m.opt.MinFormat && p.Address != "": // a caller without an address has no replicas, and no format
-		return fmt.Errorf("node %s runs a version of edgerelay that is too old for a rolling upgrade to the version of "+
-			"node %s; upgrade one release at a time, or stop all older nodes and upgrade them together", p.Node, self.Node)
+		return fmt.Errorf("node %s %w to the version of node %s; upgrade one release at a time, "+
+			"or stop all older nodes and upgrade them together", p.Node, errTooOld, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && (p.Origin.Cluster == self.Cluster || self.Origin.Cluster == p.Cluster):
 		return fmt.Errorf("the cluster was recovered, and node %q or %q has not joined it yet: keep its data", p.Node, self.Node)
 	case p.Cluster != "" && self.Cluster != "" && p.Cluster != self.Cluster:

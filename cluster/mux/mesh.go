@@ -195,6 +195,7 @@ type Status struct {
 	Connected bool
 	Since     time.Time // when the connection was opened or lost
 	Error     string
+	TooOld    bool // the Error is that this node refuses the peer's format
 	// Inbound means that the peer has a connection to this node too. A firewall may block only one of the two.
 	Inbound bool
 }

@@ -165,6 +165,7 @@ func (p *peer) status() Status {
 		s.Peer, s.Connected = p.c.peer, true
 	} else if p.err != nil {
 		s.Error = p.err.Error()
+		s.TooOld = errors.Is(p.err, errTooOld)
 	}
 	s.Address = p.address
 	return s

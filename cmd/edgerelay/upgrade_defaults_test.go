@@ -61,7 +61,7 @@ func TestUpgrade_StoredWebhooksGetTheNewDefaults(t *testing.T) {
 	dir := t.TempDir()
 	key := filepath.Join(r.Dir, child.NodeName(0), "secret.key")
 	command(t, r.at(0).URL, "cluster", "restore", file, "--data-dir", dir, "--secret-key", key).Want(t, 0)
-	wantNewDefaults(startNode(t, dir))
+	wantNewDefaults(startNode(t, dir, "--cluster-addr", "127.0.0.1:0"))
 }
 
 // A webhook that a node of 0.6.0 switches off is inactive for an upgraded node, which can switch it on again.

@@ -84,6 +84,9 @@ func (f *findings) status(c *Cluster, n *relay.NodeStatus) {
 	}
 
 	switch {
+	case n.TooOld:
+		f.add(n.Node.ID, concern.SeverityCritical, "runs a version that is too old for this cluster",
+			"start it with the version of the other nodes")
 	case !n.Reachable && isCertificateError(n.ConnectionError):
 		f.add(n.Node.ID, concern.SeverityCritical, "has no connection because of a certificate: "+n.ConnectionError, "")
 	case !n.Reachable:

@@ -94,7 +94,12 @@ func withHelpHint(k *kong.Context, err error) error {
 	if k != nil && k.Selected() != nil && k.Selected().Name != "help" {
 		command = CommandLine(k.Selected())
 	}
-	return userinput.Mistake(err.Error() + "; see " + command + " --help")
+
+	message := err.Error() + "; see "
+	if strings.HasSuffix(err.Error(), "?") {
+		message = err.Error() + " See "
+	}
+	return userinput.Mistake(message + command + " --help")
 }
 
 // CommandPath returns the words that select a command, such as webhooks create.

@@ -61,6 +61,8 @@ func (d *Doctor) Run(ctx context.Context, s *cli.Session) error {
 	var f findings
 	c, err := settledCluster(ctx, s)
 	switch {
+	case err == nil && c.Findings == nil: // no findings must not pass for a healthy cluster
+		return errors.New("the node is too old for this program; run the doctor of its own version")
 	case err == nil:
 		f.clock(c.Date)
 		f = append(f, d.clusterFindings(c)...)

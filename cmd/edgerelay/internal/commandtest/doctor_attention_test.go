@@ -67,7 +67,8 @@ func TestDoctorWarnsIfItCannotTellWhetherEventsArrive(t *testing.T) {
 			case "/api/attention":
 				w.WriteHeader(http.StatusInternalServerError)
 			case "/api/cluster":
-				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
+				fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","findings":[],
+				"nodes":[{"id":"n1","status":"ready"}]}}`)
 			default:
 				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
 			}

@@ -37,3 +37,10 @@ func TestDoctorShowsTheFindingsOfTheServerAndAddsNone(t *testing.T) {
 		}
 	})
 }
+
+func TestDoctorRefusesANodeThatSendsNoFindings(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		url := serveCluster(t, `{"meta_leader":"n1","nodes":[{"id":"n1","status":"unreachable"}]}`)
+		clitest.Run(t, url, "doctor").Want(t, 1, "too old")
+	})
+}

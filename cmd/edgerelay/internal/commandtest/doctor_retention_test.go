@@ -16,7 +16,8 @@ func TestDoctorShowsHowFarBackTheDataReaches(t *testing.T) {
 		for shortened, want := range map[string]string{"false": "nothing within", "true": "recognized back to 2025-02"} {
 			data := map[string]string{
 				"/api/retention": `{` + times + `,"shortened":` + shortened + `}`,
-				"/api/cluster":   `{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}`,
+				"/api/cluster": `{"meta_leader":"n1","findings":[],
+				"nodes":[{"id":"n1","status":"ready"}]}`,
 			}
 			node := servertest.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				fmt.Fprintf(w, `{"success":true,"data":%s}`, cmp.Or(data[r.URL.Path], "[]"))

@@ -15,7 +15,8 @@ func TestDoctorNamesUsedScriptsWithAnOldEngine(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		const current = `{"name":"pinned","version":3,"used_by":["w1"]}`
 		answers := map[string]string{
-			"/api/cluster": `{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}],"partitions":[]}`,
+			"/api/cluster": `{"meta_leader":"n1","findings":[],
+				"nodes":[{"id":"n1","status":"ready"}],"partitions":[]}`,
 			"/api/tenants": `[{"name":"shop"}]`,
 			"/api/webhooks": `[{"id":"w1","status":"active",
 				"plugins":[{"name":"cents"},{"name":"mask@1"},{"name":"pinned@2"},{"name":"pinned"}]}]`,

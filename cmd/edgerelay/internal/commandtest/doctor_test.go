@@ -81,7 +81,8 @@ func TestDoctorFailsIfItsClockDiffersFromThatOfTheNode(t *testing.T) {
 				fmt.Fprint(w, `{"success":true,"data":[],"next_cursor":null}`)
 				return
 			}
-			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","nodes":[{"id":"n1","status":"ready"}]}}`)
+			fmt.Fprint(w, `{"success":true,"data":{"meta_leader":"n1","findings":[],
+				"nodes":[{"id":"n1","status":"ready"}]}}`)
 		}))
 		clitest.Run(t, server.URL, "doctor").Want(t, 1, "of this machine differ by 1h0m", "edgerelay: 1 of 2 checks failed")
 	})

@@ -98,6 +98,12 @@ func (l *Lease) CheckReplayed() error {
 	if err := l.Refusal(); err != nil {
 		return err
 	}
+
+	for _, other := range l.group.opt.Node.Peers() {
+		if other.TooOld {
+			return relay.TryAgain(1, other.Error)
+		}
+	}
 	return relay.TryAgain(1, "this node has just started and is waiting for the majority of the cluster")
 }
 

@@ -55,7 +55,7 @@ func (s *Status) ClusterStatus(ctx context.Context) ([]relay.NodeStatus, *relay.
 	var wg sync.WaitGroup
 	peers := s.Node.Peers()
 	for i, n := range nodes {
-		all[i].Node, all[i].ConnectionError = *n, peers[n.ID].Error
+		all[i] = relay.NodeStatus{Node: *n, ConnectionError: peers[n.ID].Error, TooOld: peers[n.ID].TooOld}
 		wg.Go(func() {
 			asked := time.Now()
 			if response := s.askStatus(ctx, n.ID); response != nil {

@@ -110,6 +110,11 @@ func TestOldNodeThatReturnsGetsNothingUntilItIsUpgraded(t *testing.T) {
 			r.Errorf("the old node has the webhook, or doesn't say why not: %v", old.Service.Cluster.Ready())
 		}
 
+		nodes, _ := r.Nodes["n1"].Service.Cluster.ClusterStatus(r.Context())
+		if !nodes[2].TooOld {
+			r.Errorf("the status doesn't say why n3 is missing: %+v", nodes[2])
+		}
+
 		restart(state.Format, "n3")
 		r.Ready()
 		if n := r.Nodes["n3"]; n.Registry.Find(1, "w") == nil || !n.Service.Metadata.FormatActive(state.Format) {
