@@ -102,7 +102,7 @@ func TestWaysToNameTheTenant(t *testing.T) {
 
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusForbidden)
-		io.WriteString(w, `{"error":{"code":"forbidden","message":"got `+r.Header.Get("Edgerelay-Store")+`"}}`)
+		io.WriteString(w, `{"error":{"code":"forbidden","message":"got `+r.Header.Get("Edgerelay-Tenant")+`"}}`)
 	}))
 	t.Setenv("EDGERELAY_SERVER", server.URL)
 	t.Setenv("OUTPOST_TOKEN", "token")

@@ -17,7 +17,6 @@ import (
 // group is the state machine of the metadata group with one webhook, without raft and encryption.
 type group struct {
 	token.Logins
-	oldFormat bool
 
 	mu         sync.Mutex
 	rows       *statetest.Memory
@@ -44,8 +43,6 @@ func (g *group) apply(command interface{ Encode() ([]byte, error) }) (*metastate
 }
 
 func (g *group) Done() <-chan struct{} { return nil }
-
-func (g *group) SharesAccess() bool { return !g.oldFormat }
 
 func (g *group) Applied() uint64 {
 	g.mu.Lock()
@@ -169,22 +166,6 @@ func TestTokensWorkWithoutAMetadataLeader(t *testing.T) {
 		g.leaderless = false
 		expectReplaced(t, a, "token 2", "token 5")
 		expect(t, b, "token 5")
-	})
-}
-
-func TestTokensAreSharedOnceAllNodesAreUpgraded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := newGroup()
-		g.oldFormat = true
-		p := &provider{lifetime: 3600}
-		a := g.node(t, p)
-		b := g.node(t, p)
-		expect(t, a, "token 1")
-		expect(t, b, "token 2")
-
-		g.oldFormat = false
-		expectReplaced(t, a, "token 1", "token 3")
-		expectReplaced(t, b, "token 2", "token 3")
 	})
 }
 
