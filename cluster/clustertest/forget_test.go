@@ -213,8 +213,11 @@ func TestNodesThatHaveAllLostWritesContinueWithTheLongestLog(t *testing.T) {
 			c.Propose(0, number)
 		}
 		c.WaitConverged() // so that the last write of each node has only the next entry
+
+		large := Number(99, 5000)
+		_, _ = rand.NewChaCha8([32]byte{}).Read(large[8:]) // it must stay larger than the harm when it is compressed
 		_, leader := c.Leader(0)
-		_, _ = leader.Propose(Number(99, 5000)).Wait()
+		_, _ = leader.Propose(large).Wait()
 		c.WaitConverged()
 		for _, name := range Names(3) {
 			c.Crash(name, 100)
