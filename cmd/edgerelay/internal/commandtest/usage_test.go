@@ -24,7 +24,7 @@ func TestVerbsFail(t *testing.T) {
 			{1, n.URL, "unauthorized: .*Give a key with --api-key or EDGERELAY_API_KEY", []string{"events", "get", "e"}},
 			{1, n.URL, "unauthorized: .*", []string{"events", "tail"}},
 			{2, "localhost", "--server: the server must be a URL such as http://127.0.0.1:8080.*", []string{"webhooks", "list"}},
-			{2, n.URL, "unknown command or argument list.*; see edgerelay --help", []string{"list"}},
+			{2, n.URL, "unknown command or argument list.* See edgerelay --help", []string{"list"}},
 			{2, n.URL, ".*--url=URL; see edgerelay webhooks create --help", []string{"webhooks", "create", "--events", "*"}},
 			{2, n.URL, "choose what to dismiss.*; see edgerelay webhooks dismiss --help", []string{"webhooks", "dismiss", "w", "fail_1", "--all"}},
 			{2, n.URL, "<webhook> is empty; .*", []string{"webhooks", "get", ""}},

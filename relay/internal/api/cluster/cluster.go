@@ -128,7 +128,7 @@ func (h Handler) SetLeaderZones() error {
 		if key != "zones" {
 			return decode.UnknownField(key, "zones")
 		}
-		given = true
+		given = string(raw) != "null"
 		return decode.Strings(raw, key, &zones, 256)
 	}); err != nil {
 		return err

@@ -130,6 +130,7 @@ func TestLeaderZoneNeedsANode(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, "--zone", "eu")
 		n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{}`)
+		n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{"zones":null}`)
 		refusal := n.Must(t, 400, "POST", "/api/cluster/leader-zones", `{"zones":["eu","EU"]}`)
 		if !strings.Contains(string(refusal.Raw), "the zones are eu") {
 			t.Errorf("got %s", refusal.Raw)
