@@ -25,7 +25,7 @@ type Failure struct {
 	Dismissed bool `since:"9"` // it is Dead, and a user has decided that it needs no attention
 }
 
-// Open reports whether the failure was neither replayed nor dismissed.
+// Open reports whether the failure has not been resent or dismissed.
 func (f *Failure) Open() bool { return f.State == Dead && !f.Dismissed }
 
 // AwaitsResend reports whether the failure will be resent automatically, as long as its webhook has AutoReplay.

@@ -106,11 +106,14 @@ func (c *besideCmd) runRound(ctx context.Context, b *bench.Runner, s, without *v
 
 // prepare starts the node of one side and creates its webhooks.
 func (c *besideCmd) prepare(ctx context.Context, b *bench.Runner, s *variant) (err error) {
-	if s.nodes, err = b.Start(ctx); err != nil {
+	s.nodes, err = b.Start(ctx)
+	if err != nil {
 		return err
 	}
 	api := s.nodes.Nodes[0].Client()
-	s.Event, s.Row.Batch, s.Expect = "order.created", 1, bench.PhaseSpec{Contains: bench.SampleText}
+	s.Event = "order.created"
+	s.Row.Batch = 1
+	s.Expect = bench.PhaseSpec{Contains: bench.SampleText}
 	if c.Customers > 0 {
 		s.Customer = "well"
 	}

@@ -66,7 +66,9 @@ func (c *manyCmd) measure(ctx context.Context, b *bench.Runner, webhooks int) er
 				return err
 			}
 		}
-		w.Event, w.Row.Batch, w.Expect = "order.created", 1, bench.PhaseSpec{Secrets: []string{first.Secret}, Contains: bench.SampleText}
+		w.Event = "order.created"
+		w.Row.Batch = 1
+		w.Expect = bench.PhaseSpec{Secrets: []string{first.Secret}, Contains: bench.SampleText}
 		if err := c.row(ctx, b, nodes, w, webhooks, to); err != nil {
 			return err
 		}

@@ -52,7 +52,9 @@ func BenchmarkStats(b *testing.B) {
 		}
 		for i := uint32(1); i <= benchWebhooks; i++ {
 			w := webtest.NewWebhook()
-			w.Ordinal, w.Tenant, w.ID = i, benchTenantOf(i), fmt.Sprint(i)
+			w.Ordinal = i
+			w.Tenant = benchTenantOf(i)
+			w.ID = fmt.Sprint(i)
 			n.Registry.Put(w)
 		}
 		opt := bareOptions()

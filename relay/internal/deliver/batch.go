@@ -101,7 +101,7 @@ type batchStep uint8
 const (
 	batchGrows      batchStep = iota // another delivery joins it
 	batchIsSealed                    // it can be sent
-	batchLeavesOver                  // the delivery fits neither in the batch nor back in the queue
+	batchLeavesOver                  // the delivery doesn't fit in the batch, and can't return to the queue
 )
 
 // continueBatch returns the next delivery of a batch that grows, or the result of sealBatch.

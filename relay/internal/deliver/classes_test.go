@@ -180,7 +180,10 @@ func (withoutSubscribers) ApplyFilters([]relay.Target, string, []byte) ([]relay.
 func effectsOf(t *testing.T, w *relay.Webhook, sending sender.Preparer) (got effects, o *relay.Outcome) {
 	t.Helper()
 	opt := Options{Preparer: sending, Down: func(*relay.Webhook, time.Time) {}, Abort: func() {}}
-	w.Tenant, w.Ordinal, w.Active, w.AutoReplay = 1, 1, true, true
+	w.Tenant = 1
+	w.Ordinal = 1
+	w.Active = true
+	w.AutoReplay = true
 	w.TimeoutSeconds, w.MaxRetries, w.MaxInFlight = 600, 1, 2
 	var now atomic.Int64 // in unix seconds
 	now.Store(1_700_000_000)

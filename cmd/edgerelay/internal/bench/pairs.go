@@ -93,7 +93,9 @@ type sideResult struct {
 
 // measurePair lets the base and the load take turns, so that other activity on the machine affects both alike.
 func (r *Runner) measurePair(ctx context.Context, name string) (result pairResult, err error) {
-	p, base, load := Pairs[name], &Side{}, &Side{}
+	p := Pairs[name]
+	base := &Side{}
+	load := &Side{}
 	receivers := []string{r.Receiver.URL}
 	if p.https {
 		var forget func()

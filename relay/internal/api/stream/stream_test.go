@@ -71,7 +71,9 @@ func TestResumedStreamsMissAndRepeatNothing(t *testing.T) {
 	var readers []*wanderer
 	for tenant := uint32(1); tenant <= 2; tenant++ {
 		for i, q := range requests {
-			q.Tenant, q.Allowed, q.After = tenant, always, string((idCodec{names.codec, tenant}).append(nil, cursor{{}}))
+			q.Tenant = tenant
+			q.Allowed = always
+			q.After = string((idCodec{names.codec, tenant}).append(nil, cursor{{}}))
 			readers = append(readers, &wanderer{q: q, rng: rand.New(rand.NewPCG(seed, uint64(tenant)<<8|uint64(i)))})
 		}
 	}

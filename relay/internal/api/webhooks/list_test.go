@@ -26,7 +26,10 @@ func TestARequestCountsOnlyTheDeliveriesOfItsWebhooks(t *testing.T) {
 	r.Judge.Partitions = counts
 	for i := range uint32(6) {
 		w := webtest.NewWebhook()
-		w.Ordinal, w.ID, w.Tenant, w.Customer = i+1, fmt.Sprint(i), 1+i%2, fmt.Sprint("cus_", i/4)
+		w.Ordinal = i + 1
+		w.ID = fmt.Sprint(i)
+		w.Tenant = 1 + i%2
+		w.Customer = fmt.Sprint("cus_", i/4)
 		r.Node.Registry.Put(w)
 	}
 	check := func(what string, err error, want ...uint32) {

@@ -89,7 +89,7 @@ func readPart(raw []byte, path, key string, object any) error {
 	return fmt.Errorf("the part %s has the type %s, which needs a reader of its own", name, part.Type())
 }
 
-// showObject returns the JSON of an object with all its parts, or nil if there is no object.
+// showObject returns the JSON of a nested setting, including all fields. It returns nil if object is nil.
 func showObject[T any](path string, object *T) json.RawMessage {
 	if object == nil {
 		return nil
