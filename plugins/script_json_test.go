@@ -35,10 +35,11 @@ type jsonScripts struct {
 	other  []byte // native for the engine of the flag, or nil
 }
 
-// runPlain is a JavaScript function that runs a script with JSON.parse and JSON.stringify.
+// runPlain is a JavaScript function that runs a script with JSON.parse and JSON.stringify. With three arguments,
+// JSON.stringify doesn't use the engine's writer.
 const runPlain = `(script, body, config) => {
   const {parse, stringify} = JSON, event = parse(body), configs = [parse(config), parse(config), parse(config)]
-  return stringify(script(event, {get config() { return configs.pop() }}) ?? event)
+  return stringify(script(event, {get config() { return configs.pop() }}) ?? event, null, '')
 }`
 
 func loadJSONScripts(tb testing.TB) *jsonScripts {
@@ -178,6 +179,35 @@ func TestScriptsPayOnlyForTheMembersThatTheyUse(t *testing.T) {
 	} {
 		if used > small*3/2 {
 			t.Errorf("a call uses %d fuel, but %d with %s", small, used, name)
+		}
+	}
+}
+
+func TestStringifyCopiesUnusedMembers(t *testing.T) {
+	t.Parallel()
+	h := openHost(t)
+	fuel := func(call string) int64 {
+		return h.runModule(transform(t, "return "+call+".length"), "", event("evt_1", kilobyte)).Steps[0].Fuel
+	}
+
+	copied := fuel("JSON.stringify(event)")
+	rewritten := fuel("JSON.stringify(event, null, '')")
+	if copied > rewritten/3 {
+		t.Errorf("JSON.stringify uses %d fuel, and %d if it reads all members", copied, rewritten)
+	}
+}
+
+// The results are texts, so the host doesn't make their escapes and numbers canonical.
+func TestStringifyWritesTheSameTextWithoutIndentation(t *testing.T) {
+	t.Parallel()
+	h := openHost(t)
+	compare := transform(t, `const copied = JSON.stringify(event), rewritten = JSON.stringify(event, null, '')
+		const written = JSON.stringify(event)
+		return [copied, written].filter(text => text !== rewritten)`)
+
+	for _, data := range generateData(t, true) {
+		if out := h.runModule(compare, "", event("evt_1", data)); string(out.Body) != "[]" {
+			t.Errorf("with %s\ngot %s %s", data, out.Body, out.Reason)
 		}
 	}
 }

@@ -623,12 +623,13 @@ JSValue read_event(JSContext *ctx, Text json, const Span *spans, size_t count) {
     return read_value(ctx, &json, 0);
 }
 
-// The writer. It follows JSON.stringify step by step, and leaves the canonical form of escapes to the host.
+// The writer. It follows JSON.stringify step by step.
 
 typedef struct {
     JSContext *ctx;
     uint8_t *start, *at, *end;
     JSShape *plain_shape; // the last one that has_plain_shape accepted
+    bool too_deep;        // values below MAX_DEPTH were left out
 } Writer;
 
 // The objects that are being written, from the innermost one.
@@ -661,6 +662,8 @@ static ALWAYS_INLINE void write_text(Writer *w, Text text, size_t length) {
 
 #define WRITE_WORD(w, word) write_text(w, (Text)word "\0\0\0\0\0\0\0", sizeof word - 1) // padded to eight bytes
 
+static const char short_escapes[' '] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r'};
+
 // Writes the content of any string. There must be room for one byte for each character.
 static no_inline void write_escaped(Writer *w, JSString *string) {
     bool wide = string->is_wide_char;
@@ -673,6 +676,11 @@ static no_inline void write_escaped(Writer *w, JSString *string) {
         }
         reserve(w, length - i);
         c = string_getc(string, &i);
+        if (c < ' ' && short_escapes[c]) {
+            *w->at++ = '\\';
+            *w->at++ = short_escapes[c];
+            continue;
+        }
         if (c == '"' || c == '\\') *w->at++ = '\\';
         if (c >= ' ' && !is_surrogate(c)) {
             w->at += utf8_encode(w->at, c);
@@ -841,7 +849,11 @@ static no_inline Outcome write_object(Writer *w, JSValueConst object, const Pare
     int depth = 0;
     for (; parent; parent = parent->parent, depth++)
         if (parent->object == self.object) return JS_ThrowTypeError(w->ctx, "circular reference"), THROWN;
-    if (depth >= MAX_DEPTH) return WRITE_WORD(w, "[]"), WRITTEN;
+    if (depth >= MAX_DEPTH) {
+        w->too_deep = true;
+        WRITE_WORD(w, "[]");
+        return WRITTEN;
+    }
     int is_array = js_is_array(w->ctx, object);
     reserve(w, 0);
     return is_array < 0 ? THROWN : is_array ? write_items(w, &self) : write_members(w, &self);
@@ -914,6 +926,22 @@ Outcome write_json(JSContext *ctx, JSValueConst value, Text *json, size_t *lengt
     *json = w.start;
     *length = w.at - w.start;
     return outcome;
+}
+
+// JSON.stringify without a replacer and indentation. Unlike that of QuickJS, it doesn't read lazy members.
+JSValue stringify_compact(JSContext *ctx, JSValueConst this, int argc, JSValueConst *argv) {
+    Writer w = {ctx};
+    grow(&w, 256);
+    Outcome outcome = write_value(&w, js_dup(argv[0]), JS_ATOM_empty_string, NULL);
+
+    JSValue text;
+    if (outcome == THROWN) text = JS_EXCEPTION;
+    else if (outcome == OMITTED) text = JS_UNDEFINED;
+    else if (w.too_deep) text = JS_JSONStringify(ctx, argv[0], JS_UNDEFINED, JS_UNDEFINED);
+    else text = JS_NewStringLen(ctx, (const char *)w.start, w.at - w.start);
+
+    js_free_rt(ctx->rt, w.start);
+    return text;
 }
 
 // Returns a member of a plain object, or undefined if it has none that can be read without running anything.

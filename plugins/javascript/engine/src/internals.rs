@@ -24,6 +24,7 @@ mod c {
         pub fn write_json(ctx: *mut JSContext, value: JSValue, json: *mut *const u8, length: *mut usize) -> i32;
         pub fn has_complete_events(result: JSValue) -> bool;
         pub fn big_int_to_json(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
+        pub fn stringify_compact(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
         pub fn date_to_iso_string(ctx: *mut JSContext, this: JSValue, argc: i32, argv: *mut JSValue) -> JSValue;
     }
 }
@@ -70,6 +71,7 @@ pub fn add_functions<'js>(to: &Object<'js>) -> Result<()> {
     to.set("config", native(Some(read_config), c"get config")?)?;
     to.set("bigIntToJSON", native(Some(c::big_int_to_json), c"toJSON")?)?;
     to.set("dateToISOString", native(Some(c::date_to_iso_string), c"toISOString")?)?;
+    to.set("stringifyCompact", native(Some(c::stringify_compact), c"stringify")?)?;
     to.set("exactNumber", Func::from(exact_number))?;
     to.set("hasLongNumber", Func::from(has_long_number))
 }
