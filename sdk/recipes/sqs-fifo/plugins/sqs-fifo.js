@@ -8,7 +8,7 @@ export default async function transform(event, ctx) {
     Id: id,
     MessageDeduplicationId: id,
     MessageGroupId: ctx.orderingKey ? await hash(ctx.store, ctx.orderingKey) : id,
-    MessageBody: JSON.stringify(event).replace(refusedBySQS, c => `\\u${c.charCodeAt(0).toString(16)}`),
+    MessageBody: escapeForSQS(JSON.stringify(event)),
     MessageAttributes: {
       event_id: { DataType: 'String', StringValue: ctx.id },
       event_type: { DataType: 'String', StringValue: ctx.event },
@@ -16,8 +16,10 @@ export default async function transform(event, ctx) {
   };
 }
 
-// JSON.stringify has escaped the other characters that SQS refuses.
-const refusedBySQS = /[\ufffe\uffff]/g;
+// JSON.stringify has escaped the other characters that SQS refuses. A regular expression would be much slower.
+function escapeForSQS(json) {
+  return json.replaceAll('\ufffe', '\\ufffe').replaceAll('\uffff', '\\uffff');
+}
 
 async function hash(...values) {
   const bytes = new TextEncoder().encode(JSON.stringify(values));

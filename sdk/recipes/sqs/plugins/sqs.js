@@ -6,7 +6,7 @@ export default async function transform(event, ctx) {
   const id = await hash(ctx.store, ctx.orderingKey, ctx.id);
   return {
     Id: id,
-    MessageBody: JSON.stringify(event).replace(refusedBySQS, c => `\\u${c.charCodeAt(0).toString(16)}`),
+    MessageBody: escapeForSQS(JSON.stringify(event)),
     MessageAttributes: {
       event_id: { DataType: 'String', StringValue: ctx.id },
       event_type: { DataType: 'String', StringValue: ctx.event },
@@ -14,8 +14,10 @@ export default async function transform(event, ctx) {
   };
 }
 
-// JSON.stringify has escaped the other characters that SQS refuses.
-const refusedBySQS = /[\ufffe\uffff]/g;
+// JSON.stringify has escaped the other characters that SQS refuses. A regular expression would be much slower.
+function escapeForSQS(json) {
+  return json.replaceAll('\ufffe', '\\ufffe').replaceAll('\uffff', '\\uffff');
+}
 
 async function hash(...values) {
   const bytes = new TextEncoder().encode(JSON.stringify(values));
