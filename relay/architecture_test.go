@@ -80,7 +80,8 @@ var wrappers = map[string][]string{
 // arguments.
 var pure = []string{
 	"relay", "plugins/wasm", "cluster/codec", "cluster/compression",
-	events + "canonical", events + "catalogue", events + "filter", events + "reference", events + "schema",
+	events + "canonical", events + "catalogue", events + "filter", events + "jsontree",
+	events + "reference", events + "schema",
 	webhooks + "registry", webhooks + "retry", webhooks + "setting", webhooks + "signature",
 	"relay/health/concern", "relay/health/diagnosis", "relay/health/remedy", "relay/input/spelling",
 	internal + "access", internal + "content", internal + "inbound", internal + "queue", internal + "ratelimit",

@@ -26,6 +26,7 @@ import (
 	"cel.dev/cel-go/interpreter"
 
 	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/jsontree"
 	"github.com/omnisales/edgerelay/relay/webhooks/setting"
 )
 
@@ -217,7 +218,7 @@ func NewEvent(eventType string, data []byte) (*Event, error) {
 // NewOutlinedEvent is NewEvent for data that may have an outline.
 func NewOutlinedEvent(eventType string, data canonical.Text) (*Event, error) {
 	if !bytes.HasPrefix(data.Bytes, []byte("{")) || !bytes.HasSuffix(data.Bytes, []byte("}")) {
-		return nil, errMalformed
+		return nil, jsontree.ErrMalformed
 	}
 	return &Event{eventType: eventType, data: members{text: data}, size: len(data.Bytes)}, nil
 }

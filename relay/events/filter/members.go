@@ -10,6 +10,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/jsontree"
 )
 
 // memberUse says which members of an event's data an expression can read.
@@ -55,7 +56,7 @@ func (m *members) decode(use memberUse) error {
 		return nil
 	}
 	if m.encoded == nil {
-		encoded, err := split(m.text)
+		encoded, err := jsontree.Split(m.text)
 		if err != nil {
 			return err
 		}
@@ -81,27 +82,4 @@ func (m *members) decode(use memberUse) error {
 		delete(m.encoded, name)
 	}
 	return nil
-}
-
-// split returns the members of a canonical object.
-func split(object canonical.Text) (map[string][]byte, error) {
-	all := map[string][]byte{}
-	d := decoder{object.Bytes}
-
-	d.next('{')
-	for first := true; !d.next('}'); first = false {
-		if !first && !d.next(',') {
-			return nil, errMalformed
-		}
-		key, err := d.text()
-		if err != nil || !d.next(':') {
-			return nil, errMalformed
-		}
-
-		start := len(object.Bytes) - len(d.rest)
-		end := object.ValueEnd(start)
-		all[key] = object.Bytes[start:end]
-		d.rest = object.Bytes[end:]
-	}
-	return all, nil
 }

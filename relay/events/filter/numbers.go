@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"errors"
 	"math"
 	"strconv"
 
@@ -13,6 +14,7 @@ import (
 	"cel.dev/cel-go/interpreter"
 
 	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/jsontree"
 )
 
 // long is a number that may have more digits than a double keeps, such as a 64-bit id. It is a double in calculations,
@@ -29,6 +31,21 @@ func newLong(f float64, text []byte) long {
 
 // maxExactDigits is the number of digits that every double keeps.
 const maxExactDigits = 15
+
+// decode converts canonical JSON into the types that CEL expects.
+func decode(data []byte) (any, error) { return jsontree.Decode(data, decodeNumber) }
+
+// decodeNumber returns a double or a long. A number that is out of range becomes an infinity.
+func decodeNumber(text []byte) (any, error) {
+	f, err := strconv.ParseFloat(string(text), 64)
+	if errors.Is(err, strconv.ErrSyntax) {
+		return nil, jsontree.ErrMalformed
+	}
+	if len(text) > maxExactDigits {
+		return newLong(f, text), nil
+	}
+	return f, nil
+}
 
 // ConvertToType implements ref.Val.
 func (l long) ConvertToType(to ref.Type) ref.Val {

@@ -15,6 +15,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/omnisales/edgerelay/relay/events/canonical"
+	"github.com/omnisales/edgerelay/relay/events/jsontree"
 )
 
 // Limits of a schema. With compile_cost.go, they bound the cost of compiling it. cost.go bounds the cost of a check.
@@ -63,7 +64,10 @@ func build(source []byte, isNew bool) (s *Schema, err error) {
 	if len(source) > MaxBytes {
 		return nil, &ValidationError{Reason: fmt.Sprintf("must be at most %d bytes long", MaxBytes)}
 	}
-	doc, fault := decode(source)
+
+	var compact bytes.Buffer
+	_ = json.Compact(&compact, source) // after an error it is empty, which decode refuses
+	doc, fault := decode(compact.Bytes())
 	if fault != nil {
 		return nil, fault
 	}
@@ -126,17 +130,25 @@ func (s *Schema) CheckWithin(data []byte, b *Budget) *ValidationError {
 	return explain(err, v)
 }
 
-// decode parses JSON and keeps numbers as written. It rejects numbers with huge exponents, because an exact comparison
-// would need as many digits.
+// decode parses compact JSON and keeps numbers as written. It rejects numbers with huge exponents, because an exact
+// comparison would need as many digits.
 func decode(data []byte) (any, *ValidationError) {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.UseNumber()
-	var v any
-	if err := d.Decode(&v); err != nil {
+	hasHuge := false
+	number := func(text []byte) (any, error) {
+		n := json.Number(text)
+		hasHuge = hasHuge || isHuge(n)
+		return n, nil
+	}
+	v, err := jsontree.Decode(data, number)
+	if err != nil {
 		return nil, &ValidationError{Reason: "is not valid JSON"}
 	}
-	if path, found := hugeNumber(v); found {
-		return nil, &ValidationError{Path: path, Reason: "has an exponent beyond 1000, which can't be checked against a schema; send the number as a string"}
+
+	if hasHuge {
+		const reason = "has an exponent beyond 1000, which can't be checked against a schema; " +
+			"send the number as a string"
+		path, _ := hugeNumber(v)
+		return nil, &ValidationError{Path: path, Reason: reason}
 	}
 	return v, nil
 }
@@ -144,9 +156,7 @@ func decode(data []byte) (any, *ValidationError) {
 func hugeNumber(v any) (path string, found bool) {
 	switch v := v.(type) {
 	case json.Number:
-		if i := strings.IndexAny(string(v), "eE"); i >= 0 && !smallExponent(string(v[i+1:])) {
-			return "", true
-		}
+		return "", isHuge(v)
 	case []any:
 		for i, item := range v {
 			if path, found := hugeNumber(item); found {
@@ -161,6 +171,11 @@ func hugeNumber(v any) (path string, found bool) {
 		}
 	}
 	return "", false
+}
+
+func isHuge(n json.Number) bool {
+	i := strings.IndexAny(string(n), "eE")
+	return i >= 0 && !smallExponent(string(n[i+1:]))
 }
 
 func smallExponent(digits string) bool {

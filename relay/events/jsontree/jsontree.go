@@ -1,29 +1,59 @@
-package filter
+// Package jsontree converts canonical JSON into maps and slices, for filters and schemas. encoding/json takes several
+// times as long, and rejects 1e400.
+package jsontree
 
 import (
 	"encoding/json"
 	"errors"
-	"strconv"
+
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
-var errMalformed = errors.New("the data is not canonical JSON")
+// ErrMalformed is the error for a text that can't be decoded.
+var ErrMalformed = errors.New("the data is not canonical JSON")
 
-// decode converts canonical JSON into the types that CEL expects. Numbers become doubles or longs, those out of range
-// infinities. Lone surrogates become U+FFFD. encoding/json takes four times as long and rejects 1e400.
-func decode(data []byte) (any, error) {
-	d := decoder{data}
+// Decode returns the value of a JSON text without white space. number converts each number, and must check its syntax.
+// Lone surrogates become U+FFFD.
+func Decode(data []byte, number func(text []byte) (any, error)) (any, error) {
+	d := decoder{rest: data, convert: number}
 	v, err := d.value()
 	if err == nil && len(d.rest) > 0 {
-		err = errMalformed
+		err = ErrMalformed
 	}
 	return v, err
 }
 
-type decoder struct{ rest []byte }
+// Split returns the members of a canonical object.
+func Split(object canonical.Text) (map[string][]byte, error) {
+	all := map[string][]byte{}
+	d := decoder{rest: object.Bytes}
+
+	d.next('{')
+	for first := true; !d.next('}'); first = false {
+		if !first && !d.next(',') {
+			return nil, ErrMalformed
+		}
+		key, err := d.text()
+		if err != nil || !d.next(':') {
+			return nil, ErrMalformed
+		}
+
+		start := len(object.Bytes) - len(d.rest)
+		end := object.ValueEnd(start)
+		all[key] = object.Bytes[start:end]
+		d.rest = object.Bytes[end:]
+	}
+	return all, nil
+}
+
+type decoder struct {
+	rest    []byte
+	convert func(number []byte) (any, error)
+}
 
 func (d *decoder) value() (any, error) {
 	if len(d.rest) == 0 {
-		return nil, errMalformed
+		return nil, ErrMalformed
 	}
 	switch d.rest[0] {
 	case '{':
@@ -52,7 +82,7 @@ func (d *decoder) next(c byte) bool {
 
 func (d *decoder) word(w string) error {
 	if len(d.rest) < len(w) || string(d.rest[:len(w)]) != w {
-		return errMalformed
+		return ErrMalformed
 	}
 	d.rest = d.rest[len(w):]
 	return nil
@@ -63,11 +93,11 @@ func (d *decoder) object() (any, error) {
 	m := map[string]any{}
 	for first := true; !d.next('}'); first = false {
 		if !first && !d.next(',') {
-			return nil, errMalformed
+			return nil, ErrMalformed
 		}
 		key, err := d.text()
 		if err != nil || !d.next(':') {
-			return nil, errMalformed
+			return nil, ErrMalformed
 		}
 		if m[key], err = d.value(); err != nil {
 			return nil, err
@@ -81,7 +111,7 @@ func (d *decoder) array() (any, error) {
 	list := []any{}
 	for first := true; !d.next(']'); first = false {
 		if !first && !d.next(',') {
-			return nil, errMalformed
+			return nil, ErrMalformed
 		}
 		v, err := d.value()
 		if err != nil {
@@ -94,7 +124,7 @@ func (d *decoder) array() (any, error) {
 
 func (d *decoder) text() (string, error) {
 	if len(d.rest) == 0 || d.rest[0] != '"' {
-		return "", errMalformed
+		return "", ErrMalformed
 	}
 	escaped := false
 	for i := 1; i < len(d.rest); i++ {
@@ -113,7 +143,7 @@ func (d *decoder) text() (string, error) {
 			return s, err
 		}
 	}
-	return "", errMalformed
+	return "", ErrMalformed
 }
 
 func (d *decoder) number() (any, error) {
@@ -121,13 +151,8 @@ func (d *decoder) number() (any, error) {
 	for end < len(d.rest) && d.rest[end] != ',' && d.rest[end] != '}' && d.rest[end] != ']' {
 		end++
 	}
-	f, err := strconv.ParseFloat(string(d.rest[:end]), 64)
-	if errors.Is(err, strconv.ErrSyntax) {
-		return nil, errMalformed
-	}
+
 	text := d.rest[:end]
-	if d.rest = d.rest[end:]; end > maxExactDigits {
-		return newLong(f, text), nil
-	}
-	return f, nil
+	d.rest = d.rest[end:]
+	return d.convert(text)
 }
