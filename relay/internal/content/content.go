@@ -95,8 +95,9 @@ func Read(contentType string, body []byte) *Content {
 
 func hasZero(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
 
-// fieldsStart matches the start of JSON with objects, or of a form, whatever their label says.
-var fieldsStart = regexp.MustCompile(`^(\[\s*)?\{\s*"|^[\w%.\[\]-]+=[^\s&]*&[\w%.\[\]-]+=`)
+// fieldsStart matches the start of JSON with objects, or of a form, whatever their label says. If each alternative
+// had its own ^, package regexp would read the whole body.
+var fieldsStart = regexp.MustCompile(`^(?:(\[\s*)?\{\s*"|[\w%.\[\]-]+=[^\s&]*&[\w%.\[\]-]+=)`)
 
 func isJSONType(mediaType string) bool {
 	return mediaType == "application/json" || strings.HasSuffix(mediaType, "+json")

@@ -153,6 +153,7 @@ func TestBodyThatShouldHaveFieldsIsBroken(t *testing.T) {
 		{"text/plain", `[{"a":1},]`, true},
 		{"text/plain", "id=7&email=a", true},
 		{"text/plain", "[INFO] a", false},
+		{"text/plain", "see id=7&email=a", false},
 		{"text/xml", "<a/>", false},
 	} {
 		if got := Read(c.contentType, []byte(c.body)); got.Broken != c.want || !got.Wrapped {
