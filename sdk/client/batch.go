@@ -340,20 +340,13 @@ func readRefusedBatch(resp *http.Response, body []byte) (*page, *Error) {
 // batchAnswer is one element of the response to a batch: a receipt or an error.
 type batchAnswer struct {
 	Receipt
-	Error *errorJSON
+	Error *errorJSON `json:"error"`
 }
 
 func (a *batchAnswer) UnmarshalJSON(raw []byte) error {
-	var e struct {
-		Error *errorJSON `json:"error"`
-	}
-	if err := json.Unmarshal(raw, &a.Receipt); err != nil {
-		return err
-	}
+	type withoutMethods batchAnswer
 	a.Receipt.Raw = bytes.Clone(raw)
-	err := json.Unmarshal(raw, &e)
-	a.Error = e.Error
-	return err
+	return json.Unmarshal(raw, (*withoutMethods)(a))
 }
 
 func (a *batchAnswer) into(r *Result) {

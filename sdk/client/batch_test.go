@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 )
@@ -215,6 +216,45 @@ func TestNullIDIsReplaced(t *testing.T) {
 	it := rawItem([]byte(`{"data":{"id":null,"a":1.50}, "id": null}`))
 	if want := `{"data":{"id":null,"a":1.50},"id":"` + it.id + `"}`; it.id == "" || string(it.line) != want {
 		t.Errorf("got %s", it.line)
+	}
+}
+
+func TestLinesAreReadOneRequestAhead(t *testing.T) {
+	for name, c := range map[string]struct{ lineBytes, perRequest int }{
+		"short lines": {10, maxBatchEvents},
+		"long lines":  {maxBatchBytes/10 - 100, 10},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			handler, _ := batches()
+			respond := make(chan struct{})
+			client := batchClient(t, func(r *http.Request) (*http.Response, error) {
+				<-respond
+				return handler(r)
+			})
+
+			total := 5 * c.perRequest
+			text := []byte(`{"text":"` + strings.Repeat("a", c.lineBytes) + `"}`)
+			var read atomic.Int64
+			lines := func(yield func(Line, error) bool) {
+				for number := 1; number <= total && yield(Line{Number: number, Text: text}, nil); number++ {
+					read.Add(1)
+				}
+			}
+
+			go func() {
+				synctest.Wait()
+				if n := int(read.Load()); n < 2*c.perRequest || n > 2*c.perRequest+2 {
+					t.Errorf("%s: %d were read during the first request of %d", name, n, c.perRequest)
+				}
+				close(respond)
+			}()
+
+			published := 0
+			err := client.PublishLines(t.Context(), lines, func(Line) { published++ })
+			if err != nil || published != total {
+				t.Errorf("%s: %d of %d were published: %v", name, published, total, err)
+			}
+		})
 	}
 }
 

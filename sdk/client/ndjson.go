@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"sync/atomic"
 	"time"
 	"unicode"
 )
@@ -58,8 +59,8 @@ const (
 // An event without an id gets one, so retries within this call cannot publish it twice. Another call with the same
 // events publishes them again, unless they have ids.
 //
-// lines runs on its own goroutine. If it is waiting for input when PublishLines returns, the goroutine ends after that
-// input.
+// lines runs on its own goroutine, about one request ahead. If it is waiting for input when PublishLines returns, the
+// goroutine ends after that input.
 func (c *Client) PublishLines(ctx context.Context, lines iter.Seq2[Line, error], done func(Line)) error {
 	var waiting []Line
 	untold := false
@@ -73,8 +74,9 @@ func (c *Client) PublishLines(ctx context.Context, lines iter.Seq2[Line, error],
 			done(line)
 		}
 	}}
-	coming, stop := receive(lines)
+	reading, stop := context.WithCancel(ctx)
 	defer stop()
+	coming, taken := prepareAhead(reading, lines)
 	gathered := time.NewTimer(gatheringPause)
 	defer gathered.Stop()
 	var first time.Time // when the first event of the request arrived
@@ -85,7 +87,8 @@ func (c *Client) PublishLines(ctx context.Context, lines iter.Seq2[Line, error],
 			if open, failed = ok && next.err == nil, next.err; !open {
 				break
 			}
-			b.add(ctx, rawItem(next.line.Text)) // if this flushes the batch, its lines are already in waiting
+			taken(next.line)
+			b.add(ctx, next.item) // if this flushes the batch, its lines are already in waiting
 			waiting = append(waiting, next.line)
 			if len(b.items) == 1 {
 				first = time.Now()
@@ -106,23 +109,46 @@ func (c *Client) PublishLines(ctx context.Context, lines iter.Seq2[Line, error],
 	return ctx.Err()
 }
 
-type lineOrError struct {
+// preparedLine is a line with its item, or the error that ends the lines.
+type preparedLine struct {
 	line Line
+	item item
 	err  error
 }
 
-// receive runs lines on a goroutine until stop is called.
-func receive(lines iter.Seq2[Line, error]) (coming <-chan lineOrError, stop func()) {
-	out, stopped := make(chan lineOrError), make(chan struct{})
+// prepareAhead runs lines on a goroutine, which prepares the next request while one is in flight. The caller must call
+// taken for each line that it receives. The goroutine ends with ctx.
+func prepareAhead(ctx context.Context, lines iter.Seq2[Line, error]) (coming <-chan preparedLine, taken func(Line)) {
+	out := make(chan preparedLine, maxBatchEvents)
+	room := make(chan struct{}, 1)
+	var queuedBytes atomic.Int64
+
 	go func() {
 		defer close(out)
 		for line, err := range lines {
+			queuedBytes.Add(int64(len(line.Text)))
 			select {
-			case out <- lineOrError{line, err}:
-			case <-stopped:
+			case out <- preparedLine{line, rawItem(line.Text), err}:
+			case <-ctx.Done():
+			}
+
+			for queuedBytes.Load() > maxBatchBytes && ctx.Err() == nil {
+				select {
+				case <-room:
+				case <-ctx.Done():
+				}
+			}
+			if err != nil || ctx.Err() != nil {
 				return
 			}
 		}
 	}()
-	return out, func() { close(stopped) }
+
+	return out, func(line Line) {
+		queuedBytes.Add(-int64(len(line.Text)))
+		select {
+		case room <- struct{}{}:
+		default:
+		}
+	}
 }
