@@ -1,9 +1,24 @@
 /** Returns the JSON of a value. It throws a TypeError if a part of the value would be changed or lost. */
 export function toJson(value: unknown): string {
   const text = stringify(value); // first, because it refuses a value that contains itself
+  if (isPlain(value)) return text;
+
   const loss = findLoss(value, '');
   if (loss) throw new TypeError(loss.startsWith('.') ? loss.slice(1) : `the body${loss}`);
   return text;
+}
+
+/** Reports whether a value has only what JSON.parse could return, or undefined. It is much faster than findLoss. */
+function isPlain(value: any): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean' || value === undefined;
+  if (value === null) return true;
+  if (value.toJSON !== undefined) return false;
+  if (Array.isArray(value)) return value.every(isPlain);
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+
+  for (const key in value) if (!isPlain(value[key])) return false;
+  return true;
 }
 
 /** Describes the first part of a value that JSON doesn't keep. The text starts with the part's path, as in `.a[2]`. */

@@ -31,6 +31,13 @@ test('a value that would change is refused with its path in every kind of call',
   }
 });
 
+test('a value that would change is refused among plain data', () => {
+  for (const value of [NaN, new Date('soon'), {toJSON: () => NaN}, new Map([[1, 2]]), /a/, Symbol(), () => 1]) {
+    const data = {id: 1, note: null, items: [{sku: 'a', paid: true}, value]};
+    assert.throws(() => toJson(data), /TypeError: items\[1\] /);
+  }
+});
+
 test('instances, methods, undefined and toJSON are written as JSON.stringify writes them', () => {
   class Order {
     [Symbol.toStringTag] = 'Order';
