@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/zstd"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 )
@@ -54,10 +55,29 @@ func Find(fs vfs.FS, path string, match func(content []byte) bool) (found []stri
 		number, _ := strconv.ParseUint(strings.TrimSuffix(fs.PathBase(path), ".log"), 10, 64)
 		rows = logRows(openLog(record.NewReader, content, number))
 	}
-	if match(content) || match(rows) {
+	if match(content) || match(rows) || match(Unpacked(content)) || match(Unpacked(rows)) {
 		return []string{path}
 	}
 	return nil
+}
+
+// frameStart is the magic number of zstd.
+const frameStart = "\x28\xb5\x2f\xfd"
+
+var frames, _ = zstd.NewReader(nil, zstd.WithDecoderMaxMemory(64<<20)) // it fails only for invalid options
+
+// Unpacked returns the data of all zstd frames within some bytes. Rows, entries and backups have such frames.
+func Unpacked(content []byte) (data []byte) {
+	for {
+		start := bytes.Index(content, []byte(frameStart))
+		if start < 0 {
+			return data
+		}
+
+		frame, _ := frames.DecodeAll(content[start:], nil) // the error is about the bytes after the frame
+		data = append(data, frame...)
+		content = content[start+len(frameStart):]
+	}
 }
 
 func tableRows(content []byte) (rows []byte) {

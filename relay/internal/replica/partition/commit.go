@@ -2,9 +2,11 @@ package partition
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay/internal/replica/peer"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
@@ -119,10 +121,14 @@ func (p *Partition) proposeEvents(batch []*publishRequest, count int) func() ([]
 	p.meta.OmitInactive(&c)
 
 	since := time.Now()
-	proposal := p.group.Propose(c.Encode())
+	command := p.prepare(&c)
+	proposal := p.group.Propose(command.Encode())
+	p.proposals.Add(1)
 
 	return func() ([]partitionstate.Accepted, error) {
 		result, err := proposal.Wait()
+		p.proposals.Add(-1)
+		runtime.KeepAlive(command) // it saves the dispatcher the decompression
 		if err != nil {
 			return nil, peer.APIError(err)
 		}
@@ -133,6 +139,30 @@ func (p *Partition) proposeEvents(batch []*publishRequest, count int) func() ([]
 		}
 		return accepted, nil
 	}
+}
+
+// prepare does the work of an entry that all replicas would otherwise repeat, if they know how to use the result.
+func (p *Partition) prepare(c *partitionstate.Accept) interface{ Encode() []byte } {
+	if !p.meta.FormatActive(state.Format12) {
+		return c
+	}
+
+	prepared := partitionstate.Prepare(c)
+	if p.proposals.Load() > 0 {
+		return prepared // the state lacks the ids of these entries
+	}
+
+	// The sequence is read first, so the state has at least the ids up to it.
+	next := p.appliedSequence.Load() + 1
+	keys := partitionstate.IDKeys(c.Events)
+	view, err := p.group.Prefetch(keys)
+	if err != nil {
+		return prepared // applying the entry reads the ids again, and reports the error
+	}
+	if areNew, _ := partitionstate.AreNew(view, keys); areNew {
+		prepared.NewFrom = next
+	}
+	return prepared
 }
 
 // totalsWait limits how long the first publish waits for the totals.

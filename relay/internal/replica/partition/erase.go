@@ -73,7 +73,7 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 func keyRanges(spans [][2][]byte) []cluster.KeyRange {
 	ranges := make([]cluster.KeyRange, len(spans))
 	for i, s := range spans {
-		ranges[i] = cluster.KeyRange{Lower: s[0], Upper: s[1]}
+		ranges[i] = cluster.KeyRange(partitionstate.WithPacks(s))
 	}
 	return ranges
 }

@@ -57,6 +57,9 @@ type Partition struct {
 	triedTotals bool          // only proposeEvents uses it
 	resultChans sync.Pool     // of chan publishResult, empty
 
+	appliedSequence atomic.Uint64 // of an event that the local state has applied, usually the last one
+	proposals       atomic.Int32  // entries of publishes that wait for their result
+
 	leading  leading
 	outcomes outcomes
 	lag      lag
@@ -145,6 +148,7 @@ func (p *Partition) load() error {
 		return err
 	}
 	p.closed.Store(closed != nil)
+	p.appliedSequence.Store(0)
 	return p.Counts.Reset(p.ctx, p.group)
 }
 
@@ -347,14 +351,20 @@ func (m *machine) OnApplied(_ []cluster.Entry, results []any) {
 		if r.Closed {
 			m.closed.Store(true)
 		}
+		m.appliedSequence.Store(r.Sequence)
 	}
 	m.opt.Consumer.OnApplied()
 	for _, r := range results {
 		m.Counts.Applied(r.(*partitionstate.Result))
 	}
 	if dispatcher := m.leading.dispatcher; dispatcher != nil {
-		for _, r := range results {
-			dispatcher.Applied(r.(*partitionstate.Result))
+		for _, result := range results {
+			r := result.(*partitionstate.Result)
+			if err := r.OpenPacks(); err != nil {
+				m.opt.Fatal(fmt.Errorf("deliver events of partition %d: %w", m.ID, err))
+				return
+			}
+			dispatcher.Applied(r)
 		}
 	}
 }

@@ -24,6 +24,17 @@ func DecodeAccept(b []byte) (*Accept, error) {
 	return readAccept(&d), d.End()
 }
 
+// acceptBody returns a reader at the start of a command's Accept, and PreparedAccept.NewFrom. ok is false if the command
+// has no Accept.
+func acceptBody(command []byte) (d codec.Reader, newFrom uint64, ok bool) {
+	kind, body, _ := state.ReadCommandHeader(command) // no kind is 0
+	d = codec.NewReader(body)
+	if kind == kindPreparedAccept {
+		newFrom = d.Uint()
+	}
+	return d, newFrom, kind == kindAccept || kind == kindPreparedAccept
+}
+
 // Flags of an encoded Accepted.
 const (
 	acceptedDuplicate = 1 << iota

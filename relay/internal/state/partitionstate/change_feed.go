@@ -215,7 +215,7 @@ func (f *feedReader) eventsUpTo(sequence uint64) error {
 
 // load reads the data of an event and caches the event for its attempts.
 func (f *feedReader) load(e *relay.Event) (err error) {
-	e.Data, _, err = f.r.Get(state.KeyByNumber(tableBody, e.Sequence))
+	e.Data, err = LoadData(f.r, e.Sequence)
 	f.events[e.Sequence] = e
 	f.bytes += 256 + len(e.Data)
 	return err

@@ -38,14 +38,21 @@ type Accept struct {
 }
 
 // Encode writes the command.
-func (a *Accept) Encode() []byte {
-	size := 22
+func (a *Accept) Encode() []byte { return a.appendBody(state.CommandHeader(kindAccept, a.maxSize())) }
+
+// maxSize returns a size that the body of the command rarely exceeds.
+func (a *Accept) maxSize() int {
+	size := 2 * binary.MaxVarintLen64
 	for i := range a.Events {
 		e := a.Events[i].Event
 		size += 96 + len(e.ID) + len(e.Type) + len(e.OrderingKey) + len(e.Customer) + 4*len(e.Targets) + len(e.Data) + e.Trace.Size()
 		size += 4*len(e.References) + len(a.Events[i].Kept)
 	}
-	b := binary.AppendUvarint(state.StampedCommand(kindAccept, a.Stamp, size), uint64(len(a.Events)))
+	return size
+}
+
+func (a *Accept) appendBody(b []byte) []byte {
+	b = binary.AppendUvarint(binary.AppendVarint(b, a.Stamp), uint64(len(a.Events)))
 	for i := range a.Events {
 		b = appendNewEvent(b, &a.Events[i])
 	}

@@ -42,13 +42,15 @@ func (a *applier) deleteEvents(events []*relay.Event) []*relay.Event {
 
 	var keys [][]byte
 	var spans []Span
+	var bodies []sequenceRange
 	for _, run := range consecutiveRuns(events) {
 		from := run[0].Sequence
 		to := run[len(run)-1].Sequence
 		a.deleteReplayedFailures(from, to, run)
+		bodies = append(bodies, sequenceRange{from - 1, to})
 
 		if len(run) >= minRangeDeletion {
-			spans = append(append(spans, EventSpans(from-1, to)...), BodySpan(from-1, to))
+			spans = append(spans, EventSpans(from-1, to)...)
 			continue
 		}
 		for _, span := range EventSpans(from-1, to) {
@@ -56,7 +58,6 @@ func (a *applier) deleteEvents(events []*relay.Event) []*relay.Event {
 				keys = append(keys, bytes.Clone(k))
 			}
 		}
-		a.deleteBodies(from-1, to)
 	}
 
 	for _, e := range events {
@@ -67,6 +68,7 @@ func (a *applier) deleteEvents(events []*relay.Event) []*relay.Event {
 		a.delete(k)
 	}
 
+	a.deleteBodies(bodies...)
 	for _, span := range spans {
 		a.deleteRange(span.Lower, span.Upper)
 	}
@@ -84,18 +86,6 @@ func consecutiveRuns(events []*relay.Event) (runs [][]*relay.Event) {
 		}
 	}
 	return runs
-}
-
-// deleteBodies deletes the data of the events with after < sequence <= through.
-func (a *applier) deleteBodies(after, through uint64) {
-	if through >= after+minRangeDeletion {
-		span := BodySpan(after, through)
-		a.deleteRange(span.Lower, span.Upper)
-		return
-	}
-	for sequence := after + 1; sequence <= through; sequence++ {
-		a.delete(state.KeyByNumber(tableBody, sequence))
-	}
 }
 
 // deleteExisting is deleteRange for a range that earlier entries may have deleted, wholly or at its start.

@@ -44,7 +44,8 @@ func readErase(d *codec.Reader) *Erase {
 // Erased describes an event that was erased.
 type Erased struct {
 	Event *relay.Event
-	// Spans are the key ranges, lower <= key < upper, whose old values must also be removed from disk.
+	// Spans are the key ranges, lower <= key < upper, whose old values must also be removed from disk. See
+	// WithPacks.
 	Spans [][2][]byte
 }
 
@@ -71,7 +72,8 @@ type quoteErasure struct{ mailReplies, keepRequestVersion bool }
 func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *Erased {
 	erased := &Erased{Event: e}
 	a.result.ErasedEvents = append(a.result.ErasedEvents, e)
-	a.eraseKey(erased, state.KeyByNumber(tableBody, e.Sequence))
+	a.deleteBodies(onlyEvent(e.Sequence))
+	erased.addRow(state.KeyByNumber(tableBody, e.Sequence))
 	if mayHaveKept(e) {
 		a.dropKept(e)
 		erased.addRow(keyKept(e))

@@ -1,6 +1,8 @@
 package partitionstate
 
 import (
+	"slices"
+
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -25,11 +27,12 @@ func (a *applier) evictBodies(through uint64) {
 		return
 	}
 
+	var unheld []sequenceRange
 	for _, r := range a.deliveryRowsIn(after+1, through) {
-		a.deleteBodies(after, r.sequence-1)
+		unheld = append(unheld, sequenceRange{after, r.sequence - 1})
 		after = r.sequence
 	}
-	a.deleteBodies(after, through)
+	a.deleteBodies(append(unheld, sequenceRange{after, through})...)
 	s.BodiesEvictedThrough = through
 }
 
@@ -138,9 +141,15 @@ func (a *applier) evictFailures(c *EvictFailures) {
 			a.dropFailure(r.sequence, r.webhook, r.Failure)
 		}
 		if !pending[r.sequence] {
-			a.delete(state.KeyByNumber(tableBody, r.sequence))
 			freed = append(freed, r.sequence)
 		}
 	}
+
+	freed = slices.Compact(freed)
+	bodies := make([]sequenceRange, len(freed))
+	for i, sequence := range freed {
+		bodies[i] = onlyEvent(sequence)
+	}
+	a.deleteBodies(bodies...)
 	a.deleteFreed(freed, nil, s.Deleted().Events)
 }

@@ -2,6 +2,7 @@ package partitionstate
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,9 @@ func sampleOutcome() *relay.Outcome {
 	return &relay.Outcome{Sequence: 5, Webhook: 3, EventType: "order.created", AcceptedAt: 1_736_000_000_123, State: relay.Retrying, HadRow: true, Attempt: 2, StatusCode: 503,
 		Error: "status_503", StartedAt: 1_736_000_001_000, DurationUS: 1500, NextAt: 1_736_000_003_000, ResponseBytes: 12, Details: []byte("{}"), Node: "node-1"}
 }
+
+// samplePack has the data 1 and {} in a frame with one raw block.
+var samplePack = []byte("\xff\x02" + "\x28\xb5\x2f\xfd\x20\x05" + "\x29\x00\x00" + "\x011\x02{}")
 
 // formats returns a sample of everything that is written to a disk or a log.
 func formats(t testing.TB) map[string][]byte {
@@ -47,7 +51,14 @@ func formats(t testing.TB) map[string][]byte {
 		Skips:      []uint64{3, 300},
 		By:         "ada",
 	}
+	prepared := &PreparedAccept{
+		NewFrom: 300,
+		Accept:  Accept{Stamp: 7, Events: []NewEvent{{Event: e}, {Event: &relay.Event{Tenant: 1, ID: "p"}}, {Event: &relay.Event{Tenant: 1, ID: "q"}}}},
+		Packs:   []PackedRun{{1, samplePack}},
+	}
 	all := map[string][]byte{
+		"command accept prepared": prepared.Encode(),
+		"row pack":                samplePack,
 		"command accept":          (&Accept{Stamp: 7, Events: []NewEvent{{Event: e, Digest: [DigestSize]byte{1, 2}}}}).Encode(),
 		"command accept traced":   (&Accept{Stamp: 7, Events: []NewEvent{{Event: traced, Digest: [DigestSize]byte{1, 2}}}}).Encode(),
 		"command settle":          (&RecordOutcomes{Stamp: 7, Term: 2, Cursor: 4, Outcomes: []*relay.Outcome{o}}).Encode(),
@@ -167,7 +178,9 @@ func FuzzCommand(f *testing.F) {
 		r.accept(r.event("a", 3, 9), r.event("b", 3), r.event("c", 9))
 		r.record(1, r.outcome(1, 3, relay.Dead, 3), r.outcome(1, 9, relay.Retrying, 1))
 		_, _, checked := Check(data, state.Format)
-		if _, err := r.p.Apply(r.rows, r.term, data); (err == nil) != (checked == nil) {
+		if _, err := r.p.Apply(r.rows, r.term, data); errors.Is(err, errDamagedPack) {
+			return // the check doesn't decompress
+		} else if (err == nil) != (checked == nil) {
 			t.Fatalf("the check says %v, the replica %v", checked, err)
 		} else if err == nil {
 			again := newRig(t)

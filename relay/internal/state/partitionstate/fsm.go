@@ -30,7 +30,7 @@ type FSM struct {
 // Result is the result of a command.
 type Result struct {
 	Accepted []Accepted       // one per event of Accept, in order
-	Events   []*relay.Event   // the accepted events; duplicates are left out
+	Events   []*relay.Event   // the accepted events; duplicates are left out. See OpenPacks
 	Timers   []RetryTimer     // new timers
 	Outcomes []*relay.Outcome // the outcomes that took effect
 	Erased   *Erased          // by Erase, if the event exists
@@ -41,6 +41,7 @@ type Result struct {
 	Failed   map[uint32]int   // changes of the number of failed deliveries, by webhook
 	Evicted  bool             // by Evict and EvictFailures
 	Closed   bool             // by ClosePartition
+	Sequence uint64           // of the partition's last event
 	Cursor   uint64
 	Time     int64 // the partition's time, unix ms
 
@@ -51,6 +52,8 @@ type Result struct {
 	ErasedEvents []*relay.Event // by Erase and EraseEvents
 
 	TryNow *TryNow // for the dispatcher
+
+	packs []storedPack // the data of some Events
 }
 
 // Resent is a delivery that was queued again.
@@ -117,7 +120,9 @@ func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
 	}
 	a.flushTally()
 	a.set([]byte{tableStatus}, p.status.encode())
-	a.result.Cursor, a.result.Time = p.status.Cursor, p.status.Stamp
+	a.result.Sequence = p.status.Sequence
+	a.result.Cursor = p.status.Cursor
+	a.result.Time = p.status.Stamp
 	return a.result, a.err
 }
 
@@ -141,6 +146,8 @@ type applier struct {
 	erasedCheck    map[uint64]bool // the results of isErased, by sequence
 	job            uint64          // the job that counts the outcomes of the deliveries that this entry queues; 0: none
 	inOrder        bool            // those deliveries join the waiting ones of their ordering key
+	idsAreNew      bool            // see PreparedAccept.NewFrom
+	hasPacks       bool            // an event without data is in a pack
 }
 
 func (a *applier) run(data []byte) error {
@@ -193,7 +200,12 @@ func (a *applier) accept(c *Accept) {
 func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	e := n.Event
 	key := keyID(e.Tenant, e.OrderingKey, e.ID)
-	duplicate, err := findDuplicate(a, key, n)
+
+	var duplicate Accepted
+	var err error
+	if !a.idsAreNew {
+		duplicate, err = findDuplicate(a, key, n)
+	}
 	if err == nil && !duplicate.Known() && a.fsm.erasedIDs.MayContain(e.Tenant, e.ID) {
 		duplicate, err = findErasedID(a, n)
 	}
@@ -206,7 +218,9 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 	row := idRow{e.Sequence, n.Digest, countMatched(e), e.CreatedAt}
 	a.set(key, row.encode())
 	a.set(state.KeyByNumber(tableEvent, e.Sequence), appendHeader(make([]byte, 0, 96+4*len(e.Targets)), e))
-	a.set(state.KeyByNumber(tableBody, e.Sequence), e.Data)
+	if len(e.Data) > 0 || !a.hasPacks {
+		a.set(state.KeyByNumber(tableBody, e.Sequence), e.Data)
+	}
 	a.keep(e, n.Kept)
 	a.index(e)
 	a.indexReferences(e)

@@ -12,7 +12,7 @@ const (
 	tableStatus        byte = 'c' // -> status
 	tableID            byte = 'i' // tenant u32, id, NUL, ordering key -> sequence, digest, matched
 	tableEvent         byte = 'e' // sequence -> header
-	tableBody          byte = 'b' // sequence -> canonical data
+	tableBody          byte = 'b' // sequence -> canonical data, or a pack: bodies.go
 	tableOutcome       byte = 'o' // sequence, log index -> final outcomes that one raft entry recorded for the event
 	tableDelivery      byte = 'p' // sequence, webhook -> DeliveryRow
 	tableTimer         byte = 't' // due ms, sequence, webhook -> nothing

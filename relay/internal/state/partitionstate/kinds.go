@@ -35,6 +35,7 @@ const (
 	kindShed
 	kindJobStep
 	kindWithdraw
+	kindPreparedAccept
 )
 
 // commands has, by kind, the format that introduced a command and the function that applies its body.
@@ -68,6 +69,7 @@ var commands = [256]struct {
 	kindShed:             {state.Format12, applyWith(readShed, (*applier).shed)},
 	kindJobStep:          {state.Format12, applyWith(readJobStep, (*applier).jobStep)},
 	kindWithdraw:         {state.Format12, applyWith(readWithdraw, (*applier).withdraw)},
+	kindPreparedAccept:   {state.Format12, applyWith(readPreparedAccept, (*applier).acceptPrepared)},
 	state.KindCheckpoint: {state.Format9, applyWith(state.ReadCheckpoint, (*applier).checkpoint)},
 }
 

@@ -6,13 +6,15 @@ import "github.com/omnisales/edgerelay/relay/internal/state"
 // Every entry writes tableStatus, which follows tableBody.
 var Layout = struct{ Bulk, Lookups byte }{tableBody, tableID}
 
-// AppendIDKeys appends the keys that applying a command will read to find duplicates.
+// AppendIDKeys appends the keys that applying a command will probably read to find duplicates.
 func AppendIDKeys(keys [][]byte, command []byte) [][]byte {
-	if kind, _, _ := state.ReadCommandHeader(command); kind != kindAccept {
+	d, newFrom, ok := acceptBody(command)
+	if !ok || newFrom != 0 {
 		return keys
 	}
-	c, err := DecodeAccept(command)
-	if err != nil {
+
+	c := readAccept(&d)
+	if d.Malformed() {
 		return keys // applying the command reports it
 	}
 	return append(keys, IDKeys(c.Events)...)

@@ -29,6 +29,8 @@ type model struct {
 	ids   int
 
 	erased map[uint64]bool
+
+	packs bool // publish makes packs
 }
 
 func newModel(t *testing.T, seed uint64) *model {
@@ -114,7 +116,12 @@ func (m *model) publish() {
 		}
 		events = append(events, m.event(fmt.Sprint("evt-", m.ids), webhooks...))
 	}
-	for _, e := range m.accept(events...).Events {
+
+	command := (&Accept{Stamp: m.stamp, Events: events}).Encode()
+	if m.packs {
+		command = m.packed(events...).Encode()
+	}
+	for _, e := range m.apply(command).Events {
 		for _, target := range e.Targets {
 			m.state[place{e.Sequence, target.Webhook}] = relay.Pending
 		}
@@ -345,7 +352,8 @@ func (r *rig) check() {
 			p, err := decodeDeliveryRow(v)
 			sequence, webhook := be64(key[1:]), be32(key[9:])
 			e, fault := LoadHeader(r.rows, sequence)
-			ok := err == nil && fault == nil && e != nil && has(state.KeyByNumber(tableBody, sequence)) == (e.ErasedAt == 0)
+			hasData, dataErr := HasData(r.rows, sequence)
+			ok := cmp.Or(err, fault, dataErr) == nil && e != nil && hasData == (e.ErasedAt == 0)
 			ok = ok && has(keyOrderingGroup(webhook, p.OrderingGroup, sequence)) == (p.OrderingGroup != 0)
 			switch p.State {
 			case relay.Retrying, relay.Replaying:

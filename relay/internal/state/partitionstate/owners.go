@@ -11,22 +11,21 @@ import (
 // has an owner, because attempts and failures have the answers of receivers, which may contain secrets.
 
 // CommandSpans returns the owners of a message that ends with a command, which begins at the offset start. It returns
-// nil unless the command is an Accept.
+// nil unless the command accepts events. Packs have no owner, because they are compressed already.
 func CommandSpans(message []byte, start int) (spans compression.Spans) {
-	kind, body, err := state.ReadCommandHeader(message[start:])
-	if err != nil || kind != kindAccept {
+	d, _, ok := acceptBody(message[start:])
+	if !ok {
 		return nil
 	}
 
 	// The bytes before the first event are only numbers, so they can be part of its span.
-	d := codec.NewReader(body)
 	d.Sint() // Stamp
 	for range d.Count() {
 		e := readNewEvent(&d).Event
 		spans.Add(len(message)-len(d.Rest()), ownerOfEvent(e.Tenant, e.Type))
 	}
 
-	if d.End() != nil {
+	if d.Malformed() {
 		return nil
 	}
 	return spans
@@ -49,7 +48,7 @@ func (o *RowOwners) Of(key, value []byte) (compression.Owner, error) {
 	const sequenceEnd, tenantEnd = 1 + 8, 1 + 4
 
 	switch {
-	case len(key) == sequenceEnd && key[0] == tableBody:
+	case len(key) == sequenceEnd && key[0] == tableBody && !isPack(value):
 		return o.ofBody(be64(key[1:]))
 	case len(key) == sequenceEnd && key[0] == tableEvent:
 		return ownerOfHeader(value), nil

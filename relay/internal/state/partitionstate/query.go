@@ -55,18 +55,6 @@ func LoadEvent(r state.Reader, sequence uint64) (*relay.Event, error) {
 	return e, err
 }
 
-// LoadData returns an event's data, or nil if it was deleted.
-func LoadData(r state.Reader, sequence uint64) (data []byte, err error) {
-	data, _, err = r.Get(state.KeyByNumber(tableBody, sequence))
-	return data, err
-}
-
-// HasData reports whether an event still has its data.
-func HasData(r state.Reader, sequence uint64) (bool, error) {
-	span := BodySpan(sequence-1, sequence)
-	return state.HasKeys(r, span.Lower, span.Upper)
-}
-
 // FindEvents returns the sequences of a tenant's events with an id, at most 100. Older releases accepted one id under
 // several ordering keys. The event without a key comes first.
 func FindEvents(r state.Reader, tenant uint32, id string) (sequences []uint64, err error) {

@@ -80,7 +80,10 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 	if e == nil || sequence <= a.fsm.status.ExpiredThrough {
 		return
 	}
-	if _, there := a.get(state.KeyByNumber(tableBody, sequence)); there {
+
+	hasData, err := HasData(a, sequence)
+	a.setErr(err)
+	if hasData {
 		a.sendAgain(stamp, c, e)
 	}
 }

@@ -134,15 +134,11 @@ func eachData(r state.Reader, sequences []uint64, fn func(sequence uint64, data 
 		}
 		return nil
 	}
-	next := 0
-	return r.Scan(state.KeyByNumber(tableBody, sequences[0]), state.KeyByNumber(tableBody, sequences[len(sequences)-1]+1), false, func(k, v []byte) bool {
-		for next < len(sequences) && sequences[next] < be64(k[1:]) {
-			next++
+
+	return eachBody(r, sequenceRange{sequences[0] - 1, sequences[len(sequences)-1]}, func(sequence uint64, data []byte) {
+		if _, wanted := slices.BinarySearch(sequences, sequence); wanted {
+			fn(sequence, data)
 		}
-		if next < len(sequences) && sequences[next] == be64(k[1:]) {
-			fn(sequences[next], v)
-		}
-		return next < len(sequences)
 	})
 }
 
