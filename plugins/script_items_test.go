@@ -11,11 +11,12 @@ import (
 	"github.com/omnisales/edgerelay/relay/events/canonical"
 )
 
-// outlinedValue returns a value in which canonical.Outline doesn't stop.
+// outlinedValue returns a value in which canonical.AppendOutline doesn't stop.
 func (g jsonGenerator) outlinedValue() string {
 	for {
 		value, _, _ := canonical.Append(nil, []byte(g.value(3)))
-		if canonical.Outline(fmt.Appendf(nil, `["enough text to be in an outline",%s]`, value)).IsCanonical() {
+		spans := canonical.AppendOutline(nil, fmt.Appendf(nil, `["enough text to be in an outline",%s]`, value))
+		if len(spans) > 0 && spans[0].Start == 0 {
 			return string(value)
 		}
 	}

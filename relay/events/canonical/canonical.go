@@ -102,11 +102,14 @@ type parser struct {
 	frames0 [16]frame
 	first   [32]field
 
-	gaveUpAt int      // offset at which copyUnchanged gave up last
-	keys     []uint64 // for copyUnchanged: hashes of the keys of all open objects, as a stack
+	// The quick pass uses these.
+	gaveUpAt int      // offset at which it gave up last
+	copied   int      // the input from here on is not in out yet
+	keys     []uint64 // hashes of the keys of all open objects, as a stack
+	readOnly bool     // it gives up at text that would change
 
-	outlining bool   // unchangedValue adds to spans
-	spans     []Span // End is 0 while a value is open
+	outlining bool   // the quick pass adds to spans
+	spans     []Span // positions in the output; End is 0 while a value is open
 }
 
 func (p *parser) fail(reason string) error {
@@ -192,16 +195,7 @@ func (p *parser) document() error {
 	return nil
 }
 
-func (p *parser) space() {
-	for p.at < len(p.src) {
-		switch p.src[p.at] {
-		case ' ', '\n', '\r', '\t':
-			p.at++
-		default:
-			return
-		}
-	}
-}
+func (p *parser) space() { p.at = skipSpace(p.src, p.at) }
 
 func (p *parser) value() error {
 	if p.at >= len(p.src) {
@@ -210,7 +204,7 @@ func (p *parser) value() error {
 	switch c := p.src[p.at]; {
 	case c == '"':
 		return p.str()
-	case (c == '{' || c == '[') && p.copyUnchanged():
+	case (c == '{' || c == '[') && p.tryQuick():
 		return nil
 	case c == '{':
 		return p.object()

@@ -3,6 +3,7 @@ package canonical
 import (
 	"cmp"
 	"slices"
+	"sync"
 )
 
 // Text is a JSON value with an outline: the offsets of arrays and objects in it that are known to be canonical. Readers
@@ -24,55 +25,79 @@ const (
 	maxSpans     = 1024
 )
 
-// Outline reads a value as far as it is easy to tell that it is canonical, and returns it with an outline of that part.
-// The outline has no value with a number that a double can't represent.
-func Outline(src []byte) Text { return Text{Bytes: src, spans: AppendOutline(nil, src)} }
-
-// AppendOutline appends the outline that Outline finds, ascending by Start.
-func AppendOutline(spans []Span, src []byte) []Span {
-	p := parsers.Get().(*parser)
-	defer parsers.Put(p)
-
-	p.src = src
-	p.outline(0)
-	p.src = nil // do not retain the caller's memory
-	return append(spans, p.spans...)
+// Outline returns the canonical form of a value with an outline, in new memory. If the quick pass gives up, it returns
+// src without an outline. So a text with an outline is valid, and has no number that a double can't represent.
+func Outline(src []byte) Text {
+	text, end, ok := outlineAt(src, skipSpace(src, 0))
+	if !ok || skipSpace(src, end) < len(src) {
+		return Text{Bytes: src}
+	}
+	return text
 }
 
-// outline sets p.spans to the outline of the value at an offset.
-func (p *parser) outline(at int) {
-	p.keys = p.keys[:0]
+// outliners have a buffer in out, which the other parsers get from their callers.
+var outliners = sync.Pool{New: func() any { return &parser{depth: MaxDepth, outlining: true} }}
+
+// outlineAt is Outline for the value at an offset. It also returns the offset behind the value.
+func outlineAt(src []byte, at int) (text Text, end int, ok bool) {
+	p := outliners.Get().(*parser)
+	defer outliners.Put(p)
+
+	p.readOnly = false
+	if !p.outline(src, at) {
+		return Text{}, at, false
+	}
+	return Text{Bytes: slices.Clone(p.out), spans: slices.Clone(p.spans)}, p.at, true
+}
+
+// AppendOutline appends an outline of src itself, ascending by Start. It reads src as far as it is easy to tell that it
+// is canonical.
+func AppendOutline(spans []Span, src []byte) []Span {
+	p := outliners.Get().(*parser)
+	defer outliners.Put(p)
+
+	p.readOnly = true
+	p.outline(src, 0)
+	return append(spans, slices.DeleteFunc(p.spans, func(s Span) bool { return s.End == 0 })...)
+}
+
+// outline is tryQuick for the value at an offset, with empty out and spans.
+func (p *parser) outline(src []byte, at int) bool {
+	p.src = src
+	p.at = at
+	p.gaveUpAt = 0
+	p.out = p.out[:0]
 	p.spans = p.spans[:0]
 
-	p.outlining = true
-	_, ok := p.unchangedValue(at, MaxDepth)
-	p.outlining = false
-
-	if !ok {
-		p.spans = slices.DeleteFunc(p.spans, func(s Span) bool { return s.End == 0 })
-	}
+	ok := p.tryQuick()
+	p.src = nil // do not retain the caller's memory
+	return ok
 }
 
-// unchangedContainer is unchangedValue for an array or object. It adds the value to the outline.
-func (p *parser) unchangedContainer(at, depth int) (end int, ok bool) {
+// outputOffset returns where the quick pass puts the input at an offset, which it has just reached.
+func (p *parser) outputOffset(at int) int { return len(p.out) + at - p.copied }
+
+// quickContainer is quickValue for an array or object. It adds the value to the outline.
+func (p *parser) quickContainer(at, depth int) (end int, ok bool) {
+	start := p.outputOffset(at)
 	index := len(p.spans)
 	listed := p.outlining && depth > MaxDepth-maxSpanDepth && index < maxSpans
 	if listed {
-		p.spans = append(p.spans, Span{Start: uint32(at)})
+		p.spans = append(p.spans, Span{Start: uint32(start)})
 	}
 
 	if p.src[at] == '{' {
-		end, ok = p.unchangedObject(at, depth-1)
+		end, ok = p.quickObject(at, depth-1)
 	} else {
-		end, ok = p.unchangedArray(at, depth-1)
+		end, ok = p.quickArray(at, depth-1)
 	}
 
 	switch {
 	case !listed || !ok:
-	case end-at < minSpanBytes:
+	case p.outputOffset(end)-start < minSpanBytes:
 		p.spans = p.spans[:index]
 	default:
-		p.spans[index].End = uint32(end)
+		p.spans[index].End = uint32(p.outputOffset(end))
 	}
 	return end, ok
 }
@@ -81,12 +106,6 @@ func (p *parser) unchangedContainer(at, depth int) (end int, ok bool) {
 func (t Text) IsCanonical() bool {
 	end, ok := t.knownEnd(0)
 	return ok && end == len(t.Bytes)
-}
-
-// Clone returns the text with a copy of its bytes.
-func (t Text) Clone() Text {
-	t.Bytes = slices.Clone(t.Bytes)
-	return t
 }
 
 // ValueEnd does the same as the function ValueEnd.
@@ -116,18 +135,20 @@ func (t Text) part(start, end int) Text {
 	return Text{Bytes: t.Bytes[start:end], spans: t.spans, base: t.base + uint32(start)}
 }
 
-// EachOutlinedElement is EachElement with an outline of each element.
+// EachOutlinedElement is like EachElement, but passes each array or object through Outline.
 func EachOutlinedElement(src []byte, fn func(Text) error) error {
 	return walk(Text{Bytes: src}, '[', ']', func(p *parser) error {
 		start := p.at
-		p.outline(start)
-		rest := Text{Bytes: src[start:], spans: slices.Clone(p.spans), base: uint32(start)}
+		if c := byteAt(src, start); c == '{' || c == '[' {
+			if text, end, ok := outlineAt(src, start); ok {
+				p.at = end
+				return fn(text)
+			}
+		}
 
-		if length, ok := rest.knownEnd(0); ok {
-			p.at += length
-		} else if err := p.skip(); err != nil {
+		if err := p.skip(); err != nil {
 			return err
 		}
-		return fn(rest.part(0, p.at-start))
+		return fn(Text{Bytes: src[start:p.at]})
 	})
 }

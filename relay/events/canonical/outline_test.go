@@ -1,7 +1,10 @@
 package canonical
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 )
@@ -12,52 +15,78 @@ func describeMembers(t *testing.T, object Text) string {
 	err := object.EachMember(func(key string, value Text) error {
 		fmt.Fprintf(&all, "%q: %s\n", key, value.Bytes)
 		if value.IsCanonical() {
-			wantCanonical(t, value.Bytes, AppendNested)
+			wantCanonical(t, value.Bytes, MaxDepth-1)
 		}
 		return nil
 	})
 	return fmt.Sprintf("%s%#v", &all, err)
 }
 
-func wantCanonical(t *testing.T, text []byte, parse func(dst, src []byte) ([]byte, []string, error)) {
+func wantCanonical(t *testing.T, text []byte, depth int) {
 	t.Helper()
-	spaced := append([]byte{text[0], ' '}, text[1:]...) // the parser then reads the outer level itself
-	if got, inexact, err := parse(nil, spaced); err != nil || len(inexact) > 0 || string(got) != string(text) {
-		t.Fatalf("%s is in an outline, but becomes %s, %q, %v", text, got, inexact, err)
+	if got := withoutQuickPass(text, depth); !bytes.Equal(got, text) {
+		t.Fatalf("%s is in an outline, but becomes %s", text, got)
 	}
 }
 
-func compareWithoutOutline(t *testing.T, src string) {
-	plain := Text{Bytes: []byte(src)}
-	outlined := Outline(plain.Bytes)
+// withoutQuickPass returns the canonical form of src, or nil if src is invalid or has an inexact number.
+func withoutQuickPass(src []byte, depth int) []byte {
+	p := &parser{src: src, depth: depth, gaveUpAt: math.MaxInt}
+	if err := p.document(); err != nil || len(p.inexact) > 0 {
+		return nil
+	}
+	return p.out
+}
+
+// wantOutlineOf checks that a text is src itself or its canonical form, and that the outline changes no result.
+func wantOutlineOf(t *testing.T, src []byte, outlined Text) {
+	t.Helper()
+	untouched := bytes.Equal(outlined.Bytes, src) && len(outlined.spans) == 0
+	if !untouched && !bytes.Equal(outlined.Bytes, withoutQuickPass(src, MaxDepth)) {
+		t.Fatalf("%q becomes %q", src, outlined.Bytes)
+	}
 
 	for _, s := range outlined.spans {
-		wantCanonical(t, plain.Bytes[s.Start:s.End], Append)
+		wantCanonical(t, outlined.Bytes[s.Start:s.End], MaxDepth)
 		if got := outlined.ValueEnd(int(s.Start)); got != int(s.End) {
 			t.Fatalf("%q: the value at %d ends at %d, want %d", src, s.Start, got, s.End)
 		}
 	}
-	if got, want := describeMembers(t, outlined), describeMembers(t, plain); got != want {
+	if got, want := describeMembers(t, outlined), describeMembers(t, Text{Bytes: outlined.Bytes}); got != want {
 		t.Fatalf("%q\n got %s\nwant %s", src, got, want)
 	}
+}
 
-	var got, want string
-	gotErr := EachOutlinedElement(plain.Bytes, func(element Text) error {
-		got += string(element.Bytes) + describeMembers(t, element)
+func compareWithoutOutline(t *testing.T, text string) {
+	src := []byte(text)
+	wantOutlineOf(t, src, Outline(src))
+	for _, s := range AppendOutline(nil, src) {
+		wantCanonical(t, src[s.Start:s.End], MaxDepth)
+	}
+
+	var got []Text
+	var want [][]byte
+	gotErr := EachOutlinedElement(src, func(element Text) error {
+		got = append(got, element)
 		return nil
 	})
-	wantErr := EachElement(plain.Bytes, func(raw []byte) error {
-		want += string(raw) + describeMembers(t, Text{Bytes: raw})
+	wantErr := EachElement(src, func(raw []byte) error {
+		want = append(want, raw)
 		return nil
 	})
-	if got != want || fmt.Sprintf("%#v", gotErr) != fmt.Sprintf("%#v", wantErr) {
-		t.Fatalf("%q\n got %s, %v\nwant %s, %v", src, got, gotErr, want, wantErr)
+	if len(got) != len(want) || fmt.Sprintf("%#v", gotErr) != fmt.Sprintf("%#v", wantErr) {
+		t.Fatalf("%q has %d elements and %v, want %d and %v", src, len(got), gotErr, len(want), wantErr)
+	}
+	for i := range got {
+		wantOutlineOf(t, want[i], got[i])
 	}
 }
 
 var outlinedTexts = []string{
 	`{"event":"order.created","data":{"items":[{"sku":"A-1","name":"é\"]}","price":9.5}],"tags":[]},"id":"a"}`,
 	`[{"data":{"note":"long enough for an outline"}},` + "\n" + `{"data":{"note":"and this is the second one"}}]`,
+	" {\r\n\t\"data\": " + `{"note": "caf\u00e9, and long enough", "sizes": [1.0, 2.50, "and this list is too"]} }` + "\n",
+	`[ {"data": {"id": 9007199254740993, "note": "an inexact number"}}, {"data": {"note": "the next one is read"}} ]`,
 }
 
 func TestOutlineChangesNoResult(t *testing.T) {
@@ -86,15 +115,19 @@ func FuzzOutlineChangesNoResult(f *testing.F) {
 	f.Fuzz(compareWithoutOutline)
 }
 
-func TestDataOfACompactEventNeedsNoSecondReading(t *testing.T) {
-	event := `{"event":"order.created","data":` + string(order(2000)) + "}"
+func TestDataOfAnEventNeedsNoSecondReading(t *testing.T) {
+	compact := `{"event":"order.created","data":` + string(order(2000)) + "}"
+	var indented bytes.Buffer
+	if err := json.Indent(&indented, []byte(compact+"\n"), "", "  "); err != nil {
+		t.Fatal(err)
+	}
 
-	events := []Text{Outline([]byte(event))}
-	err := EachOutlinedElement([]byte("[ "+event+",\n"+event+"]"), func(element Text) error {
+	events := []Text{Outline([]byte(compact)), Outline(indented.Bytes())}
+	err := EachOutlinedElement([]byte("[ "+compact+",\n"+indented.String()+"]"), func(element Text) error {
 		events = append(events, element)
 		return nil
 	})
-	if err != nil || len(events) != 3 {
+	if err != nil || len(events) != 4 {
 		t.Fatalf("%d events, %v", len(events), err)
 	}
 
@@ -107,5 +140,16 @@ func TestDataOfACompactEventNeedsNoSecondReading(t *testing.T) {
 		if !data.IsCanonical() || len(e.spans) != maxSpans {
 			t.Errorf("event %d has %d spans; its data is known: %t", i, len(e.spans), data.IsCanonical())
 		}
+	}
+}
+
+func TestOutlinedTextSharesNoMemory(t *testing.T) {
+	src := order(2)
+	outlined := Outline(src)
+	clear(src)
+	Outline(order(0))
+
+	if !bytes.Equal(outlined.Bytes, order(2)) {
+		t.Errorf("the text has become %q", outlined.Bytes)
 	}
 }

@@ -173,16 +173,17 @@ func unquote(quoted []byte) (string, error) {
 // exponent, it keeps its digits.
 func (p *parser) number() error {
 	start := p.at
+	if end, kept := shortNumber(p.src, start); kept >= 0 {
+		p.out = append(p.out, p.src[start:kept]...)
+		p.at = end
+		return nil
+	}
+
 	point, exponent, ok := p.scanNumber()
 	if !ok {
 		return p.malformed(badNumber)
 	}
 	token := p.src[start:p.at]
-	whole := point == 0 && len(token) <= 15
-	if token[0] != '-' && len(token) <= 16 && !exponent && (whole || point > 0 && plainFraction(token, point)) {
-		p.out = append(p.out, token...) // a double keeps 15 digits exactly
-		return nil
-	}
 	f, err := strconv.ParseFloat(string(token), 64)
 	var buf [32]byte
 	short := strconv.AppendFloat(buf[:0], f, 'e', -1, 64)
@@ -195,12 +196,6 @@ func (p *parser) number() error {
 	}
 	p.out = appendNumber(p.out, f, short)
 	return nil
-}
-
-// plainFraction reports whether ECMAScript writes a number with a decimal point and no exponent in the same way, such
-// as 49.99. That is so if it does not end with a zero and is at least 0.1.
-func plainFraction(token []byte, point int) bool {
-	return token[len(token)-1] != '0' && (token[0] != '0' || token[point+1] != '0')
 }
 
 // scanNumber moves past a number in JSON's grammar. point is the offset of the decimal point in it, 0 if there is none.

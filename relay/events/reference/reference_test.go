@@ -97,8 +97,9 @@ func selectInTree(tree any, rest string) (values []string) {
 
 func compareWithDecoder(t *testing.T, input []byte) {
 	fields := []string{"a", "a.b", "a_b", "b.a.a"}
-	plain := Hashes(1, fields, canonical.Text{Bytes: input}) // any input must end without a panic
-	if outlined := canonical.Outline(input); outlined.IsCanonical() && !slices.Equal(Hashes(1, fields, outlined), plain) {
+	Hashes(1, fields, canonical.Text{Bytes: input}) // any input must end without a panic
+	outlined := canonical.Outline(input)
+	if !slices.Equal(Hashes(1, fields, outlined), Hashes(1, fields, canonical.Text{Bytes: outlined.Bytes})) {
 		t.Errorf("%s has other references with an outline", input)
 	}
 	NewValue("a").AnywhereIn(input)

@@ -213,8 +213,8 @@ func (i *Intake) readData(p *parsedEvent, value canonical.Text) error {
 	raw := value.Bytes
 	switch {
 	case value.IsCanonical() && raw[0] == '{':
-		p.Outlined = value.Clone()
-		p.Event.Data = p.Outlined.Bytes
+		p.Outlined = value // a text with an outline shares no memory with the request
+		p.Event.Data = raw
 		return nil
 	case len(raw) == 0:
 		return relay.Invalid("data", "is required and must be an object")
