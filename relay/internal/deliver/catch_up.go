@@ -56,6 +56,9 @@ func (l *lane) setFirstUnread(sequence uint64) {
 	if sequence > p.lastUnread {
 		p.firstUnread = 0
 		l.givenUp = nil
+		if l.ordering != nil {
+			l.ordering.distinctUnread = nil
+		}
 		return
 	}
 

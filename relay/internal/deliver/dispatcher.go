@@ -188,6 +188,7 @@ func (d *Dispatcher) offer(a arrival, now time.Time) {
 		}
 
 		if d.cursor.restoring || l.position.behind() || !l.hasRoom() {
+			l.noteUnreadKey(a.event.orderingGroup)
 			l.leaveUnread(a.event.sequence, a.event.sequence)
 		} else {
 			l.admit(a.event, target.Revision, now)

@@ -68,6 +68,9 @@ type orderQueues struct {
 	latest        *relay.LatestOnly // nil: all deliveries are sent
 	combining     int               // the number of queues with headCombining
 	combiningTook time.Duration     // in the last combination that has skipped deliveries
+	// distinctUnread has the groups of all events that the lane has left unread, while none of them can replace
+	// another delivery. It is nil if one may.
+	distinctUnread map[uint64]struct{}
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
@@ -272,6 +275,7 @@ func (o *orderQueues) isHead(dl *delivery) bool {
 
 // addRow records that an ordering group has another row.
 func (o *orderQueues) addRow(group uint64) {
+	o.distinctUnread = nil // an unread event may replace the row
 	q := o.queue(group)
 	q.hasRows = true
 	q.written++

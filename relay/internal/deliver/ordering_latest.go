@@ -96,13 +96,38 @@ func (o *orderQueues) stopGathering(q *orderQueue) {
 	}
 }
 
+// maxDistinctUnread limits orderQueues.distinctUnread. A key takes less memory there than it does with a row.
+const maxDistinctUnread = 1 << 20
+
+// noteUnreadKey updates orderQueues.distinctUnread for a new event, before the lane leaves it unread.
+func (l *lane) noteUnreadKey(group uint64) {
+	o := l.ordering
+	if o == nil {
+		return
+	}
+	if knowsAllKeys := !l.position.behind() && !l.d.cursor.restoring && !o.rowsUnknown; knowsAllKeys {
+		o.distinctUnread = map[uint64]struct{}{}
+	}
+
+	_, repeated := o.distinctUnread[group]
+	switch {
+	case o.distinctUnread == nil || group == 0:
+	case o.latest == nil || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
+		o.distinctUnread = nil
+	default:
+		o.distinctUnread[group] = struct{}{}
+	}
+}
+
 // hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. Rows about
-// double the cost of a burst, so none are written if the lane will soon have sent the events.
+// double the cost of a burst, so none are written if the lane will soon have sent the events, or if no key
+// has two events, as in an import.
 func (l *lane) hurryToNewest() {
 	const soon = 10 // seconds
 
 	p := &l.position
-	if l.sendsLatestOnly() && p.behind() && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
+	mayReplace := l.sendsLatestOnly() && p.behind() && l.ordering.distinctUnread == nil
+	if mayReplace && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
 		l.hurryTo(p.lastUnread)
 	}
 }
