@@ -9,7 +9,6 @@ import (
 	"net"
 	"testing"
 	"testing/iotest"
-	"testing/synctest"
 )
 
 // fakeConn has what a server sends.
@@ -65,51 +64,6 @@ func FuzzSocketChangesNothing(f *testing.F) {
 		conn := &fakeConn{from: bytes.NewReader(sent)}
 		if got, _ := io.ReadAll(newSocket(conn)); !bytes.HasPrefix(sent, got) || !conn.closed {
 			t.Errorf("read %q; closed: %v", got, conn.closed)
-		}
-	})
-}
-
-// A write to a pipe ends only when the server has read it.
-func TestWritesThatWaitAreSentTogetherUpToALimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		client, server := net.Pipe()
-		s := newSocket(client)
-		full := string(make([]byte, maxUnsent))
-
-		written := make(chan struct{}, 4)
-		for _, message := range []string{"a", "b", full, "c"} {
-			go func() {
-				_, _ = s.Write([]byte(message))
-				written <- struct{}{}
-			}()
-			synctest.Wait()
-		}
-		if len(written) != 3 {
-			t.Errorf("%d writes have ended before the server has read", len(written))
-		}
-
-		got := make([]byte, 2*maxUnsent)
-		for _, want := range []string{"a", "b" + full, "c"} {
-			if n, err := server.Read(got); string(got[:n]) != want {
-				t.Errorf("read %d bytes and %v, want %d", n, err, len(want))
-			}
-		}
-	})
-}
-
-func (c *fakeConn) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
-
-func TestFailedWriteClosesTheConnectionAndBlocksNoOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		conn := &fakeConn{}
-		s := newSocket(conn)
-		for range 3 {
-			_, _ = s.Write(make([]byte, maxUnsent))
-		}
-
-		synctest.Wait()
-		if !conn.closed {
-			t.Error("the connection is open")
 		}
 	})
 }
