@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -102,6 +103,25 @@ func TestLoad_IndentedAgainstCompact(t *testing.T) {
 				}
 			}
 			wantCostWithin(t, cpu, rounds*events, "compact", 1.2)
+		})
+	}
+}
+
+// The receiver is slow during the burst, so the webhook falls far behind, however fast the machine publishes.
+func TestLoad_LatestOnlyAgainstPlain(t *testing.T) {
+	const events = 200_000
+	for _, keys := range []int{events, 1000} {
+		t.Run(fmt.Sprint(keys, " keys"), func(t *testing.T) {
+			cpu := map[string]time.Duration{}
+			for name, settings := range map[string]string{"plain": "", "latest_only": sendsLatest} {
+				node := startPricedNode(t, settings+`,"rate_limit":{"per_second":1000}`)
+				cpu[name] = node.cpuFor(t, func() error {
+					defer apiOf(node.Node).Must(t, 200, "PATCH", node.webhook, `{"rate_limit":null}`)
+					return node.Publish(events, func(i int) string { return updateOf(fmt.Sprint("sku", i%keys), i/keys) })
+				})
+				node.Node.Stop()
+			}
+			wantCostWithin(t, cpu, events, "plain", 1.3)
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -27,6 +28,8 @@ type Dispatcher struct {
 	cancel       context.CancelFunc
 	once         sync.Once
 	wg           sync.WaitGroup
+
+	sentTimes atomic.Pointer[partitionstate.SentTimes] // Applied sets it, and workers read it
 
 	// Engine.mu guards all fields below.
 
@@ -126,6 +129,7 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	arrivals := newArrivals(r.Events)
 	now := d.engine.opt.Now()
 	d.clock.advanceTo(r.Time)
+	d.sentTimes.Store(r.SentTimes)
 
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()

@@ -47,7 +47,12 @@ func (w *worker) stoppedByNewerState(a attempt, webhook *relay.Webhook) bool {
 	}
 
 	subject := partitionstate.SubjectOf(dl.orderingKey, dl.eventType, dl.customer)
-	newer, err := dl.lane.d.partition.NewerSent(webhook.Ordinal, subject, dl.stateTime)
+	d := dl.lane.d
+	if d.predecessors == nil && !d.sentTimes.Load().MayReplace(webhook.Ordinal, subject, dl.stateTime) {
+		return false
+	}
+
+	newer, err := d.partition.NewerSent(webhook.Ordinal, subject, dl.stateTime)
 	switch {
 	case err != nil:
 		w.engine.opt.Logger.Debug("failed to ask earlier partitions", "error", err)

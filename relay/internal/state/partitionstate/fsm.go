@@ -23,6 +23,7 @@ type FSM struct {
 	tally   tally
 
 	indexedFields map[indexTerm]uint32 // by tenant and type; a cache of indexedType.fields
+	sentTimes     *SentTimes
 	erasedIDs     erasedFilter
 	erasedThrough uint64 // no later event is erased; it saves isErased the lookup of new events
 }
@@ -51,7 +52,8 @@ type Result struct {
 
 	ErasedEvents []*relay.Event // by Erase and EraseEvents
 
-	TryNow *TryNow // for the dispatcher
+	TryNow    *TryNow    // for the dispatcher
+	SentTimes *SentTimes // for the dispatcher; later commands update it
 
 	packs []storedPack // the data of some Events
 }
@@ -108,13 +110,17 @@ func (p *FSM) Apply(w state.Batch, term uint64, data []byte) (*Result, error) {
 		if err != nil {
 			return nil, err
 		}
+		p.sentTimes, err = loadSentTimes(w)
+		if err != nil {
+			return nil, err
+		}
 		p.erasedThrough = s.Sequence
 		p.indexedFields = map[indexTerm]uint32{}
 		p.status, p.loaded, p.closed, p.tenants = s, true, closed != nil, map[uint32]uint32{}
 	}
 	p.tally.webhooks.reset()
 	p.tally.totals.reset()
-	a := &applier{Batch: w, term: term, fsm: p, result: &Result{}, tally: &p.tally}
+	a := &applier{Batch: w, term: term, fsm: p, result: &Result{SentTimes: p.sentTimes}, tally: &p.tally}
 	if err := a.run(data); err != nil {
 		return nil, err
 	}

@@ -61,11 +61,17 @@ func (a *applier) noteNewestState(o *relay.Outcome) {
 	}
 
 	subject := SubjectOf(e.OrderingKey, e.Type, e.Customer)
-	known, err := LoadNewestState(a, o.Webhook, subject)
-	a.setErr(err)
-	if !known.Replaces(e.StateTime()) {
-		a.set(keyNewestState(o.Webhook, subject), (&SentState{e.ID, e.Sequence, e.StateTime()}).encode())
+	sent := SentState{e.ID, e.Sequence, e.StateTime()}
+	if a.fsm.sentTimes.MayReplace(o.Webhook, subject, sent.Time) {
+		known, err := LoadNewestState(a, o.Webhook, subject)
+		a.setErr(err)
+		if known.Replaces(sent.Time) {
+			return
+		}
 	}
+
+	a.fsm.sentTimes.raise(o.Webhook, subject, sent.Time)
+	a.set(keyNewestState(o.Webhook, subject), sent.encode())
 }
 
 // forgetNewestStates deletes the rows that name some events.
