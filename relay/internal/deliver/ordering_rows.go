@@ -72,9 +72,17 @@ func (l *lane) findOrderedRows() (err error) {
 func (l *lane) adoptOrderedRows(groups []uint64) {
 	o := l.ordering
 	o.rowsUnknown = false
+
+	// The oldest group asks for its rows first. Neighbouring events are compressed together, so reading them in a
+	// random order would decompress each many times.
 	for _, group := range groups {
-		o.queue(group).hasRows = true
+		q := o.queue(group)
+		q.hasRows = true
+		if q.head == 0 && q.waiting.Len() == 0 {
+			o.startNext(q)
+		}
 	}
+
 	for _, q := range o.byGroup {
 		if q.hasRows {
 			o.spillWaiting(q)

@@ -159,18 +159,33 @@ func OrderingGroupRows(r state.Reader, webhook uint32, group, after uint64, err 
 	}
 }
 
-// OrderingGroups returns the ordering groups of a webhook that have a delivery with a row. It takes one seek per group.
+// OrderingGroups returns the ordering groups of a webhook that have a delivery with a row, in the order of their oldest
+// deliveries. It takes one seek per group.
 func OrderingGroups(r state.Reader, webhook uint32) (groups []uint64, err error) {
+	type firstRow struct{ group, sequence uint64 }
+	var found []firstRow
+
+	end := state.KeyByWebhook(tableOrderingGroup, webhook+1, 0)
 	for next := uint64(0); ; {
-		k, _, err := state.FirstRow(r, keyOrderingGroup(webhook, next, 0), state.KeyByWebhook(tableOrderingGroup, webhook+1, 0), false)
-		if err != nil || k == nil {
-			return groups, err
+		k, _, err := state.FirstRow(r, keyOrderingGroup(webhook, next, 0), end, false)
+		if err != nil {
+			return nil, err
 		}
-		groups = append(groups, be64(k[5:]))
+		if k == nil {
+			break
+		}
+
+		found = append(found, firstRow{be64(k[5:]), be64(k[13:])})
 		if next = be64(k[5:]) + 1; next == 0 {
-			return groups, nil
+			break
 		}
 	}
+
+	slices.SortFunc(found, func(a, b firstRow) int { return cmp.Compare(a.sequence, b.sequence) })
+	for _, row := range found {
+		groups = append(groups, row.group)
+	}
+	return groups, nil
 }
 
 // BacklogWebhooks returns the webhooks that have a backlog. It takes one seek per webhook.
