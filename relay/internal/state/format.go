@@ -57,8 +57,8 @@ const (
 	// zones, the choice of signature headers, digests without SHA-256, the kept requests of inbound endpoints, and
 	// plugins that read the ordering key, the customer and the channels.
 	Format11 = 11
-	// Format12 introduced failures that wait for an automatic resend, the newest state that a webhook has got, and
-	// URLs of RabbitMQ with a routing key or the default exchange.
+	// Format12 introduced failures that wait for an automatic resend, the newest state that a webhook has got, URLs
+	// of RabbitMQ with a routing key or the default exchange, and partitionstate.PreparedAccept with its packs.
 	Format12 = 12
 )
 

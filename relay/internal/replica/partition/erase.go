@@ -70,10 +70,9 @@ func (p *Partition) erase(ctx context.Context, sequence uint64) error {
 	return nil
 }
 
-func keyRanges(spans [][2][]byte) []cluster.KeyRange {
-	ranges := make([]cluster.KeyRange, len(spans))
-	for i, s := range spans {
-		ranges[i] = cluster.KeyRange(partitionstate.WithPacks(s))
+func keyRanges(erased [][2][]byte) (ranges []cluster.KeyRange) {
+	for _, span := range partitionstate.WithPacks(erased) {
+		ranges = append(ranges, cluster.KeyRange(span))
 	}
 	return ranges
 }

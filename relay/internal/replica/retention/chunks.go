@@ -14,6 +14,11 @@ const (
 	maxChunk = 32_000
 	// pace is how many events a chunk has for each event that was accepted during the previous chunk.
 	pace = 4
+
+	// A held event is written again if it shares a pack with a deleted one. So a chunk has either few deliveries that
+	// hold events, or little data on disk.
+	maxHolding   = 64
+	maxHeldBytes = 2 << 20
 )
 
 // chunk is the events with after < sequence <= through. count is what the chunkEnd has counted in it.
@@ -46,14 +51,36 @@ func inChunks(
 		size := min(max(minChunk, pace*(status.Sequence-previous.Sequence)), maxChunk)
 		previous = status
 
-		end, count, err := endOf(view, after, through, int(size))
+		next, err := nextChunk(p, endOf, after, through, int(size))
 		if err != nil {
 			return err
 		}
-		if err := do(chunk{after, end, count}); err != nil {
+		if err := do(next); err != nil {
 			return err
 		}
-		after = end
+		after = next.through
 	}
 	return nil
+}
+
+// nextChunk returns a chunk of at most size, whose deletion writes a limited amount of data.
+func nextChunk(p *partition.Partition, endOf chunkEnd, after, through uint64, size int) (chunk, error) {
+	view := p.Raft().View()
+	for {
+		end, count, err := endOf(view, after, through, size)
+		if err != nil {
+			return chunk{}, err
+		}
+		fewHeldEnd, _, err := partitionstate.RowsEnd(view, after, end, maxHolding)
+		if err != nil || fewHeldEnd == end {
+			return chunk{after, end, count}, err
+		}
+
+		span := partitionstate.BodySpan(after, end)
+		bytes, err := p.Raft().DiskUsage(span.Lower, span.Upper)
+		if err != nil || bytes <= maxHeldBytes {
+			return chunk{after, end, count}, err
+		}
+		through = max(fewHeldEnd, after+(end-after)/2)
+	}
 }

@@ -56,7 +56,7 @@ func randomEvents(noise *rand.ChaCha8, n, size int) (events []partitionstate.New
 	for range n {
 		e := replicatest.Event(fmt.Sprintf("%016x%016x", noise.Uint64(), noise.Uint64()))
 		e.Event.Data = make([]byte, size)
-		_, _ = noise.Read(e.Event.Data)
+		_, _ = noise.Read(e.Event.Data[1:]) // the first byte must not be that of a pack, as in JSON
 		_, _ = noise.Read(e.Digest[:])
 		events = append(events, e)
 	}

@@ -24,8 +24,8 @@ func DecodeAccept(b []byte) (*Accept, error) {
 	return readAccept(&d), d.End()
 }
 
-// acceptBody returns a reader at the start of a command's Accept, and PreparedAccept.NewFrom. ok is false if the command
-// has no Accept.
+// acceptBody returns a reader at the start of a command's Accept, and PreparedAccept.NewFrom. ok is false if the
+// command has no Accept.
 func acceptBody(command []byte) (d codec.Reader, newFrom uint64, ok bool) {
 	kind, body, _ := state.ReadCommandHeader(command) // no kind is 0
 	d = codec.NewReader(body)

@@ -37,6 +37,9 @@ func scanBodies(r state.Reader, events sequenceRange, fn func(bodyRow) error) (e
 		row := bodyRow{onlyEvent(be64(key[1:])), value}
 		if isPack(value) {
 			count, _ := pack(value).parts()
+			if count == 0 {
+				return errDamagedPack
+			}
 			row.after = row.through - uint64(count)
 		}
 		if row.after >= events.through {
@@ -131,15 +134,4 @@ func anyContains(ranges []sequenceRange, sequence uint64) bool {
 	byEnd := func(r sequenceRange, sequence uint64) int { return cmp.Compare(r.through, sequence) }
 	i, _ := slices.BinarySearchFunc(ranges, sequence, byEnd)
 	return i < len(ranges) && ranges[i].after < sequence
-}
-
-// WithPacks extends a span of erased rows to the packs that may have had their data. Such a pack can be on disk long
-// after it was split, so the state doesn't know its key.
-func WithPacks(span [2][]byte) Span {
-	lower := span[0]
-	upper := span[1]
-	if lower[0] == tableBody {
-		upper = state.KeyByNumber(tableBody, be64(upper[1:])+maxPackEvents)
-	}
-	return Span{lower, upper}
 }

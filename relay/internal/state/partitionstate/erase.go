@@ -49,6 +49,19 @@ type Erased struct {
 	Spans [][2][]byte
 }
 
+// WithPacks adds the keys of the packs that may have had the data of erased rows. Such a pack can be on disk long after
+// it was split, so the state doesn't know its key. The rows keep their own spans, at which the storage cuts its tables.
+func WithPacks(erased [][2][]byte) (spans []Span) {
+	for _, span := range erased {
+		lower := span[0]
+		spans = append(spans, Span{lower, span[1]})
+		if lower[0] == tableBody {
+			spans = append(spans, Span{lower, state.KeyByNumber(tableBody, be64(lower[1:])+maxPackEvents)})
+		}
+	}
+	return spans
+}
+
 func (a *applier) erase(c *Erase) {
 	stamp := a.advance(c.Stamp)
 	e := a.header(c.Sequence)

@@ -51,9 +51,10 @@ func formats(t testing.TB) map[string][]byte {
 		Skips:      []uint64{3, 300},
 		By:         "ada",
 	}
+	packed := []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "p"}}, {Event: &relay.Event{Tenant: 1, ID: "q"}}}
 	prepared := &PreparedAccept{
 		NewFrom: 300,
-		Accept:  Accept{Stamp: 7, Events: []NewEvent{{Event: e}, {Event: &relay.Event{Tenant: 1, ID: "p"}}, {Event: &relay.Event{Tenant: 1, ID: "q"}}}},
+		Accept:  Accept{Stamp: 7, Events: append([]NewEvent{{Event: e}}, packed...)},
 		Packs:   []PackedRun{{1, samplePack}},
 	}
 	all := map[string][]byte{

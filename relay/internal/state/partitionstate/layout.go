@@ -51,7 +51,8 @@ func DetailsSpans(from, below uint64) []Span {
 	}
 }
 
-// BodySpan returns the keys of the data of events with after < sequence <= through.
+// BodySpan returns the keys of the data of events with after < sequence <= through. A pack counts for its last
+// event.
 func BodySpan(after, through uint64) Span { return spanOf(tableBody, after, through) }
 
 // EventSpans is BodySpan for the other rows of a finished event that are ordered by its sequence.

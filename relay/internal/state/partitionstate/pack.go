@@ -41,7 +41,7 @@ var (
 	packDecoder, _ = zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxUnpacked))
 )
 
-// openPack is a pack together with the data of its events. Nobody changes either.
+// openPack is a pack together with the data of its events. Both are read-only.
 type openPack struct {
 	pack pack
 	data [][]byte

@@ -255,10 +255,21 @@ func TestErasureCoversAPackThatWasSplitEarlier(t *testing.T) {
 	r.apply(r.packed(r.sized(1, maxPackEvents, 20)...).Encode())
 	r.apply((&Erase{Stamp: r.stamp, Sequence: 7}).Encode())
 
-	span := WithPacks(r.apply((&Erase{Stamp: r.stamp, Sequence: 1}).Encode()).Erased.Spans[0])
-	packKey := state.KeyByNumber(tableBody, maxPackEvents)
-	if bytes.Compare(span.Lower, packKey) > 0 || bytes.Compare(packKey, span.Upper) >= 0 {
-		t.Errorf("%x lacks the key of the pack", span)
+	spans := WithPacks(r.apply((&Erase{Stamp: r.stamp, Sequence: 1}).Encode()).Erased.Spans)
+	key := state.KeyByNumber(tableBody, maxPackEvents)
+	hasPack := func(s Span) bool { return bytes.Compare(s.Lower, key) <= 0 && bytes.Compare(key, s.Upper) < 0 }
+	if !slices.ContainsFunc(spans, hasPack) {
+		t.Errorf("%x lack the key of the pack", spans)
+	}
+}
+
+func TestDamagedPackIsNotTakenForDeletedData(t *testing.T) {
+	r := newRig(t)
+	r.apply(r.packed(r.event("a"), r.event("b")).Encode())
+	r.rows.Rows[string(state.KeyByNumber(tableBody, 2))] = []byte{packMarker, 0}
+
+	if _, err := LoadData(r.rows, 1); !errors.Is(err, errDamagedPack) {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -288,7 +299,8 @@ func FuzzPack(f *testing.F) {
 	f.Add([]byte(newPack([]NewEvent{{Event: &relay.Event{Data: bytes.Repeat([]byte("[1],"), 50)}}}).pack))
 	f.Fuzz(func(t *testing.T, row []byte) {
 		data, err := pack(row).open()
-		if count, _ := pack(row).parts(); err == nil && len(data) != count || err != nil && !errors.Is(err, errDamagedPack) {
+		count, _ := pack(row).parts()
+		if err == nil && len(data) != count || err != nil && !errors.Is(err, errDamagedPack) {
 			t.Errorf("got %d of %d events: %v", len(data), count, err)
 		}
 	})

@@ -135,7 +135,8 @@ func eachData(r state.Reader, sequences []uint64, fn func(sequence uint64, data 
 		return nil
 	}
 
-	return eachBody(r, sequenceRange{sequences[0] - 1, sequences[len(sequences)-1]}, func(sequence uint64, data []byte) {
+	all := sequenceRange{sequences[0] - 1, sequences[len(sequences)-1]}
+	return eachBody(r, all, func(sequence uint64, data []byte) {
 		if _, wanted := slices.BinarySearch(sequences, sequence); wanted {
 			fn(sequence, data)
 		}

@@ -15,6 +15,7 @@ type SentTimes struct{ buckets [4096]atomic.Int64 }
 // maxLoadedSentTimes limits the delay of a replica's start. With more rows, SentTimes saves no reads.
 const maxLoadedSentTimes = 500_000
 
+// loadSentTimes returns nil if there are too many rows.
 func loadSentTimes(r state.Reader) (t *SentTimes, err error) {
 	t = new(SentTimes)
 	rows := 0

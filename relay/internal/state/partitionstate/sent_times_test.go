@@ -27,7 +27,8 @@ func TestSentTimesHideNoNewerState(t *testing.T) {
 		stateTime := accepted.Events[0].StateTime()
 
 		subject := SubjectOf(key, e.Event.Type, "")
-		if got, want := accepted.SentTimes.MayReplace(webhook, subject, stateTime), newest[key] > stateTime; got != want {
+		want := newest[key] > stateTime
+		if got := accepted.SentTimes.MayReplace(webhook, subject, stateTime); got != want {
 			t.Fatalf("event %d may be replaced: %t, want %t", n, got, want)
 		}
 
