@@ -67,7 +67,9 @@ func TestLoad_IndentedAgainstCompact(t *testing.T) {
 		"two spaces":  func(s string) string { return indent(s, "  ") },
 		"four spaces": func(s string) string { return indent(s, "    ") },
 		"tabs, CRLF":  func(s string) string { return strings.ReplaceAll(indent(s, "\t"), "\n", "\r\n") },
-		"json.dumps":  strings.NewReplacer(`,"`, `, "`, `":`, `": `, `,{`, `, {`, "é", `\u00e9`, "ü", `\u00fc`).Replace,
+		"json.dumps": strings.NewReplacer(
+			`,"`, `, "`, `":`, `": `, `,{`, `, {`, "é", `\u00e9`, "ü", `\u00fc`,
+		).Replace,
 	}
 
 	bodies := map[string][]string{}
@@ -117,7 +119,9 @@ func TestLoad_LatestOnlyAgainstPlain(t *testing.T) {
 				node := startPricedNode(t, settings+`,"rate_limit":{"per_second":1000}`)
 				cpu[name] = node.cpuFor(t, func() error {
 					defer apiOf(node.Node).Must(t, 200, "PATCH", node.webhook, `{"rate_limit":null}`)
-					return node.Publish(events, func(i int) string { return updateOf(fmt.Sprint("sku", i%keys), i/keys) })
+					return node.Publish(events, func(i int) string {
+						return updateOf(fmt.Sprint("sku", i%keys), i/keys)
+					})
 				})
 				node.Node.Stop()
 			}

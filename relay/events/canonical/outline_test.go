@@ -52,7 +52,8 @@ func wantOutlineOf(t *testing.T, src []byte, outlined Text) {
 			t.Fatalf("%q: the value at %d ends at %d, want %d", src, s.Start, got, s.End)
 		}
 	}
-	if got, want := describeMembers(t, outlined), describeMembers(t, Text{Bytes: outlined.Bytes}); got != want {
+	want := describeMembers(t, Text{Bytes: outlined.Bytes})
+	if got := describeMembers(t, outlined); got != want {
 		t.Fatalf("%q\n got %s\nwant %s", src, got, want)
 	}
 }
@@ -85,7 +86,8 @@ func compareWithoutOutline(t *testing.T, text string) {
 var outlinedTexts = []string{
 	`{"event":"order.created","data":{"items":[{"sku":"A-1","name":"é\"]}","price":9.5}],"tags":[]},"id":"a"}`,
 	`[{"data":{"note":"long enough for an outline"}},` + "\n" + `{"data":{"note":"and this is the second one"}}]`,
-	" {\r\n\t\"data\": " + `{"note": "caf\u00e9, and long enough", "sizes": [1.0, 2.50, "and this list is too"]} }` + "\n",
+	" {\r\n\t\"data\": " +
+		`{"note": "caf\u00e9, and long enough", "sizes": [1.0, 2.50, "and this list is too"]} }` + "\n",
 	`[ {"data": {"id": 9007199254740993, "note": "an inexact number"}}, {"data": {"note": "the next one is read"}} ]`,
 }
 

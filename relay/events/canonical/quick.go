@@ -38,7 +38,9 @@ func (p *parser) tryQuick() bool {
 		return false
 	}
 
-	p.out = append(p.out, p.src[p.copied:end]...)
+	if !p.readOnly {
+		p.out = append(p.out, p.src[p.copied:end]...)
+	}
 	p.at = end
 	return true
 }
@@ -126,7 +128,8 @@ func (p *parser) quickArray(at, depth int) (end int, ok bool) {
 
 // quickObject gives up at a key that may be an array index or changes, and at two keys with the same hash.
 func (p *parser) quickObject(at, depth int) (end int, ok bool) {
-	src, first := p.src, len(p.keys)
+	src := p.src
+	first := len(p.keys)
 	for n := range maxQuickKeys {
 		at++
 		c := byteAt(src, at)
@@ -194,7 +197,8 @@ func unchangedString(src []byte, at int) (end int, hash uint64, ok bool) {
 			if size == 1 {
 				return at, 0, false
 			}
-			at, hash = at+size, (hash+uint64(r))*prime
+			at += size
+			hash = (hash + uint64(r)) * prime
 		}
 	}
 }

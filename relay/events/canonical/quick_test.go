@@ -19,7 +19,8 @@ func parse(src string, gaveUpAt int) string {
 
 func compareWithParser(t *testing.T, src string) {
 	t.Helper()
-	if got, want := parse(src, 0), parse(src, math.MaxInt); got != want {
+	want := parse(src, math.MaxInt)
+	if got := parse(src, 0); got != want {
 		t.Fatalf("%q\n got %s\nwant %s", src, got, want)
 	}
 }
@@ -48,9 +49,11 @@ func TestOrdinaryTextNeedsOnlyTheQuickPass(t *testing.T) {
 // A number with an exponent is never short, so it goes through a double.
 func TestShortNumbersAreWrittenLikeOthers(t *testing.T) {
 	for _, whole := range []string{"0", "-0", "7", "-10", "100", "12345678"} {
-		for _, fraction := range []string{"", ".0", ".000", ".5", ".050", ".000001", ".0000010", ".0000001", ".1234560"} {
+		fractions := []string{"", ".0", ".000", ".5", ".050", ".000001", ".0000010", ".0000001", ".1234560"}
+		for _, fraction := range fractions {
 			number := whole + fraction
-			if got, want := parse(number, 0), parse(number+"e0", 0); got != want {
+			want := parse(number+"e0", 0)
+			if got := parse(number, 0); got != want {
 				t.Errorf("%s becomes %s, want %s", number, got, want)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 // ErrMalformed is the error for a text that can't be decoded.
 var ErrMalformed = errors.New("the data is not canonical JSON")
 
-// Decode returns the value of a JSON text without white space. number converts each number, and must check its syntax.
-// Lone surrogates become U+FFFD.
+// Decode returns the value of a JSON text without white space. number converts each number, whose syntax Decode
+// doesn't check. Lone surrogates become U+FFFD.
 func Decode(data []byte, number func(text []byte) (any, error)) (any, error) {
 	d := decoder{rest: data, convert: number}
 	v, err := d.value()

@@ -120,8 +120,8 @@ func (l *lane) noteUnreadKey(group uint64) {
 }
 
 // hurryToNewest gives rows to the lane's unread events, because they can't replace older ones otherwise. Rows about
-// double the cost of a burst, so none are written if the lane will soon have sent the events, or if no key
-// has two events, as in an import.
+// double the cost of a burst, so none are written if the lane will soon have sent the events, or if no key has two
+// events, as in an import.
 func (l *lane) hurryToNewest() {
 	const soon = 10 // seconds
 

@@ -46,7 +46,8 @@ func TestErasingOneEventOfABatchLeavesOnlyTheOthers(t *testing.T) {
 			if shown := n.Must(t, 200, "GET", "/api/events/"+id, "").Raw; !strings.Contains(shown, addressOf(i)) {
 				t.Errorf("got %s", shown)
 			}
-			if ids := n.Must(t, 200, "GET", "/api/events?text="+addressOf(i), "").IDs(t); len(ids) != 1 || ids[0] != id {
+			ids := n.Must(t, 200, "GET", "/api/events?text="+addressOf(i), "").IDs(t)
+			if len(ids) != 1 || ids[0] != id {
 				t.Errorf("the search for %s found %v", id, ids)
 			}
 		}
