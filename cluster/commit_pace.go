@@ -14,8 +14,8 @@ type commitPace struct {
 	tick atomic.Int64 // in which the last commit index was passed on
 }
 
-// hold removes the commit index from a request, unless it is the first of its tick or a reader waits for it. It keeps
-// the index of a request without an uncommitted entry, because the leader may have no reason to send another one.
+// hold removes the commit index from a request, unless the request is the first of its tick or a reader waits. A
+// request without an uncommitted entry keeps its index too, because the leader may have no reason to send another one.
 func (c *commitPace) hold(a *raft.AppendEntriesRequest) {
 	if !hasNewEntry(a) || slices.ContainsFunc(a.Entries, isUrgent) {
 		return
