@@ -41,7 +41,8 @@ func TestLogOfAnEarlierReleaseIsApplied(t *testing.T) {
 		"put inbound", "delete inbound", "end session", "dismiss", "try now", "note refused events",
 		"claim access token", "finish access token", "note silences", "adopt errors", "skip filter",
 		"accept kept", "release kept", "supersede", "accept micros",
-		"accept untimed", "await resend", "newest state", "shed", "expire remains", "job step", "withdraw"} {
+		"accept untimed", "await resend", "newest state", "shed", "expire remains", "job step", "withdraw",
+		"accept prepared"} {
 		later[name] = all[name]
 		delete(all, name)
 	}
