@@ -3,11 +3,15 @@ package retention_test
 import (
 	"testing"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/internal/replica"
+	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/replica/retention"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestEvictionBetweenHeldEventsTakesSmallSteps(t *testing.T) {
+	longtest.Skip(t)
 	const events, size = 1000, 16 << 10
 	onePartition := func(opt *replica.Options) { opt.Partitions = 1 }
 
@@ -19,6 +23,10 @@ func TestEvictionBetweenHeldEventsTakesSmallSteps(t *testing.T) {
 			withLimit(t, 2, onePartition, func(t *testing.T, l *limited) {
 				l.publish("order.created", events, size)
 				group := l.Service.Partitions.Started()[0].Raft()
+				replicatest.Eventually(t, func() bool { // an eviction never passes the cursor
+					status, err := partitionstate.LoadStatus(group.View())
+					return err == nil && status.Cursor == events
+				})
 
 				before := group.AppliedIndex()
 				l.check(evict(l.Service.Retention, t))
