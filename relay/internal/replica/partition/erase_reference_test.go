@@ -138,7 +138,14 @@ func TestErasureFindsEventsFromBeforeTheUpgrade(t *testing.T) {
 		}
 		r.UpgradeTogether()
 
+		// An erasure that meets the transfer of a leadership asks to be repeated.
 		n := r.Nodes["n1"]
+		for _, p := range n.Service.Partitions.All() {
+			r.WaitFor("the preferred node leads", func() bool {
+				return r.Nodes[p.Placement().Replicas[0]].Service.Partitions.At(p.Index).Leads()
+			})
+		}
+
 		publishOrders(r, n, "new", shopper, 7)
 		if events, unindexed := lookUp(r, n, shopper); events != 7 || !unindexed {
 			r.Errorf("the index finds %d events; unindexed: %v", events, unindexed)
