@@ -32,7 +32,6 @@ type transport struct {
 	timeoutNowAt     atomic.Pointer[time.Time] // when raft was last asked to start an election
 	spares           *spares
 	rivals           rivals
-	commitPace       commitPace
 	hooks            transportHooks
 }
 
@@ -314,7 +313,6 @@ func (t *transport) receive(command any, answer func(frame []byte, err error)) {
 	case !ok:
 	case !isHeartbeat(a):
 		trimCovered(a, t.hooks.snapshotEnd)
-		t.commitPace.hold(a)
 	case t.followsIdly(a.Term) && t.handleHeartbeatFast(a, answer):
 		return
 	}
