@@ -152,9 +152,10 @@ func TestStreamOfAStore(t *testing.T) {
 		n.Must(t, 404, "GET", "/api/events/stream?webhook_id="+w["id"].(string), "", reads)
 		mine, theirs := n.OpenStream(t, "?kind=event", reads), n.OpenStream(t, "?kind=event", asAdmin)
 		n.Must(t, 202, "POST", "/api/events", order1("theirs", ""), asAdmin)
+		first := theirs.Expect("event theirs")[0] // events of different partitions have no order
 		n.Must(t, 202, "POST", "/api/events?tenant=other", order1("mine", ""), asAdmin)
 		n.Must(t, 202, "POST", "/api/events", order1("theirs-2", ""), asAdmin)
-		first := theirs.Expect("event theirs", "event theirs-2")[0]
+		theirs.Expect("event theirs-2")
 		mine.Expect("event mine")
 		n.Must(t, 400, "GET", "/api/events/stream?last_event_id="+first.ID, "", reads) // cursor of another store
 	})
