@@ -30,6 +30,19 @@ func TestE2E_GoSDKShapesTheRequest(t *testing.T) {
 	checkShapedRequests(t, map[string][]byte{"Go": goGuest(t, "../testdata/plugins/request")})
 }
 
+// Every call starts from the same memory, so it would repeat a garbage collection that the initialization has left
+// unfinished. That costs millions of instructions.
+func TestE2E_GoGuestWithATableRepeatsNoCollection(t *testing.T) {
+	t.Parallel()
+	in := event("evt_1", "{}")
+	in.Headers = [][2]string{{"Method", "PUT"}, {"Path", "/a"}, {"Type", "image/png"}}
+
+	step := openHost(t).runModule(goGuest(t, "../testdata/plugins/request"), "", in).Steps[0]
+	if step.Decision != relay.DecisionOutput || step.Fuel > 500_000 {
+		t.Errorf("%s %s, with %d of fuel", step.Decision, step.Reason, step.Fuel)
+	}
+}
+
 func TestE2E_GoSDKImportsOnlyWhatPluginsCall(t *testing.T) {
 	t.Parallel()
 	checkImports(t, "set_field_go")

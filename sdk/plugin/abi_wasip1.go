@@ -64,6 +64,8 @@ func prepare() int32 {
 	// An instance whose memory grows in a call is not used again, so the heap grows now.
 	spare = make([]byte, spareHeap)
 	spare = nil
+
+	// This also ends a collection that an init function has started, which every call would otherwise continue.
 	runtime.GC()
 
 	warmUpJSON()

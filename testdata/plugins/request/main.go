@@ -4,12 +4,39 @@ package main
 import (
 	"encoding/binary"
 	"errors"
+	"runtime"
+	"runtime/metrics"
+	"strconv"
 	"strings"
 
 	"github.com/omnisales/edgerelay/sdk/plugin"
 )
 
-func init() { plugin.Register(transform) }
+// table makes a garbage collection expensive: see TestE2E_GoGuestWithATableRepeatsNoCollection.
+var table = map[string]string{}
+
+func init() {
+	for n := range 50_000 {
+		table["SKU-"+strconv.Itoa(n)] = strconv.Itoa(n)
+	}
+
+	runtime.GC()
+	for before := pauses(); pauses() == before; { // until the next collection has started
+		table["garbage"] = strings.Repeat("x", 4<<10)
+	}
+
+	plugin.Register(transform)
+}
+
+// pauses returns how often the garbage collector has stopped the program, which it does to start and to end its work.
+func pauses() (n uint64) {
+	samples := []metrics.Sample{{Name: "/sched/pauses/total/gc:seconds"}}
+	metrics.Read(samples)
+	for _, count := range samples[0].Value.Float64Histogram().Counts {
+		n += count
+	}
+	return n
+}
 
 func main() {}
 
