@@ -34,8 +34,8 @@ type UploadReport struct {
 // compiled at a time. The steps before and after the compilation wait in the same queue as dry runs, in which tenants
 // take turns. So uploads do not delay deliveries.
 func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial *relay.ChainInput) (*UploadReport, error) {
-	if len(module) > h.limits.ModuleBytes {
-		return nil, invalidModule(fmt.Sprintf("the module has %s, the limit is %s (--plugin-module-bytes)", wasm.Size(len(module)), wasm.Size(h.limits.ModuleBytes)))
+	if err := h.checkSize(module); err != nil {
+		return nil, err
 	}
 	if _, engine, ok := javascript.Unpack(module); ok && engine != javascript.EngineSum() {
 		return nil, invalidModule("the module is a script for the JavaScript engine of another release; upload the script itself")
@@ -54,10 +54,6 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 	switch {
 	case errors.As(err, &f) && f.quoted:
 		return nil, invalidModule("the module did not start: " + f.message)
-	case f == errFuel:
-		return nil, invalidModule("the module did not start: it used up its budget of fuel while loading; " +
-			fmt.Sprintf("make it smaller, or make it do less at its start (the limit is %d, see --plugin-fuel)",
-				initBudgetFactor*h.limits.Fuel))
 	case f != nil && !f.nodeFailed:
 		return nil, invalidModule("the module did not start: it " + f.message)
 	case f != nil:
@@ -66,6 +62,22 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 		return nil, invalidModule(r.message)
 	}
 	return nil, err
+}
+
+// checkSize refuses a module that is too large. A script counts without the module around it, as in its upload.
+func (h *Host) checkSize(module []byte) error {
+	kind, content := "module", module
+	if script, _, ok := javascript.Unpack(module); ok {
+		kind = "script"
+		content = script
+	}
+	if len(content) <= h.limits.ModuleBytes {
+		return nil
+	}
+
+	message := fmt.Sprintf("the %s has %s, the limit is %s (--plugin-module-bytes)",
+		kind, wasm.Size(len(content)), wasm.Size(h.limits.ModuleBytes))
+	return invalidModule(javascript.WithLargestImports(message, content))
 }
 
 func invalidModule(message string) *relay.Error { return relay.InvalidBecause("module", message) }

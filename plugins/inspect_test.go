@@ -72,7 +72,10 @@ func TestSlowInitializationOnABusyNodeIsRetryable(t *testing.T) {
 	h.now = func() time.Duration { return time.Duration(leaps.Add(1)) * time.Hour }
 	_, err := h.Inspect(t.Context(), 1, (&module{functions: []function{answer(0)}, init: forever()}).binary(), event("evt_1", "{}"))
 	if e, ok := relay.AsError(err); !ok || e.Code != relay.CodeOverloaded || e.RetryAfter == 0 {
-		t.Errorf("%v", err)
+		t.Fatalf("%v", err)
+	}
+	if !strings.Contains(err.Error(), "the limit is 32s, see --plugin-fuel") {
+		t.Errorf("the error doesn't name the limit: %v", err)
 	}
 }
 

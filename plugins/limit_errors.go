@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -23,6 +24,21 @@ func (f *guestError) withBudget(fuel int64, wall time.Duration) *guestError {
 	return &explained
 }
 
+// withInitBudget is withBudget for the error of an initialization. patience is that of instantiate.
+func (h *Host) withInitBudget(err error, patience time.Duration) error {
+	f, ok := errors.AsType[*guestError](err)
+	if !ok || f != errFuel && f != errTime {
+		return err
+	}
+
+	explained := f.withBudget(h.limits.Fuel, patience*initBudgetFactor*h.wallClock())
+	if f == errFuel {
+		explained.message = fmt.Sprintf("used up its budget of fuel while loading; make it smaller, or make it do "+
+			"less at its start (the limit is %d times %d, see --plugin-fuel)", initBudgetFactor, h.limits.Fuel)
+	}
+	return explained
+}
+
 func (c *invocation) outputTooLarge(size int) *guestError {
 	const format = "its output of %d bytes is over the limit of %d (see --max-event-bytes)"
 	return &guestError{message: fmt.Sprintf(format, size, c.maxOutput)}
@@ -40,13 +56,21 @@ func (in *instance) withLimit(message string) string {
 		}
 	}
 
-	// Rust and AssemblyScript trap without a message if an allocation fails. A list that doubles fails at half the limit.
-	used := len(in.call.memory.bytes())
-	if strings.HasPrefix(message, "trapped: unreachable") && int64(used) >= in.code.host.limits.Memory/2 {
-		return fmt.Sprintf("%s; it had %s of memory and may have needed more (the limit is %s)",
-			message, wasm.Size(used), in.memoryLimit())
+	// Rust and AssemblyScript trap without a message if an allocation fails.
+	if strings.HasPrefix(message, "trapped: unreachable") {
+		return in.withMemoryHint(message)
 	}
 	return message
+}
+
+// withMemoryHint adds the limit to a message if a failed allocation may be its cause.
+func (in *instance) withMemoryHint(message string) string {
+	used := len(in.call.memory.bytes())
+	if int64(used) < in.code.host.limits.Memory/2 { // a list that doubles fails at half the limit
+		return message
+	}
+	return fmt.Sprintf("%s; it had %s of memory and may have needed more (the limit is %s)",
+		message, wasm.Size(used), in.memoryLimit())
 }
 
 func (in *instance) memoryLimit() string {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/omnisales/edgerelay/plugins/javascript"
 )
 
 const memoryLimitText = "(the limit is 10 MB, see --plugin-memory-bytes)"
@@ -35,10 +37,25 @@ func TestErrorsOfScriptsNameTheLimit(t *testing.T) {
 			t.Errorf("%s\n got %s\nwant %s", body, got, want)
 		}
 	}
+}
 
-	_, err := h.Inspect(t.Context(), 1, script(t, `new Uint8Array(200 << 20); export default e => e`), nil)
-	if err == nil || !strings.Contains(err.Error(), memoryLimitText) {
-		t.Errorf("while loading: %v", err)
+// The errors are the same for an upload, and on a node that loads the script for a delivery.
+func TestErrorsOfLoadingNameTheLimit(t *testing.T) {
+	t.Parallel()
+	h := openHost(t, smallLimits)
+	for source, want := range map[string]string{
+		`new Uint8Array(200 << 20)`:                        memoryLimitText + " at table.js:1:23. The largest parts",
+		`throw new InternalError('Invalid error message')`: "out of memory " + memoryLimitText,
+		`1 = 2`:       "may have needed more " + memoryLimitText,
+		`for (;;) {}`: "4 times 100000000, see --plugin-fuel). The largest parts",
+	} {
+		module := script(t, javascript.SourceComment("table.js", 1)+source+"\nexport default e => e")
+		if _, err := h.Inspect(t.Context(), 1, module, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("upload of %.50s: %v", source, err)
+		}
+		if got := h.runModule(module, "", event("evt_1", data)).Reason; !strings.Contains(got, want) {
+			t.Errorf("delivery with %.50s: %s", source, got)
+		}
 	}
 }
 

@@ -80,7 +80,7 @@ func (p *modulePool) make(ctx context.Context, c *compiledModule) (*instance, er
 	if err == nil {
 		p.host.addResident(c.cost())
 	}
-	return in, err
+	return in, p.host.withInitBudget(err, 1)
 }
 
 // release returns an instance to the pool. in is nil if the instance was closed or never created.
@@ -144,7 +144,7 @@ func (p *modulePool) build(ctx context.Context, program *program) (*compiledModu
 	program.owner = fmt.Sprint(p.tenant, " ", p.sha)
 	c, err := p.host.build(ctx, program)
 	if err != nil {
-		return nil, err
+		return nil, p.host.withInitBudget(err, initPatience)
 	}
 	p.failed = nil
 	p.mu.Lock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"maps"
 	"sync"
@@ -147,10 +146,7 @@ func (in *instance) evaluate(script []byte) error {
 	in.allowDeepCalls()
 	err := in.runInit()
 	c.body = nil
-	if f, ok := errors.AsType[*guestError](err); ok && !f.crashed && !f.nodeFailed && c.reason != "" {
-		return &rejection{withExportHint(in.scriptError(c.reason).message)}
-	}
-	return err
+	return in.loadError(err, script)
 }
 
 // releaseEngine unloads an engine after its last script.

@@ -2,8 +2,11 @@ package plugins
 
 import (
 	"bytes"
+	"errors"
 	"regexp"
 	"strings"
+
+	"github.com/omnisales/edgerelay/plugins/javascript"
 )
 
 // fullMargin is how close to its limit the memory of an engine is when even a small allocation fails. The allocator
@@ -22,6 +25,12 @@ func (in *instance) scriptError(reason string) *guestError {
 			return &guestError{message: in.withLimit("InternalError: out of memory"), crashed: true}
 		}
 	}
+
+	// The engine reports this if there is no room left for the text of the exception.
+	if stack, ok := strings.CutPrefix(reason, "InternalError: Invalid error message"); ok {
+		reason = "InternalError: out of memory" + stack
+	}
+
 	exceeded := strings.HasPrefix(reason, "InternalError: out of memory") ||
 		strings.HasPrefix(reason, "InternalError: string too long") ||
 		strings.HasPrefix(reason, "RangeError: Maximum call stack size exceeded")
@@ -29,6 +38,28 @@ func (in *instance) scriptError(reason string) *guestError {
 		reason = in.withLimit(reason)
 	}
 	return &guestError{message: reason, crashed: exceeded}
+}
+
+// loadError returns why the engine has failed to load a script.
+func (in *instance) loadError(err error, script []byte) error {
+	f, ok := errors.AsType[*guestError](in.code.host.withInitBudget(err, initPatience))
+	if !ok || f.nodeFailed {
+		return err
+	}
+
+	if f.crashed || in.call.reason == "" {
+		explained := *f
+		explained.message = javascript.WithLargestImports(f.message, script)
+		return &explained
+	}
+
+	thrown := in.scriptError(in.call.reason)
+	if thrown.crashed {
+		return &rejection{javascript.WithLargestImports(thrown.message, script)}
+	}
+
+	// Without memory, the parser may report any mistake, such as "invalid assignment left-hand side".
+	return &rejection{in.withMemoryHint(withExportHint(thrown.message))}
 }
 
 // otherEntryPoint matches the error of a script that declares its function as in CommonJS or at Hookdeck.

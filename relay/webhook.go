@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"iter"
@@ -201,6 +202,13 @@ type Batch struct {
 	// ItemSuccess and ItemGiveUp are rules for each event of a request that has succeeded as a whole.
 	ItemSuccess string `json:"item_success,omitempty" since:"9"`
 	ItemGiveUp  string `json:"item_give_up,omitempty" since:"9"`
+}
+
+// Takes reports whether the result of a webhook's plugins can be an item. A raw body can't be part of an array. An
+// empty line would get no result, and shift the results of the next items. chain may be nil.
+func (b *Batch) Takes(chain *ChainResult) bool {
+	raw := chain != nil && chain.ContentType != ""
+	return !raw || b.Format == BatchLines && len(bytes.TrimSpace(chain.Body)) > 0
 }
 
 const (

@@ -231,7 +231,7 @@ data-dir: /var/lib/edgerelay
 
 ### Plugins
 
-# Maximum size of a plugin's module, up to 33554432. Must be the same on every node.
+# Maximum size of a plugin's module or script, up to 33554432. Must be the same on every node.
 #plugin-module-bytes: 8388608
 
 # Memory limit of a plugin, from 65536 to 134217728. Must be the same on every node.

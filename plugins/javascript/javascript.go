@@ -12,13 +12,9 @@ import (
 	_ "embed"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"sync"
 	"unicode/utf8"
 )
-
-// MaxScript is the largest size of a script in bytes.
-const MaxScript = 1 << 20
 
 //go:embed engine.wasm
 var engine []byte
@@ -47,8 +43,6 @@ func Pack(script []byte) (module []byte, err error) {
 	switch {
 	case len(bytes.TrimSpace(script)) == 0:
 		return nil, errors.New("the script is empty; start it with export default function transform(event, ctx)")
-	case len(script) > MaxScript:
-		return nil, fmt.Errorf("the script has %d bytes, the limit is %d; minify it, or import less", len(script), MaxScript)
 	case !utf8.Valid(script):
 		return nil, errors.New("the script is not valid UTF-8; save the file as UTF-8")
 	case bytes.IndexByte(script, 0) >= 0:

@@ -10,7 +10,7 @@ import (
 )
 
 func TestUnpackReturnsWhatWasPacked(t *testing.T) {
-	for _, script := range []string{"export default e => e", strings.Repeat("x", MaxScript)} {
+	for _, script := range []string{"export default e => e", strings.Repeat("x", 3<<20)} {
 		module, err := Pack([]byte(script))
 		if err != nil {
 			t.Fatal(err)
@@ -29,10 +29,9 @@ func TestUnpackReturnsWhatWasPacked(t *testing.T) {
 
 func TestPackRefusesWhatIsNotAScript(t *testing.T) {
 	for script, want := range map[string]string{
-		" \n":                            "empty",
-		strings.Repeat("x", MaxScript+1): "the limit is 1048576",
-		"caf\xe9":                        "UTF-8",
-		"\x00asm\x01\x00\x00\x00":        "NUL",
+		" \n":                     "empty",
+		"caf\xe9":                 "UTF-8",
+		"\x00asm\x01\x00\x00\x00": "NUL",
 	} {
 		if _, err := Pack([]byte(script)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.10q: got %v, want %q", script, err, want)

@@ -35,3 +35,22 @@ func FuzzSources(f *testing.F) {
 		}
 	})
 }
+
+func TestLargestImportsAreSummedByPackage(t *testing.T) {
+	part := func(file string, kilobytes int) string {
+		comment := SourceComment(file, 1)
+		return comment + strings.Repeat("x", kilobytes<<10-len(comment)-1) + "\n"
+	}
+	bundle := part("node_modules/zod/a.js", 3) + part("table.csv", 5) + part("node_modules/zod/lib/b.js", 3) +
+		part("node_modules/.pnpm/a@1/node_modules/@shop/money/a.js", 4) +
+		part("a.js", 2) + part("b.js", 2) + part("c.js", 1)
+
+	const want = "too large. The largest parts of the script are " +
+		"zod (6 KB), table.csv (5 KB), @shop/money (4 KB), a.js (2 KB), b.js (2 KB)"
+	if got := WithLargestImports("too large", []byte(bundle)); got != want {
+		t.Error(got)
+	}
+	if got := WithLargestImports("too large", []byte("f()")); got != "too large" {
+		t.Errorf("without imports: %s", got)
+	}
+}

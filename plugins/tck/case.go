@@ -102,10 +102,8 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 	if !relay.ValidTypeName(e.Type) {
 		return nil, nil, fmt.Errorf("%q is not an event type, such as order.created", e.Type)
 	}
-	for _, channel := range c.Channels {
-		if !relay.ValidChannel(channel) {
-			return nil, nil, fmt.Errorf("%q is not a channel: use 1 to 64 of A-Z, a-z, 0-9, _ . : and -", channel)
-		}
+	if err := c.checkRouting(); err != nil {
+		return nil, nil, err
 	}
 
 	in = &relay.ChainInput{
@@ -125,7 +123,7 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		}
 	}
 	if c.Config != nil {
-		if config, err = object("config", c.Config); err != nil {
+		if config, err = relay.ParsePluginConfig(c.Config, "config"); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -136,7 +134,7 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		}
 		return in, config, nil
 	case c.Data != nil:
-		if e.Data, err = object("data", c.Data); err != nil {
+		if e.Data, _, err = relay.ParseObject(c.Data, "data"); err != nil {
 			return nil, nil, err
 		}
 	default:
@@ -150,15 +148,23 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 	return in, config, nil
 }
 
-func object(name string, text []byte) ([]byte, error) {
-	out, _, err := canonical.Append(nil, text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+// checkRouting returns an error if no event can have the case's ordering key, customer or channels.
+func (c *Case) checkRouting() error {
+	for _, channel := range c.Channels {
+		if !relay.ValidChannel(channel) {
+			return fmt.Errorf("%q is not a channel: use 1 to 64 of A-Z, a-z, 0-9, _ . : and -", channel)
+		}
 	}
-	if out[0] != '{' {
-		return nil, fmt.Errorf("%s must be an object", name)
+
+	switch {
+	case len(c.Channels) > relay.MaxChannels:
+		return fmt.Errorf("an event can have at most %d channels", relay.MaxChannels)
+	case c.Customer != "" && !relay.ValidCustomer(c.Customer):
+		return relay.Invalid("customer", relay.InvalidCustomer)
+	case c.OrderingKey != "":
+		return relay.CheckOrderingKey(c.OrderingKey)
 	}
-	return out, nil
+	return nil
 }
 
 // Faults returns the differences between the outcome and the expected values. The error means that the case itself is

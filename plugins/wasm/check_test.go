@@ -73,7 +73,7 @@ func TestUnsupportedModulesAreRejected(t *testing.T) {
 		"typed references":              {body(0x14, 0), "function 1 uses the opcode 0x14"},
 		"garbage collection":            {with(func(m *build) { m.typ(funcType{[]ValueType{0x6d}, nil}) }), "has the value type 0x6d"},
 		"extended constants":            {with(func(m *build) { m.globals = []code{{I32, 0, opI32Const, 1, opI32Const, 1, opI32Add, opEnd}} }), "global 0 has a constant expression"},
-		"much memory":                   {with(func(m *build) { m.memory[0] = appendU32(code{0}, 513) }), "has 513 pages of 64 KB, the limit is 512"},
+		"much memory":                   {with(func(m *build) { m.memory[0] = appendU32(code{0}, 513) }), "has 513 pages of 64 KB, the limit is 512 (see --plugin-memory-bytes)"},
 		"a large table":                 {with(func(m *build) { m.tables = []code{append(code{Funcref}, appendU32(code{0}, 65537)...)} }), "table 0 has 65537 table entries, the limit is 65536"},
 		"many tables":                   {with(func(m *build) { m.tables = slices.Repeat([]code{{Funcref, 0, 0}}, 17) }), "has 17 tables, the limit is 16"},
 		"large tables": {with(func(m *build) {

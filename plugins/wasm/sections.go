@@ -76,7 +76,7 @@ func (s *source) readFunctions(r *reader) error {
 }
 
 // sizes reads the minimum and maximum of a memory or table. Without a maximum, the limit applies.
-func (r *reader) sizes(what string, limit int) (low, high uint32) {
+func (r *reader) sizes(what string, limit int, advice string) (low, high uint32) {
 	high = uint32(limit)
 	switch flag := r.byte(); {
 	case flag == 0:
@@ -94,7 +94,7 @@ func (r *reader) sizes(what string, limit int) (low, high uint32) {
 		r.fail(errThreads)
 	}
 	if uint64(low) > uint64(limit) {
-		r.fail(over(what, uint64(low), uint64(limit)))
+		r.fail(fmt.Errorf("%w%s", over(what, uint64(low), uint64(limit)), advice))
 	}
 	return low, high
 }
@@ -106,7 +106,7 @@ func (s *source) readTables(r *reader) error {
 		if r.err == nil && !isReference(t.typ) {
 			return fmt.Errorf("table %d has the %s, which is not supported", len(s.tables), typeName(t.typ))
 		}
-		t.min, t.max = r.sizes("table entries", s.limits.TableEntries)
+		t.min, t.max = r.sizes("table entries", s.limits.TableEntries, "")
 		if r.err != nil {
 			return fmt.Errorf("table %d %w", len(s.tables), r.err)
 		}
@@ -122,7 +122,7 @@ func (s *source) readTables(r *reader) error {
 func (s *source) readMemory(r *reader) error {
 	for n := r.count("memories", 1); n > 0 && r.err == nil; n-- {
 		var m memory
-		m.min, m.max = r.sizes("pages of 64 KB", s.limits.MemoryPages)
+		m.min, m.max = r.sizes("pages of 64 KB", s.limits.MemoryPages, " (see --plugin-memory-bytes)")
 		s.memory = append(s.memory, m)
 	}
 	return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/relay/internal/api"
-	"github.com/omnisales/edgerelay/relay/internal/intake"
 	"github.com/omnisales/edgerelay/relay/server/datadir"
 	"github.com/omnisales/edgerelay/relay/webhooks/retry"
 )
@@ -91,7 +90,7 @@ func (c *Config) wrongFlags() (all []error) {
 	_, isServable := api.BasePath(c.PublicURL)
 	for _, m := range slices.Concat([]flagMistake{
 		{!hasPort(c.HTTPAddr), "--http-addr must be host:port, such as 127.0.0.1:8080"},
-		{c.eventLimit() < 1024 || c.eventLimit() > intake.MaxEventBytes, "--max-event-bytes must be from 1024 to 1048576"},
+		{c.eventLimit() < 1024 || c.eventLimit() > relay.MaxEventBytes, "--max-event-bytes must be from 1024 to 1048576"},
 		{c.MaxInFlight < 0 || c.MaxInFlightHost < 1, "--max-in-flight and --max-in-flight-per-host must be 1 or more"},
 		{(c.TLSCert == "") != (c.TLSKey == ""), "--tls-cert and --tls-key must be used together"},
 		{c.Retention < userinput.Duration(time.Hour), "--retention must be 1h or more"},
@@ -150,4 +149,4 @@ func loopback(addr string) bool {
 
 // eventLimit returns the maximum size of an event. The flag has no default value, because only a limit that the
 // operator has chosen applies to the output of plugins.
-func (c *Config) eventLimit() int { return cmp.Or(c.MaxEventBytes, intake.MaxEventBytes) }
+func (c *Config) eventLimit() int { return cmp.Or(c.MaxEventBytes, relay.MaxEventBytes) }

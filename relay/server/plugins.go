@@ -16,7 +16,7 @@ import (
 
 // pluginLimits has the resource limits of plugins.
 type pluginLimits struct {
-	PluginModuleBytes int   `default:"8388608" help:"Maximum size of a plugin's module, up to 33554432. Must be the same on every node."`
+	PluginModuleBytes int   `default:"8388608" help:"Maximum size of a plugin's module or script, up to 33554432. Must be the same on every node."`
 	PluginMemoryBytes int64 `default:"33554432" help:"Memory limit of a plugin, from 65536 to 134217728. Must be the same on every node."`
 	PluginFuel        int64 `default:"1000000000" help:"CPU limit of a plugin call, roughly in instructions (the default is about 250 ms), up to 8000000000. Events above 128 KiB get more. Must be the same on every node."`
 }

@@ -1,6 +1,16 @@
 // The types of a script. Editors read them; edgerelay does not. The types of Intl come with the editor, and
 // promise more than scripts have: the manual's page on plugins lists the locales and options.
 
+/** These files are imported as text. Lines end with \n. */
+declare module '*.csv' {
+  const text: string;
+  export default text;
+}
+declare module '*.txt' {
+  const text: string;
+  export default text;
+}
+
 /** The body of a delivery. An earlier plugin of the webhook may have replaced it by any other JSON value. */
 interface WebhookEvent<Data = any> {
   id: string;

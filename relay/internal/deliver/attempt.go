@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // attempt is a delivery whose plugins have run, and its outcome so far.
@@ -273,7 +274,7 @@ func (w *worker) stoppedByChain(o *relay.Outcome, dl *delivery, webhook *sender.
 		o.State = relay.Filtered
 		w.engine.stats.filtered.Add(1)
 	default:
-		err := render.Check(webhook.Webhook, dl.chain.ChainResult)
+		err := destination.CheckResult(webhook.Webhook, dl.chain.ChainResult)
 		if err == nil {
 			return false
 		}

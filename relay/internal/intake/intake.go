@@ -294,7 +294,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		e.CreatedAt = i.opt.Now().Unix()
 		e.Untimed = e.OrderingKey != ""
 	}
-	if err := i.checkSize(e); err != nil {
+	if err := relay.CheckEventSize(bodySize(e), i.opt.MaxEventBytes); err != nil {
 		return err
 	}
 

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/canonical"
@@ -17,10 +16,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-const (
-	noTime      = math.MinInt64
-	maxChannels = 10
-)
+const noTime = math.MinInt64
 
 // parse reads and validates one published event. The caller may reuse body afterwards.
 func (i *Intake) parse(
@@ -174,10 +170,7 @@ func readKey(raw []byte, to *string) error {
 	if err := readString(raw, "ordering_key", to); err != nil || string(raw) == "null" {
 		return err
 	}
-	if len(*to) < 1 || len(*to) > 128 || !utf8.ValidString(*to) || strings.ContainsRune(*to, 0) {
-		return relay.Invalid("ordering_key", "must be 1 to 128 bytes of UTF-8 text without NUL characters")
-	}
-	return nil
+	return relay.CheckOrderingKey(*to)
 }
 
 func readChannels(raw []byte, to *[]string) error {
@@ -187,7 +180,7 @@ func readChannels(raw []byte, to *[]string) error {
 	bad := relay.Invalid("channels", "must be an array of at most 10 strings, each of 1 to 64 characters of A-Z, a-z, 0-9, _ . : and -")
 	err := canonical.EachElement(raw, func(raw []byte) error {
 		var s string
-		if raw[0] != '"' || json.Unmarshal(raw, &s) != nil || !relay.ValidChannel(s) || len(*to) == maxChannels {
+		if raw[0] != '"' || json.Unmarshal(raw, &s) != nil || !relay.ValidChannel(s) || len(*to) == relay.MaxChannels {
 			return bad
 		}
 		*to = append(*to, s)
@@ -204,7 +197,7 @@ func readCustomer(raw []byte, to *string) error {
 		return err
 	}
 	if !relay.ValidCustomer(*to) {
-		return relay.Invalid("customer", "must be 1 to 128 characters of A-Z, a-z, 0-9, _ . : @ and -")
+		return relay.Invalid("customer", relay.InvalidCustomer)
 	}
 	return nil
 }

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // Mask replaces secrets in output.
-const Mask = "***"
+const Mask = relay.Mask
 
 // MaskURL returns a webhook's URL with its secrets masked: the query, and the path from the first segment that looks
 // like a token.

@@ -865,8 +865,7 @@ export class Routes extends Caller {
    * Webhooks that use the plugin without a version switch to the new one for every event that is published after this
    * response.
    *
-   * The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1
-   * MiB.
+   * The .wasm file or a script in JavaScript, by default at most 8 MiB (flag `--plugin-module-bytes`).
    */
   pushPlugin(file: Uint8Array | string, query: PushPluginQuery, options?: CallOptions): Promise<PluginWithCompileMs> {
     return this.one('POST', '/api/plugins', {file, query}, options);

@@ -34,7 +34,8 @@ func TestVerbsOnPlugins(t *testing.T) {
 		t.Fatal(err)
 	}
 	clitest.Run(t, n.URL, "plugins", "push", large).Want(t, 1, "use --name my-plugin")
-	clitest.Run(t, n.URL, "plugins", "push", large, "--name", "large").Want(t, 1, "the module has 9.0 MB, more than this node takes")
+	clitest.Run(t, n.URL, "plugins", "push", large, "--name", "large").
+		Want(t, 1, "the plugin has 9.0 MB, more than this node takes")
 	clitest.Run(t, n.URL, "plugins", "list").Want(t, 0, "PLUGIN", "crash@1", "mark@1", "probe@1")
 	clitest.Run(t, n.URL, "plugins", "list", "mark").Want(t, 0, "mark@1")
 	var rows []client.Plugin

@@ -35,12 +35,27 @@ func dryRun(w *client.Webhook, in *relay.ChainInput, result *relay.ChainResult) 
 	} else {
 		run.OutputBase64 = base64.StdEncoding.EncodeToString(o.RawBytes)
 	}
-	if result.Verdict == relay.ChainDeliver {
-		run.Request = localRequest(cmp.Or(w, &client.Webhook{URL: "https://receiver.example/webhook"}), result, run.OutputBase64)
+
+	w = cmp.Or(w, &client.Webhook{URL: "https://receiver.example/webhook"})
+	if err := checkResult(w, result); err != nil {
+		run.Decision = relay.DecisionError
+		run.Reason = err.Error()
+	} else if result.Verdict == relay.ChainDeliver {
+		run.Request = localRequest(w, result, run.OutputBase64)
 	}
+
 	var err error
 	run.Raw, err = json.Marshal(run)
 	return run, err
+}
+
+// checkResult returns an error if a webhook's receiver can't take a result.
+func checkResult(w *client.Webhook, result *relay.ChainResult) error {
+	receiver := &relay.Webhook{URL: w.URL}
+	if w.Batch != nil {
+		receiver.Batch = &relay.Batch{Format: w.Batch.Format, Path: w.Batch.Path}
+	}
+	return destination.CheckResult(receiver, result)
 }
 
 // localRequest returns the request for a result, without the headers that a node adds and the webhook's format. binary is

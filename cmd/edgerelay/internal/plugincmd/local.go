@@ -20,6 +20,15 @@ import (
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 
+// nodeLimits has the flags of a node that decide whether a plugin passes. Zero means the node's default.
+type nodeLimits struct {
+	PluginModuleBytes int   `placeholder:"BYTES" help:"Size limit for a file, if your nodes have this flag."`
+	PluginMemoryBytes int64 `placeholder:"BYTES" help:"Memory limit for a file, if your nodes have this flag."`
+	PluginFuel        int64 `placeholder:"N" help:"CPU limit for a file, if your nodes have this flag."`
+	MaxEventBytes     int   `placeholder:"BYTES" help:"Event size limit for a file, if your nodes have this flag."`
+	StrictNumbers     bool  `help:"Reject inexact numbers in a file's output, if your nodes have this flag."`
+}
+
 // local tests a module file on this machine. It needs a node only for a tenant's events, samples and webhooks.
 func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	var in *relay.ChainInput
@@ -34,7 +43,7 @@ func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	l, err := openLocalPlugin(ctx, c.Name)
+	l, err := openLocalPlugin(ctx, c.Name, c.nodeLimits)
 	if err != nil {
 		return err
 	}
@@ -42,7 +51,12 @@ func (c *pluginTestCmd) local(ctx context.Context, s *cli.Session) error {
 	if c.Cases != "" {
 		return l.check(ctx, s, c.Cases)
 	}
-	run, err := dryRun(w, in, l.run(in, config))
+
+	result, err := l.run(in, config)
+	if err != nil {
+		return err
+	}
+	run, err := dryRun(w, in, result)
 	if err != nil {
 		return err
 	}
@@ -174,9 +188,10 @@ type localPlugin struct {
 	host   *plugins.Host
 	plugin relay.Plugin
 	cache  *compiledPlugins
+	limits nodeLimits
 }
 
-func openLocalPlugin(ctx context.Context, file string) (*localPlugin, error) {
+func openLocalPlugin(ctx context.Context, file string, limits nodeLimits) (*localPlugin, error) {
 	f, err := cli.ReadPluginFile(file)
 	if err != nil {
 		return nil, err
@@ -187,7 +202,7 @@ func openLocalPlugin(ctx context.Context, file string) (*localPlugin, error) {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	l := &localPlugin{plugin: relay.Plugin{Name: f.Name, Version: 1, Size: len(module)}}
+	l := &localPlugin{plugin: relay.Plugin{Name: f.Name, Version: 1, Size: len(module)}, limits: limits}
 	if l.cache, err = openCompiledPlugins(); err != nil {
 		return nil, err
 	}
@@ -204,7 +219,21 @@ func (l *localPlugin) load(ctx context.Context, module []byte) error {
 	if err != nil {
 		return err
 	}
-	l.host, err = plugins.Open(plugins.Options{Dir: l.cache.dir, Limits: plugins.Limits{Cache: maxCompiledPlugins}, Compile: compile, NoDeliveries: true, Module: func(string) ([]byte, error) { return module, nil }})
+
+	l.host, err = plugins.Open(plugins.Options{
+		Dir:           l.cache.dir,
+		Compile:       compile,
+		NoDeliveries:  true,
+		Module:        func(string) ([]byte, error) { return module, nil },
+		MaxOutput:     l.limits.MaxEventBytes,
+		StrictNumbers: l.limits.StrictNumbers,
+		Limits: plugins.Limits{
+			ModuleBytes: l.limits.PluginModuleBytes,
+			Memory:      l.limits.PluginMemoryBytes,
+			Fuel:        l.limits.PluginFuel,
+			Cache:       maxCompiledPlugins,
+		},
+	})
 	if err != nil {
 		return err
 	}
@@ -227,12 +256,17 @@ func (l *localPlugin) close() {
 	l.cache.close()
 }
 
-func (l *localPlugin) run(in *relay.ChainInput, config []byte) *relay.ChainResult {
+// run calls the plugin. The error means that a node would not accept the event.
+func (l *localPlugin) run(in *relay.ChainInput, config []byte) (*relay.ChainResult, error) {
+	if err := relay.CheckEventSize(len(in.Body), cmp.Or(l.limits.MaxEventBytes, relay.MaxEventBytes)); err != nil {
+		return nil, err
+	}
+
 	in.AttemptAt = cmp.Or(in.AttemptAt, time.Now().UnixMilli())
 	result := new(relay.ChainResult)
 	use := relay.ChainEntry{Name: l.plugin.Name, Config: config, OnError: relay.OnErrorRetry}
 	l.host.Run([]relay.ResolvedPlugin{{Use: use, Plugin: &l.plugin}}, in, result)
-	return result
+	return result, nil
 }
 
 // check runs the test cases in a file.
@@ -273,5 +307,10 @@ func (l *localPlugin) faults(c *tck.Case) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Faults(tck.OutcomeOf(l.run(in, config)))
+
+	result, err := l.run(in, config)
+	if err != nil {
+		return nil, err
+	}
+	return c.Faults(tck.OutcomeOf(result))
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -114,6 +115,7 @@ type pluginTestCmd struct {
 	cli.TrialFlags
 	Customer string   `placeholder:"ID" help:"Customer of the event, unless --event-id is given. Default: that of --webhook."`
 	Channels []string `placeholder:"NAME" help:"Channels of the event, unless --event-id is given."`
+	nodeLimits
 }
 
 // Help names the command for the other kind of plugin.
@@ -135,6 +137,10 @@ func (c *pluginTestCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.Cases != "" {
 		return userinput.Mistake("--cases needs a file, such as " + c.Name + ".js or " + c.Name + ".wasm")
 	}
+	if c.nodeLimits != (nodeLimits{}) {
+		return userinput.Mistake("an uploaded plugin runs with the limits of its node: remove the flags for limits")
+	}
+
 	event, err := c.Trial()
 	if err != nil {
 		return err
@@ -175,7 +181,7 @@ func (c *pluginTestCmd) config(ctx context.Context, s *cli.Session) (json.RawMes
 	for _, u := range w.Plugins {
 		switch used, _, _ := strings.Cut(u.Name, "@"); {
 		case used != name:
-		case string(u.Config) == `{"***":"***"}`:
+		case string(u.Config) == relay.MaskedConfig:
 			return nil, nil, errors.New("your API key can't read the configuration of plugins: use a key with the role manage, or --plugin-config")
 		case string(u.Config) == "null":
 			return nil, w, nil

@@ -33,7 +33,7 @@ func (c *PushFlags) preview(ctx context.Context, s *cli.Session, file *cli.Plugi
 	}
 	reason := cli.Explain(err).Error()
 	if e.Code == "too_large" {
-		reason = "the module is larger than the node's --plugin-module-bytes"
+		reason = tooLarge(file)
 	}
 	if c.Strict || c.DryRun {
 		return nil, errors.New("nothing was uploaded, because there is no preview: " + reason)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
+	"github.com/omnisales/edgerelay/plugins/javascript"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -90,11 +91,17 @@ func (c *PushFlags) push(
 				p.Warnings = slices.DeleteFunc(p.Warnings, func(w client.Warning) bool { return w.Code == "plugin_trial_failed" })
 			}
 		case e.Code == "too_large":
-			e.Message = fmt.Sprintf("the module has %s, more than this node takes: build it smaller, "+
-				"or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
+			e.Message = tooLarge(file)
 		}
 	}
 	return p, preview, err
+}
+
+// tooLarge explains why a node has refused a file without reading it.
+func tooLarge(file *cli.PluginFile) string {
+	message := fmt.Sprintf("the plugin has %s, more than this node takes: make it smaller, "+
+		"or raise the node's --plugin-module-bytes", cli.Size(len(file.Content)))
+	return javascript.WithLargestImports(message, file.Content)
 }
 
 // upload sends the module and shows the progress.

@@ -23,6 +23,8 @@ var mainNames = map[string]string{
 
 	"serve": "config data-dir http-addr public-url admin-key-file tls-cert tls-key retention allow-destinations join",
 
+	"plugins test": "plugin-config webhook cases event data event-id ordering-key customer channels",
+
 	"webhooks create": "name url events customer since filter header rate-limit plugin",
 	"webhooks update": "url events active paused filter add-header retry plugin clear dry-run",
 	"webhooks list":   "text customer status limit",

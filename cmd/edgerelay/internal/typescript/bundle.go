@@ -14,6 +14,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"github.com/omnisales/edgerelay/plugins/javascript"
+	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 
 // Compile returns the script to upload for the JavaScript or TypeScript file at path, whose text is source.
@@ -37,19 +38,16 @@ func Compile(path string, source []byte) ([]byte, error) {
 	}
 
 	bundle, err := b.bundleOf(result)
-	if err != nil || len(bundle) <= javascript.MaxScript {
+	if err != nil || len(bundle) <= largeBundle {
 		return bundle, err
 	}
 
-	// Short names come last, because they make errors harder to read.
 	options.MinifyIdentifiers = true
-	bundle, err = b.bundleOf(api.Build(options))
-	if len(bundle) > javascript.MaxScript {
-		return nil, fmt.Errorf("%s has %d bytes with its imports, even minified, and the limit is %d; import less",
-			filepath.Base(path), len(bundle), javascript.MaxScript)
-	}
-	return bundle, err
+	return b.bundleOf(api.Build(options))
 }
+
+// largeBundle is the size above which a bundle gets short names. They save memory, but make errors harder to read.
+const largeBundle = 1 << 20
 
 // bundler gives a script to esbuild, and observes what it imports.
 type bundler struct {
@@ -118,7 +116,7 @@ func (b *bundler) resolve(args api.OnResolveArgs) (api.OnResolveResult, error) {
 
 var errEncoding = errors.New("the script is not valid UTF-8; save the file as UTF-8")
 
-// load supplies the script, and checks the encoding of the author's files. esbuild would replace invalid bytes.
+// load supplies the script and its imports. It decodes the author's files, because esbuild would replace invalid bytes.
 func (b *bundler) load(args api.OnLoadArgs) (api.OnLoadResult, error) {
 	if args.Path == b.path {
 		if !utf8.ValidString(b.source) {
@@ -128,17 +126,30 @@ func (b *bundler) load(args api.OnLoadArgs) (api.OnLoadResult, error) {
 	}
 
 	b.hasImports.Store(true)
-	text, err := os.ReadFile(args.Path)
-	switch {
-	case err != nil:
-		return api.OnLoadResult{}, err
-	case javascript.IsLibrary(args.Path):
-		return withoutSourceMap(text), nil
-	case !utf8.Valid(text):
-		return api.OnLoadResult{}, fmt.Errorf("%s: %w", filepath.Base(args.Path), errEncoding)
+	asText := isText(args.Path) || args.With["type"] == "text"
+	if javascript.IsLibrary(args.Path) && !asText {
+		code, err := os.ReadFile(args.Path)
+		return withoutSourceMap(code), err
 	}
-	return api.OnLoadResult{}, nil
+
+	text, err := userinput.ReadUntrimmed(args.Path)
+	if err != nil {
+		return api.OnLoadResult{}, err
+	}
+	if asText {
+		return api.OnLoadResult{Contents: new(lineEnds.Replace(string(text))), Loader: api.LoaderText}, nil
+	}
+	return api.OnLoadResult{Contents: new(string(text)), Loader: api.LoaderDefault}, nil
 }
+
+// isText reports whether a file is imported as a string.
+func isText(file string) bool {
+	ending := strings.ToLower(filepath.Ext(file))
+	return ending == ".csv" || ending == ".txt"
+}
+
+// lineEnds makes a text the same on every system and in every checkout, as JavaScript does with a template.
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 var sourceMapLink = regexp.MustCompile(`\n//# sourceMappingURL=\S+\s*$`)
 
@@ -200,8 +211,12 @@ func checkPatterns(build metafile) error {
 	return nil
 }
 
-// withRemedy adds advice to the error of an import that was not found. esbuild's own advice is about its options.
+// withRemedy adds advice to the error of a failed import. esbuild's own advice is about its options.
 func withRemedy(m api.Message) api.Message {
+	if strings.HasPrefix(m.Text, "No loader is configured") {
+		m.Text += ": a script can import JavaScript, TypeScript, .json, .csv and .txt"
+	}
+
 	name, notFound := strings.CutPrefix(m.Text, `Could not resolve "`)
 	if !notFound {
 		return m

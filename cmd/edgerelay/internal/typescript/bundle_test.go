@@ -95,17 +95,37 @@ func TestFailedImportsSayWhatToDo(t *testing.T) {
 		"node:crypto": "the modules of Node.js",
 		"./none.js":   "check the path",
 		"./broken.ts": "broken.ts:2:9: Unexpected",
-		"./latin.js":  "latin.js: the script is not valid UTF-8",
-		"./large.js":  "the limit is 1048576; import less",
+		"./latin.js":  "latin.js is not UTF-8: line 1",
+		"./latin.csv": "latin.csv is not UTF-8: line 2",
+		"./a.xlsx":    "a.xlsx is a ZIP archive or an Excel file",
+		"./a.xml":     "a script can import JavaScript",
 	} {
 		_, err := compile(t, map[string]string{
 			"main.js":   "import '" + name + "'",
 			"broken.ts": "\nlet a = ;",
 			"latin.js":  "f('gr\xfcn')",
-			"large.js":  "f('" + strings.Repeat("x", javascript.MaxScript) + "')",
+			"latin.csv": "color\r\ngr\xfcn",
+			"a.xlsx":    "PK\x03\x04",
+			"a.xml":     "<a/>",
 		})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestTextIsTheSameHoweverItWasSaved(t *testing.T) {
+	for _, name := range []string{"a.csv", "A.CSV", "a.txt"} {
+		for _, saved := range []string{
+			"ü;1\n",
+			"\ufeffü;1\r\n",
+			"ü;1\r",
+			"\xff\xfe\xfc\x00;\x001\x00\r\x00\n\x00",
+		} {
+			bundle, err := compile(t, map[string]string{"main.js": "import a from './" + name + "'\nf(a)", name: saved})
+			if err != nil || !strings.Contains(bundle, `"ü;1\n"`) {
+				t.Errorf("%s with %q: got %v and %s", name, saved, err, bundle)
+			}
 		}
 	}
 }

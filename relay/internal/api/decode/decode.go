@@ -130,20 +130,11 @@ func Bool(raw []byte, name string, to *bool) error {
 // Object converts an object to canonical JSON. inexact has the paths of numbers that a double cannot represent
 // exactly.
 func Object(raw []byte, name string, maxBytes int) (out []byte, inexact []string, err error) {
-	if raw[0] != '{' {
-		return nil, nil, relay.Invalid(name, "must be an object")
-	}
-	out, inexact, err = canonical.AppendNested(nil, raw)
-	var invalid *canonical.Error
-	switch {
-	case errors.As(err, &invalid):
-		return nil, nil, relay.Invalid(canonical.JoinPath(name, invalid.Path), invalid.Reason)
-	case err != nil:
-		return nil, nil, err
-	case len(out) > maxBytes:
+	out, inexact, err = relay.ParseObject(raw, name)
+	if len(out) > maxBytes {
 		return nil, nil, relay.Invalid(name, fmt.Sprintf("must be at most %d bytes long", maxBytes))
 	}
-	return out, inexact, nil
+	return out, inexact, err
 }
 
 // Time reads an RFC 3339 time or unix seconds. The result is in unix ms.
@@ -209,13 +200,10 @@ func Customer(raw []byte, to *string) error {
 		return err
 	}
 	if !relay.ValidCustomer(*to) {
-		return relay.Invalid("customer", InvalidCustomer)
+		return relay.Invalid("customer", relay.InvalidCustomer)
 	}
 	return nil
 }
-
-// InvalidCustomer is the rule for the id of a customer, to follow the name of a field.
-const InvalidCustomer = "must be 1 to 128 characters of A-Z, a-z, 0-9, _ . : @ and -"
 
 // OnlyText returns a function for ReadFields that accepts a single field, a string.
 func OnlyText(name string, to *string, maxLen int) func(key string, raw []byte) error {

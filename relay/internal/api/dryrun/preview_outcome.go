@@ -102,7 +102,7 @@ func (v *previewVersion) outcome(ctx context.Context, e *relay.Event, attemptAt 
 			o.Reason = pluginReason((&relay.Plugin{Name: step.Name, Version: step.Version}).Ref(), step.Reason)
 		}
 	}
-	if err := render.Check(v.webhook, &o.chain); err != nil && o.chain.Verdict == relay.ChainDeliver {
+	if err := destination.CheckResult(v.webhook, &o.chain); err != nil && o.chain.Verdict == relay.ChainDeliver {
 		o.chain.Verdict, o.Reason = relay.ChainFail, err.Error()
 	}
 	switch o.chain.Verdict {

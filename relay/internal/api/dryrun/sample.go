@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -67,13 +66,8 @@ func (s *SampleEvent) Load(h Runner, sample func(event string) (*catalogue.Type,
 			return nil, err
 		}
 		e := newUnpublishedEvent(h.Request, s.event, s.data)
-		if size := len(e.AppendBody(nil)); size > h.MaxEventBytes {
-			return nil, &relay.Error{
-				Code:  relay.CodeTooLarge,
-				Field: "data",
-				Message: fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d "+
-					"(--max-event-bytes); shorten data", size, h.MaxEventBytes),
-			}
+		if err := relay.CheckEventSize(len(e.AppendBody(nil)), h.MaxEventBytes); err != nil {
+			return nil, err
 		}
 		return e, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/secrets"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
+	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
 
 // Input is the body of POST /api/plugins/{name}/test.
@@ -37,10 +38,10 @@ func (d *Input) Field(key string, raw []byte) error {
 	case "customer":
 		return decode.Customer(raw, &d.customer)
 	case "channels":
-		return decode.Strings(raw, key, &d.channels, 10)
+		return decode.Strings(raw, key, &d.channels, relay.MaxChannels)
 	case "config":
 		var err error
-		d.config, err = secrets.ReadConfig(raw, key)
+		d.config, err = relay.ParsePluginConfig(raw, key)
 		if err == nil && secrets.IsMasked(d.config) {
 			err = relay.Invalid(key, "is masked ("+secrets.Mask+"); send the config itself")
 		}
@@ -97,7 +98,7 @@ type CodeInput struct {
 func (c *CodeInput) Field(key string, raw []byte) error {
 	switch key {
 	case "source":
-		return decode.String(raw, key, &c.Source, web.BatchBody)
+		return decode.String(raw, key, &c.Source, len(raw)) // PluginHost.Inspect checks the size
 	case "language":
 		return decode.String(raw, key, &c.language, 64)
 	case "module":
@@ -151,7 +152,7 @@ func (h Runner) RunPlugin(ctx context.Context, e *relay.Event, d *Input, p *rela
 	for _, header := range out.Headers {
 		s.Headers[header[0]] = header[1]
 	}
-	if err := render.Check(w, &out); err != nil {
+	if err := destination.CheckResult(w, &out); err != nil {
 		s.Decision, s.Reason = relay.DecisionError, err.Error()
 	} else if out.Verdict == relay.ChainDeliver {
 		s.Request = h.dryRequest(w, e, in.AttemptAt, &out)

@@ -71,7 +71,7 @@ func decodePlugin(raw []byte) (p PluginJSON, err error) {
 		case "name":
 			return decode.String(raw, fieldPluginName, &p.Name, maxPluginRef)
 		case "config":
-			p.Config, err = secrets.ReadConfig(raw, fieldPluginConfig)
+			p.Config, err = relay.ParsePluginConfig(raw, fieldPluginConfig)
 			return err
 		case "on_error":
 			return readOnError(raw, &p.OnError)

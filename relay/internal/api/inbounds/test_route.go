@@ -43,7 +43,7 @@ func (in *testInput) read(key string, raw []byte) (err error) {
 		in.hasCode = true
 		return in.code.Field(key, raw)
 	case "config":
-		in.config, err = secrets.ReadConfig(raw, key)
+		in.config, err = relay.ParsePluginConfig(raw, key)
 		return err
 	}
 	return decode.UnknownField(key,

@@ -22,7 +22,7 @@ paths:
         - {name: on_failed_trial, in: query, description: "With `reject`, no version is created if the test fails and webhooks would use the version at once, because they name none. The response is then 409 with the code `trial_failed`. Ask the user, and send the request again without this parameter.", schema: {enum: [create, reject], default: create}}
       requestBody:
         required: true
-        description: "The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1 MiB."
+        description: "The .wasm file or a script in JavaScript, by default at most 8 MiB (flag `--plugin-module-bytes`)."
         content:
           application/wasm:
             schema: {type: string, format: binary}

@@ -24,7 +24,7 @@ func (h Handler) Pull() error {
 	if err != nil {
 		return err
 	}
-	mediaType, extension := "application/wasm", ".wasm"
+	mediaType, extension := web.ModuleType, ".wasm"
 	if script, ok := h.Plugins.Unpack(module); ok {
 		module = script
 		mediaType = "text/javascript"

@@ -128,7 +128,7 @@ func ErrPluginName() error {
 var asScript = []string{"text/javascript", "application/javascript"}
 
 // AsModule has the media types of an upload.
-var AsModule = append([]string{"application/wasm"}, asScript...)
+var AsModule = append([]string{web.ModuleType}, asScript...)
 
 // uploadedModule returns the module in a request's body. A script becomes a module.
 func (h Handler) uploadedModule() ([]byte, error) {

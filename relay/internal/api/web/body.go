@@ -143,8 +143,19 @@ func TooLarge(limit int) error {
 	}
 }
 
+// ModuleType is the media type of a compiled plugin.
+const ModuleType = "application/wasm"
+
 // BodyTooLarge returns the error for a body that exceeds the limit of its route.
 func (r *Request) BodyTooLarge() error {
+	if slices.Contains(r.Route.MediaTypes, ModuleType) {
+		return &relay.Error{
+			Code: relay.CodeTooLarge,
+			Message: fmt.Sprintf("the plugin has more than %d bytes; make it smaller, or raise --plugin-module-bytes",
+				r.Route.MaxBody),
+		}
+	}
+
 	limit := max(r.Route.MaxBody, SmallBody)
 	if limit != EventBody(r.Node.MaxEventBytes) {
 		return TooLarge(limit)

@@ -150,7 +150,7 @@ func (p *Params) EventID() string {
 func (p *Params) Customer() string {
 	customer := p.Get("customer")
 	if customer != "" && !relay.ValidCustomer(customer) {
-		p.Err = relay.Invalid("customer", decode.InvalidCustomer)
+		p.Err = relay.Invalid("customer", relay.InvalidCustomer)
 	}
 	return customer
 }

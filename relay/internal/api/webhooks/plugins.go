@@ -98,7 +98,7 @@ func (in *Input) use(raw []byte, at string) (u relay.ChainEntry, err error) {
 		case "name":
 			return decode.String(raw, name, &u.Name, relay.MaxPluginName+20)
 		case "config":
-			u.Config, err = secrets.ReadConfig(raw, name)
+			u.Config, err = relay.ParsePluginConfig(raw, name)
 			return err
 		case "on_error":
 			err := decode.String(raw, name, &u.OnError, 20)

@@ -8,11 +8,9 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 )
 
-// InBatch reports whether the body of a request is sent as an item of a batch. A raw body can't be part of an array.
-// An empty line would get no result, and shift the results of the next items. chain may be nil.
+// InBatch reports whether the body of a request is sent as an item of a batch. chain may be nil.
 func InBatch(w *relay.Webhook, chain *relay.ChainResult) bool {
-	raw := chain != nil && chain.ContentType != ""
-	return w.Batch != nil && (!raw || w.Batch.Format == relay.BatchLines && len(bytes.TrimSpace(chain.Body)) > 0)
+	return w.Batch != nil && w.Batch.Takes(chain)
 }
 
 // ContentTypeOf returns the Content-Type of a webhook's requests, unless a plugin sets one.

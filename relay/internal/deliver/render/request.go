@@ -2,11 +2,8 @@ package render
 
 import (
 	"cmp"
-	"errors"
-	"mime"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -69,28 +66,6 @@ func (r *Request) Hash() uint64 {
 // Matches reports whether two requests differ at most in their bodies.
 func (r *Request) Matches(other *Request) bool {
 	return r.Method == other.Method && r.Path == other.Path && slices.Equal(r.Headers, other.Headers)
-}
-
-// Check returns an error if a webhook's kind of receiver can't take the result of its plugins.
-func Check(w *relay.Webhook, chain *relay.ChainResult) error {
-	if w.Batch != nil && w.Batch.Path != "" && !InBatch(w, chain) { // all such requests would have the same path
-		return errors.New("with batch.path, a raw body must not be empty, and batch.format must be lines")
-	}
-
-	kind := destination.KindOf(w.URL)
-	needsRequest := chain.Path != "" || chain.Method != "" && !kind.IsTombstone(chain.Method)
-	if needsRequest && !kind.Requests {
-		return errors.New("a plugin set a method or a path, but " + kind.URLName() + " has neither; remove that call")
-	}
-	if kind.Format != Text || chain.ContentType == "" {
-		return nil
-	}
-
-	mediaType, _, _ := mime.ParseMediaType(chain.ContentType)
-	if mediaType != "text/plain" || !utf8.Valid(chain.Body) {
-		return errors.New("a raw body for " + kind.URLName() + " must be text/plain in UTF-8")
-	}
-	return nil
 }
 
 // ContentType returns the Content-Type that plugins have set, or "".

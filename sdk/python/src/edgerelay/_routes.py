@@ -728,8 +728,7 @@ class Routes(Runner):
         Webhooks that use the plugin without a version switch to the new one for every event that is published after
         this response.
 
-        The .wasm file, by default at most 8 MiB (flag `--plugin-module-bytes`), or a script in JavaScript of at most 1
-        MiB.
+        The .wasm file or a script in JavaScript, by default at most 8 MiB (flag `--plugin-module-bytes`).
         """
         return cast("PluginWithCompileMs", self._run(self._one("POST", "/api/plugins", file=file, query=query)))
 
