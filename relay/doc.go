@@ -32,5 +32,5 @@
 //
 // A Pending delivery holds back the cursor; Retrying, Backlog, Replaying and Dead have a row. Users see Backlog as
 // pending and Replaying as retrying. Pausing a webhook, switching it off and an open circuit breaker change no state:
-// pending deliveries wait.
+// pending deliveries wait. Ending the delay of a delivery makes it Cancelled and Replaying in one step.
 package relay

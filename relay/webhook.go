@@ -80,6 +80,8 @@ type Webhook struct {
 	Ordered bool `json:"ordered,omitempty"`
 	// LatestOnly skips waiting events that newer ones replace. nil: all are sent. It is only set with Ordered.
 	LatestOnly *LatestOnly `json:"latest_only,omitempty" since:"11"`
+	// DelayMS is how long after its acceptance an event is due.
+	DelayMS int64 `json:"delay_ms,omitempty" since:"12"`
 	// AutoReplay resends failures when the receiver works again, unless it has blamed their events.
 	AutoReplay  bool       `json:"auto_replay,omitempty" since:"7"`
 	MaxInFlight int        `json:"max_in_flight"`
@@ -276,8 +278,7 @@ type DeliveryCounts struct {
 	// FailedAtSender is the part of Failed with AttemptError.AtSender. Only a customer's webhook has it.
 	FailedAtSender int    `json:",omitempty"`
 	Unsent         Unsent `json:",omitzero"`
-	// LateSince is when the event of the oldest pending delivery was accepted (unix ms), if that is over
-	// concern.LateAfter ago.
+	// LateSince is when the oldest pending delivery was first due (unix ms), if that is over concern.LateAfter ago.
 	LateSince int64 `json:",omitempty"`
 }
 

@@ -115,7 +115,7 @@ func (n *Node) collect(ch chan<- prometheus.Metric) {
 	gauge("publish_queue_stores", "Tenants with queued publishes.")(float64(accepting.QueueTenants))
 	gauge("deliveries_pending", "Waiting deliveries of the partitions that this node leads, in memory or on disk.")(float64(accepting.Backlog))
 	oldest := secondsSince(accepting.OldestPending)
-	gauge("oldest_pending_seconds", "Age of the oldest event with a waiting delivery, in the partitions that this node leads; 0: none is waiting.")(oldest)
+	gauge("oldest_pending_seconds", "How long the oldest waiting delivery has been due, in the partitions that this node leads; 0: none is waiting.")(oldest)
 	gauge("disk_free_bytes", "Free space on the disk of the data directory.")(float64(accepting.Disk.Free))
 	gauge("disk_total_bytes", "Size of the disk of the data directory.")(float64(accepting.Disk.Total))
 	limits := gauge("disk_limit_bytes", "With less free space than low, other nodes take over the node's partitions. With less than full, it accepts no events.", "limit")

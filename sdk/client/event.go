@@ -166,7 +166,8 @@ type Delivery struct {
 
 // Waiting says why a delivery isn't finished.
 type Waiting struct {
-	Reason  string    `json:"reason"`  // queued retry in_order on_hold retry_after paused inactive plugin_stopped all_paused
+	// Reason is one of: queued delayed retry in_order on_hold retry_after paused inactive plugin_stopped all_paused.
+	Reason  string    `json:"reason"`
 	Message string    `json:"message"` // the reason in a sentence
 	Since   time.Time `json:"since"`   // zero if it is not known
 }

@@ -81,6 +81,8 @@ type Webhook struct {
 	// If set, a waiting event of a listed type is skipped when a newer one with the same type, ordering_key and
 	// customer waits too or was sent.
 	LatestOnly *LatestOnly `json:"latest_only"`
+	// How long after its acceptance the webhook gets each event, at most half of the retention.
+	DelayMS int64 `json:"delay_ms"`
 	// If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
 	// 400 or 422, or give_up has ended them.
 	AutoReplay bool `json:"auto_replay"`
@@ -144,6 +146,7 @@ type WebhookFields struct {
 	MaxInFlight         int               `json:"max_in_flight,omitzero"`
 	Ordered             *bool             `json:"ordered,omitzero"`
 	LatestOnly          *LatestOnly       `json:"latest_only,omitzero"`
+	DelayMS             *int64            `json:"delay_ms,omitzero"`
 	AutoReplay          *bool             `json:"auto_replay,omitzero"`
 	Plugins             []PluginUse       `json:"plugins,omitzero"`
 	Secret              string            `json:"secret,omitzero"` // only when creating a webhook

@@ -313,6 +313,7 @@ func describeLimit(r *access.Principal, c *Condition) (reason, advice string) {
 // Values of StateKind.Waiting.
 const (
 	WaitsQueued     = "queued"
+	WaitsDelay      = "delayed"
 	WaitsRetry      = "retry"
 	WaitsOrder      = "in_order"
 	WaitsHold       = "on_hold"

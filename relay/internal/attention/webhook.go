@@ -26,7 +26,7 @@ func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 
 	excused := j.isPaced(f, c) && f.now-n.LateSince < longQueue.Milliseconds()
 	isLate := n.LateSince != 0 && !excused
-	willBeLate := n.Pending > 0 && c.ByPerson || timeToSend(w, n.Pending) > longQueue
+	willBeLate := n.Pending > 0 && c.ByPerson || timeToSend(w, n.Pending) > longQueue+w.Delay()
 	if isLate || willBeLate {
 		a.Late = 1
 		a.LateSince = n.LateSince
@@ -106,7 +106,7 @@ func (r *review) stalls() (all []concern.Stall) {
 
 // DescribeLate returns a sentence about the webhook's late deliveries.
 func (p *Problem) DescribeLate() string {
-	if needed := timeToSend(p.Webhook, p.Counts.Pending); needed > longQueue {
+	if needed := timeToSend(p.Webhook, p.Counts.Pending); needed > longQueue+p.Webhook.Delay() {
 		return "At its rate limit, the waiting deliveries need " + render.Duration(needed) + "."
 	}
 	if p.LateSince == 0 {

@@ -326,7 +326,7 @@ func (dl *delivery) traced(w *relay.Webhook, method string, now time.Time) *rela
 		StartedAt:  now,
 	}
 	if dl.isNew() {
-		t.AcceptedAt = time.UnixMilli(dl.acceptedAt)
+		t.AcceptedAt = time.UnixMilli(dl.dueAt())
 	}
 	if dl.chain.ChainResult != nil {
 		t.Plugins = dl.chain.Steps

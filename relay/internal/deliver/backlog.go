@@ -67,7 +67,12 @@ func (l *lane) addBacklogRow(sequence uint64) {
 // scanBacklog queues the next backlog rows, at most n.
 func (l *lane) scanBacklog(n int) error {
 	through := l.beginBacklogScan()
-	rows, err := partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, through, n)
+	all, err := partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, through, n)
+	var rows []partitionstate.BacklogEntry
+	if err == nil {
+		rows, err = l.dueRows(all)
+	}
+
 	sequences := l.skipOrdered(rows)
 	taken := 0
 	if err == nil {
@@ -77,13 +82,16 @@ func (l *lane) scanBacklog(n int) error {
 	switch {
 	case taken < len(sequences):
 		through = sequences[taken] - 1
+	case len(rows) < len(all) && err == nil:
+		through = all[len(rows)].Sequence - 1
 	case len(rows) > 0:
 		through = rows[len(rows)-1].Sequence
 	}
 
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
-	l.backlog.endScan(through, err != nil || taken < len(sequences) || len(rows) == n)
+	l.backlog.endScan(through, err != nil || taken < len(sequences) || len(rows) < len(all) || len(all) == n)
+	l.delay.keysInBacklog = l.delay.keysInBacklog && l.backlog.exists
 	l.updateSetAside()
 	return err
 }
@@ -91,6 +99,7 @@ func (l *lane) scanBacklog(n int) error {
 func (l *lane) beginBacklogScan() (through uint64) {
 	l.d.engine.mu.Lock()
 	defer l.d.engine.mu.Unlock()
+	l.delay.rowsUntil = 0
 	return l.backlog.beginScan()
 }
 

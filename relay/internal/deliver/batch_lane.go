@@ -142,7 +142,7 @@ func (l *lane) batchDue() time.Time {
 	}
 
 	// An ordering key would otherwise get only one delivery for each wait.
-	if ready := time.UnixMilli(first.acceptedAt).Add(l.ordering.gatherTime(first)); ready.Before(first.since) {
+	if ready := time.UnixMilli(first.dueAt()).Add(l.ordering.gatherTime(first)); ready.Before(first.since) {
 		return ready.Add(wait)
 	}
 	return first.since.Add(wait)

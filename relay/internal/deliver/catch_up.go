@@ -72,10 +72,10 @@ func (l *lane) setFirstUnread(sequence uint64) {
 
 // wantsEvents reports whether a lane that is behind is about to run out of deliveries.
 func (l *lane) wantsEvents() bool {
-	if !l.position.behind() || l.rowsComeFirst() {
+	if !l.hasDueEvents() || l.rowsComeFirst() {
 		return false
 	}
-	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom()
+	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom() || l.takesDueEvents()
 }
 
 // rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too,
@@ -83,7 +83,7 @@ func (l *lane) wantsEvents() bool {
 func (l *lane) rowsComeFirst() bool {
 	unreadNeedRows := l.position.isUnread(l.rowsThrough)
 	hasKeys := l.ordering != nil && len(l.ordering.byGroup) > 0
-	return l.backlog.exists && !hasKeys && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
+	return l.hasDueBacklog() && !hasKeys && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
 }
 
 // lacksKeys reports whether an ordered lane could send more if it had deliveries of other ordering keys.
@@ -133,9 +133,10 @@ func (d *Dispatcher) nextRead() (read partitionstate.Unfinished, lanes map[uint3
 	read = partitionstate.Unfinished{After: from - 1, Through: d.newest}
 	lanes = map[uint32]*lane{}
 	for l := range d.catchUp.byBlock[partitionstate.BlockOf(from)] {
-		if l.position.firstUnread >= from && l.hasRoom() && !l.rowsComeFirst() {
+		if l.position.firstUnread >= from && l.hasDueEvents() && l.hasRoom() && !l.rowsComeFirst() {
 			lanes[l.webhook] = l
 			read.Limit += l.supply()
+			read.AcceptedBy = max(read.AcceptedBy, l.lastDue())
 		}
 	}
 
@@ -172,7 +173,7 @@ func (d *Dispatcher) takeRead(lanes map[uint32]*lane, arrivals []arrival, readTh
 			switch l := lanes[target.Webhook]; {
 			case l == nil || !l.position.isUnread(a.event.sequence):
 			case d.ended[deliveryKey{a.event.sequence, l.webhook}]:
-			case l.hasRoom():
+			case l.hasRoom() && !l.stopsAt(a.event):
 				l.admit(a.event, target.Revision, now)
 			default:
 				l.setFirstUnread(a.event.sequence)

@@ -23,7 +23,7 @@ type delivery struct {
 	failed        bool   // it is a listed failure that is resent automatically
 	retried       bool   // its last attempt has failed
 	source        turn.Source
-	waitsSince    int64     // when its event was accepted or its timer was due, unix ms; see also makeHead
+	waitsSince    int64     // when it or its timer was due, unix ms; see also makeHead
 	jobRate       int32     // deliveries per second of its replay job; 0: no limit
 	parkedBytes   int32     // what lane.park has counted for it
 	since         time.Time // when it was queued, then when it started
@@ -121,7 +121,6 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		lane:          l,
 		parked:        true,
 		source:        s,
-		waitsSince:    max(e.AcceptedAt, row.Due),
 		attempts:      row.Attempts,
 		replayed:      isResent(row),
 		job:           row.Job,
@@ -131,6 +130,7 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		orderingGroup: row.OrderingGroup,
 		reresolved:    row.Revision != 0,
 	}
+	dl.waitsSince = max(dl.dueAt(), row.Due)
 	if dl.job != 0 && !dl.failed {
 		dl.jobRate = int32(l.d.partition.JobRate(e.Tenant, l.webhook, row.Job))
 	}

@@ -191,7 +191,7 @@ func (d *Dispatcher) offer(a arrival, now time.Time) {
 			d.engine.bursts.noteQuiet(now)
 		}
 
-		if d.cursor.restoring || l.position.behind() || !l.hasRoom() {
+		if d.cursor.restoring || l.position.behind() || l.delays() || !l.hasRoom() {
 			l.noteUnreadKey(a.event.orderingGroup)
 			l.leaveUnread(a.event.sequence, a.event.sequence)
 		} else {
@@ -210,13 +210,13 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	l.endpoint.newest = newestDelivery{l, ev.sequence}
 
 	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
-	dl.waitsSince = min(ev.acceptedAt, now.UnixMilli())
+	dl.waitsSince = min(dl.dueAt(), now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
 
 	switch {
 	case erased || dl.givenUp:
 		d.erasures.cancel(dl)
-	case l.paused || ev.sequence <= l.rowsThrough:
+	case l.paused || ev.sequence <= l.rowsThrough || l.isEarly(dl):
 		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.enqueue(dl)

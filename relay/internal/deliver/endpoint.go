@@ -260,6 +260,7 @@ func (ep *endpoint) schedule() {
 	ep.wakesAt, ep.resting = time.Time{}, false
 	ep.setBreaker(ep.limits.Breaker())
 	for _, l := range ep.lanes {
+		l.resumeIfDue()
 		ep.engine.schedule(l)
 		if l.hasAnyRows() {
 			l.updateMaintenance()

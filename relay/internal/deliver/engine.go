@@ -105,7 +105,7 @@ type Options struct {
 
 // Metrics observes the results of attempts. relay/server implements it.
 type Metrics interface {
-	// Delivered is called after a receiver accepted an event. took is the time since the event was accepted here.
+	// Delivered is called after a receiver accepted an event. took is the time since the event was due here.
 	Delivered(took time.Duration)
 	// AttemptFailed gets the attempt's error, which starts with a stable code.
 	AttemptFailed(err string)

@@ -63,7 +63,7 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 // hurryTo lets the lane reach an unread event soon, by giving rows to the deliveries before it.
 func (l *lane) hurryTo(sequence uint64) {
 	if l.position.isUnread(sequence) {
-		l.rowsThrough = max(l.rowsThrough, sequence)
+		l.requireRows(sequence)
 	}
 }
 

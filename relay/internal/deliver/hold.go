@@ -71,7 +71,7 @@ func isProbe(dl *delivery, hold health.Hold) bool {
 
 // setBacklogAside lets newer events take turns with those that wait now, which may be a whole import of bad events.
 func (l *lane) setBacklogAside() {
-	if l.queuedNew > 0 || l.position.behind() || l.backlog.exists {
+	if l.queuedNew > 0 || l.hasDueEvents() || l.hasDueBacklog() {
 		l.backlog.setAside = true
 		l.rowsThrough = max(l.rowsThrough, l.d.newest)
 		l.requestEvents()
@@ -80,7 +80,7 @@ func (l *lane) setBacklogAside() {
 
 // updateSetAside undoes setBacklogAside when the deliveries that were waiting have all been read.
 func (l *lane) updateSetAside() {
-	l.backlog.setAside = l.backlog.setAside && (l.backlog.exists || l.overdue())
+	l.backlog.setAside = l.backlog.setAside && (l.hasDueBacklog() || l.overdue())
 }
 
 // lendFirstAttempt retries the head of an ordering key if it is held, in place of a new event that must wait behind it.

@@ -2,13 +2,13 @@ package deliver
 
 import "time"
 
-// An event is released only by the first maxReleases holds that end after its acceptance. Bad events can cause a hold
+// An event is released only by the first maxReleases holds that end after it was due. Bad events can cause a hold
 // every minute, and would otherwise start again each time and never fail.
 const maxReleases = 4
 
 // releasedSince reports whether the end of a hold has released a delivery since a time.
 func (l *lane) releasedSince(t time.Time, dl *delivery) bool {
-	return l.holdsEnded[maxReleases] > t.UnixMilli() && dl.acceptedAt > l.holdsEnded[0]
+	return l.holdsEnded[maxReleases] > t.UnixMilli() && dl.dueAt() > l.holdsEnded[0]
 }
 
 // releaseRetries makes the retries due that wait by their schedule, because a hold has ended. The caller holds
@@ -27,7 +27,7 @@ func (l *lane) releaseRetries(now time.Time) {
 		d.wg.Go(d.commitReleases)
 	}
 	if _, waits := d.releases[l.webhook]; !waits {
-		d.releases[l.webhook] = l.holdsEnded[0]
+		d.releases[l.webhook] = l.holdsEnded[0] - l.delay.ms.Load()
 	}
 }
 

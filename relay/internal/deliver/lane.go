@@ -30,6 +30,7 @@ type lane struct {
 	readRequested bool            // it is in catchUp.wanting
 	rowsThrough   uint64          // deliveries up to this event get rows instead of waiting
 	givenUp       map[uint64]bool // unread deliveries that a user has given up, by sequence
+	delay         delay
 
 	spills []*delivery // they are in no queue and need a backlog row
 
@@ -70,11 +71,13 @@ func (l *lane) refresh() {
 			l.ordering.configureLatest(w)
 		}
 		l.batching.configure(w)
+		l.setDelay(w.DelayMS)
 	} else {
 		l.batching = batching{open: l.batching.open}
 		l.paused = !l.deleted
 		if l.deleted {
 			l.setOrdered(false) // cancellations need not wait for each other
+			l.setDelay(0)
 		} else {
 			l.d.unknown = append(l.d.unknown, l)
 			l.d.wake()
@@ -127,7 +130,8 @@ func (l *lane) drop() {
 
 // idle reports whether the lane has nothing in memory and nothing to read.
 func (l *lane) idle() bool {
-	return l.position.oldest() == 0 && !l.hasBacklog() && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
+	onDisk := l.hasBacklog() || l.backlog.exists
+	return l.position.oldest() == 0 && !onDisk && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
 		l.settledDuringRead == nil && (l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
 }
 

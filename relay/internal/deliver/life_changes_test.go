@@ -59,9 +59,10 @@ func (l *life) deleteWebhook(ordinal uint32) {
 }
 
 func (l *life) changeOne() {
-	n, ordinal := l.rng.IntN(9), l.one()
+	n, ordinal := l.rng.IntN(11), l.one()
 	limit := []*relay.RateLimit{nil, {PerSecond: 1, Burst: 1}, {PerSecond: 5, Burst: 3}}[l.rng.IntN(3)]
 	some, batch, latest := 1+l.rng.IntN(8), l.drawBatch(), l.drawLatestOnly()
+	delay := l.drawDelay()
 	l.change(ordinal, func(w *relay.Webhook) {
 		switch n {
 		case 0, 1:
@@ -78,10 +79,39 @@ func (l *life) changeOne() {
 			w.Batch = batch
 		case 7:
 			w.LatestOnly = latest
+		case 8, 9:
+			w.DelayMS = delay
 		default:
 			w.MaxInFlight, w.MaxRetries, w.URL = some, 1+some/2, fmt.Sprintf("http://127.0.0.1:%d", 1000+some%3)
 		}
 	})
+}
+
+// drawDelay returns a delay of up to half of the retention, or 0.
+func (l *life) drawDelay() int64 { return []int64{0, 0, 300, 20_000, 30 * 60_000}[l.rng.IntN(5)] }
+
+// disturbDelay ends the delay of a recent event, or asks for rows as a node does that is short of space.
+func (l *life) disturbDelay() {
+	p := l.Service.Partitions.At(0)
+	newest := uint64(len(l.model.events))
+	if l.rng.IntN(2) == 0 {
+		p.WantCursor(newest)
+		return
+	}
+
+	w := l.Registry.Webhook(l.one())
+	e := l.model.events[newest-l.rng.Uint64N(min(newest, 10)+1)]
+	if e == nil {
+		return
+	}
+
+	d, err := partitionstate.Deliveries(p.Reader(), e)
+	if at, ok := e.TargetIndex(w.Ordinal); err == nil && ok && d[at].DelayedUntil(w, e, l.now().UnixMilli()+1000) != 0 {
+		err = l.Service.Events.EndDelay(context.Background(), w, 0, e)
+	}
+	if err != nil {
+		l.t.Error(err)
+	}
 }
 
 // drawBatch returns nil, or limits of which each one may end a batch.

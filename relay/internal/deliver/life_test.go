@@ -181,7 +181,8 @@ var sieveSeed = maphash.MakeSeed()
 func (l *life) run() {
 	for _, ordinal := range l.webhooks {
 		batch, latest := l.drawBatch(), l.drawLatestOnly()
-		l.change(ordinal, func(w *relay.Webhook) { w.Batch, w.LatestOnly = batch, latest })
+		delay := l.drawDelay()
+		l.change(ordinal, func(w *relay.Webhook) { w.Batch, w.LatestOnly, w.DelayMS = batch, latest, delay })
 	}
 	steps := *lifeSteps
 	if testing.Short() {
@@ -213,7 +214,7 @@ func (l *life) settle() {
 }
 
 func (l *life) step() {
-	switch n := l.rng.IntN(30); {
+	switch n := l.rng.IntN(33); {
 	case n < 11:
 		l.publishSome()
 	case n < 16:
@@ -234,6 +235,8 @@ func (l *life) step() {
 		l.testOne()
 	case n == 27:
 		l.stop()
+	case n >= 30:
+		l.disturbDelay()
 	default:
 		l.cutPower()
 	}
@@ -384,7 +387,9 @@ func (l *life) end() {
 	for _, ordinal := range l.webhooks {
 		l.change(
 			ordinal,
-			func(w *relay.Webhook) { w.Active, w.Paused, w.RateLimit = true, false, nil },
+			func(w *relay.Webhook) {
+				w.Active, w.Paused, w.RateLimit, w.DelayMS = true, false, nil, min(w.DelayMS, 20_000)
+			},
 		)
 	}
 	for range 60 {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/omnisales/edgerelay/relay"
 )
 
 // received is what a receiver sees of an event in a request.
@@ -89,6 +91,9 @@ func (m *model) starts(r received) {
 		m.fail("delivery %v is sent as attempt %d after attempt %d", r.deliveryKey, r.attempt, f.attempts)
 	case now.UnixMilli() < f.due:
 		m.fail("delivery %v is sent %d ms before it is due", r.deliveryKey, f.due-now.UnixMilli())
+	case !h.changing && !f.resent && f.state != relay.Retrying && f.attempts == 0 &&
+		now.UnixMilli() < h.DueAt(m.events[r.sequence].AcceptedAt):
+		m.fail("delivery %v is sent before the end of its delay: %v", r.deliveryKey, f.notes)
 	case m.erased[r.sequence]:
 		m.fail("delivery %v is sent, but its event was erased", r.deliveryKey)
 	}

@@ -177,14 +177,23 @@ func (m *model) committed(r *partitionstate.Result) {
 	if r.Erased != nil {
 		m.erased[r.Erased.Event.Sequence] = true
 	}
+	replaced := map[deliveryKey]bool{} // by a job, in the step that has queued them
 	for _, o := range r.Outcomes {
-		if !o.Test {
+		switch p := (deliveryKey{o.Sequence, o.Webhook}); {
+		case len(r.Resent) > 0 && o.State == relay.Cancelled: // its delay has ended
+			m.transition(p, o.State)
+		case len(r.Resent) > 0 && o.State == relay.Superseded:
+			m.transition(p, relay.Replaying)
+			m.transition(p, o.State)
+			replaced[p] = true
+		case !o.Test:
 			m.outcomeCommitted(o)
 		}
 	}
 	for _, t := range r.Timers {
 		p := deliveryKey{t.Sequence, t.Webhook}
 		switch {
+		case replaced[p]:
 		case len(r.Resent) > 0:
 			f := m.transition(p, relay.Replaying)
 			*f = modelDelivery{state: f.state, resent: true, inFlight: f.inFlight, notes: f.notes}

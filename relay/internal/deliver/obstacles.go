@@ -28,10 +28,10 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 	ep.wait.limit = limit
 }
 
-// hasBacklog reports whether some of the lane's deliveries wait on disk only.
+// hasBacklog reports whether some of the lane's due deliveries wait on disk only.
 func (l *lane) hasBacklog() bool {
 	due := l.dueUnheld.Len() + l.dueDoubtful.Len() + l.dueRetries.Len() + l.dueResends.Len() + l.dueResendRetries.Len()
-	return l.backlog.exists || due > 0 || l.dueFailures.Len() > 0 || l.position.behind()
+	return l.hasDueBacklog() || due > 0 || l.dueFailures.Len() > 0 || l.hasDueEvents()
 }
 
 // Obstacles returns what keeps the events of some webhooks from arriving, as far as only this node knows it.

@@ -53,7 +53,7 @@ type orderQueues struct {
 	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
 	// next event the lane may not have taken from the log yet.
 	wantRows, wantResentRows, wantLog queue.Ring[uint64]
-	// rowsSince is when the first event of the last group from wantRows was accepted, in unix ms.
+	// rowsSince is when the first event of the last group from wantRows was due, in unix ms.
 	rowsSince int64
 	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
 	// none of a group, the group is in unconfirmed. clearIn is the round in which they had none.
@@ -154,6 +154,7 @@ func (o *orderQueues) queue(group uint64) *orderQueue {
 func (o *orderQueues) enqueue(dl *delivery) {
 	dl.lane = o.lane
 	q := o.queue(dl.orderingGroup)
+	q.hasRows = q.hasRows || o.lane.delay.keysInBacklog
 	o.lane.lendFirstAttempt(q)
 	if !q.hasRows && !o.rowsUnknown {
 		o.gather(q, dl)
@@ -312,7 +313,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		if out.Attempt == 1 {
 			q.noteFailed(out.StartedAt)
 		} else {
-			q.noteFailed(out.AcceptedAt)
+			q.noteFailed(o.lane.dueSince(out.AcceptedAt))
 		}
 		o.spillBehindHead(q)
 		o.yieldFailedHead(q)

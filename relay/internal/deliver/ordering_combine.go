@@ -208,7 +208,7 @@ func (l *lane) readReplaceable(latest *relay.LatestOnly, group, after, before ui
 		}
 
 		dl := l.newParked(events[0], row.DeliveryRow, turn.FromKey)
-		if !isReplaceable(latest, dl) {
+		if !isReplaceable(latest, dl) || l.isEarly(dl) {
 			break
 		}
 		found = append(found, dl)

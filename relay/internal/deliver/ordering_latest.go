@@ -51,7 +51,7 @@ func (q *orderQueue) hasWon(dl *delivery) bool {
 	return q != nil && q.combination != nil && dl.sequence <= q.combination.lastWinner
 }
 
-// gatherTime returns how long after its acceptance a delivery waits for newer ones.
+// gatherTime returns how long a delivery that is due waits for newer ones.
 func (o *orderQueues) gatherTime(dl *delivery) time.Duration {
 	if !isReplaceable(o.latest, dl) {
 		return 0
@@ -67,7 +67,7 @@ func (o *orderQueues) gather(q *orderQueue, first *delivery) {
 	}
 
 	d := o.lane.d
-	age := d.clock.now().Sub(time.UnixMilli(first.acceptedAt))
+	age := d.clock.now().Sub(time.UnixMilli(first.dueAt()))
 	if age < 0 || age >= wait { // it is negative if the partition's time was set back
 		return
 	}
@@ -112,7 +112,7 @@ func (l *lane) noteUnreadKey(group uint64) {
 	_, repeated := o.distinctUnread[group]
 	switch {
 	case o.distinctUnread == nil || group == 0:
-	case o.latest == nil || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
+	case o.latest == nil || l.delays() || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
 		o.distinctUnread = nil
 	default:
 		o.distinctUnread[group] = struct{}{}
@@ -126,9 +126,9 @@ func (l *lane) hurryToNewest() {
 	const soon = 10 // seconds
 
 	p := &l.position
-	mayReplace := l.sendsLatestOnly() && p.behind() && l.ordering.distinctUnread == nil
-	if mayReplace && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
-		l.hurryTo(p.lastUnread)
+	mayReplace := l.sendsLatestOnly() && l.hasDueEvents() && l.ordering.distinctUnread == nil
+	if mayReplace && !l.takesDueEvents() && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
+		l.rowsThrough = max(l.rowsThrough, p.lastUnread)
 	}
 }
 
@@ -227,7 +227,7 @@ func (ep *endpoint) mayCombine() bool {
 		requests += (l.ordering.combining + events - 1) / events
 		perSecond += l.throughput.recent() / events
 		ahead = max(ahead, 2*l.ordering.combiningTook)
-		behind = behind || l.position.behind()
+		behind = behind || l.hasDueEvents()
 	}
 
 	if behind { // unread events may replace the winners, so reading them comes first

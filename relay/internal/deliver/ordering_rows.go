@@ -179,8 +179,9 @@ func (o *orderQueues) firstGap(q *orderQueue) uint64 {
 		first = slices.Min(q.uncommitted)
 	}
 
-	// An earlier leader may have written rows for events that are not read yet.
-	if o.lane.position.isUnread(first) {
+	// An earlier leader may have written rows for events that are not read yet. A resend doesn't wait for events that
+	// are not due.
+	if o.lane.hasDueEvents() && o.lane.position.isUnread(first) {
 		return o.lane.position.firstUnread
 	}
 	return first
@@ -191,13 +192,20 @@ func (o *orderQueues) firstGap(q *orderQueue) uint64 {
 func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint64]bool, failed bool) {
 	d := o.lane.d
 	first := o.firstGap(q) // deliveries from here on may not be the next
-	unread := o.lane.position.isUnread(first)
+	unread := o.lane.hasDueEvents() && o.lane.position.isUnread(first)
 	next := rows.later // the first delivery that is not taken
 	for _, dl := range rows.deliveries {
 		// The latter is in flight since before the lane was ordered.
 		if settled[dl.sequence] || o.lane.parked[dl.sequence] != nil {
 			continue
 		}
+		if o.lane.isEarly(dl) && !d.erasures.includes(dl.windowEvent) {
+			o.lane.leaveInBacklog(dl)
+			rows = groupRows{whole: true} // until then, the key needs no memory
+			next = 0
+			break
+		}
+
 		mayWait := !d.erasures.includes(dl.windowEvent) && o.lane.hasMemoryFor(dl.source)
 		if dl.sequence >= first || o.lane.paused || q.head != 0 && !mayWait {
 			next = dl.sequence
@@ -213,7 +221,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	}
 	if q.head == 0 && rows.whole && rows.later != 0 && rows.later < first && !settled[rows.later] {
 		o.setHead(q, rows.later)
-		q.noteFailed(rows.laterAccepted)
+		q.noteFailed(o.lane.dueSince(rows.laterAccepted))
 		o.replaceFailedHead(q)
 		if rows.laterIsDue { // its timer may have been read while it was not the head
 			o.lane.dueFailures.Push(rows.later)
@@ -245,7 +253,7 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 		o.lane.d.erasures.cancel(dl)
 	default:
 		if dl.source == turn.FromKey {
-			o.rowsSince = dl.acceptedAt
+			o.rowsSince = dl.dueAt()
 		}
 		o.makeHead(q, dl)
 	}

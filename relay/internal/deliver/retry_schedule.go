@@ -73,7 +73,7 @@ func (w *worker) retryAfter(o *relay.Outcome, dl *delivery, result *attemptResul
 // retryUncounted retries a delivery that waits for a node or a login, without using up an attempt. The delay grows
 // with the age of the event, so that a lasting fault causes few attempts.
 func (w *worker) retryUncounted(o *relay.Outcome, dl *delivery, result *attemptResult) {
-	age := dl.lane.d.clock.now().Sub(time.UnixMilli(dl.acceptedAt))
+	age := dl.lane.d.clock.now().Sub(time.UnixMilli(dl.dueAt()))
 	o.SetUncounted(result.Uncounted)
 	w.retryAfter(o, dl, result, min(max(age/10, time.Second), maxUncountedWait))
 }

@@ -76,7 +76,7 @@ func (l *lane) hasMemoryFor(s turn.Source) bool {
 func (l *lane) hasRows(s turn.Source) bool {
 	switch s {
 	case turn.FromBacklog:
-		return l.backlog.exists
+		return l.hasDueBacklog()
 	case turn.FromKey, turn.FromResentKey:
 		return l.ordering != nil && l.ordering.wanting(s).Len() > 0
 	}
@@ -282,6 +282,8 @@ func (l *lane) admitParked(dl *delivery) bool {
 	case l.d.erasures.includes(dl.windowEvent):
 		l.park(dl)
 		l.d.erasures.cancel(dl)
+	case l.isEarly(dl):
+		l.leaveInBacklog(dl)
 	case l.isOrdered(dl.orderingGroup) && !l.ordering.isHead(dl):
 		l.ordering.addRow(dl.orderingGroup) // it is read again when its key has come to it
 	case l.paused || !l.hasMemoryFor(dl.source):

@@ -208,7 +208,7 @@ func (s *sim) eventually(what string, so func() bool) {
 // simReceivers are the webhooks, named after the behaviour of their receivers.
 var simReceivers = []string{
 	"well", "well-ordered", "flaky", "flaky-ordered", "slow", "down", "sifted",
-	"picky-batches-ordered", "flaky-sifted-batches",
+	"picky-batches-ordered", "flaky-sifted-batches", "flaky-delayed-ordered",
 }
 
 // unwanted reports whether a picky receiver rejects requests with an event.
@@ -244,6 +244,8 @@ func (s *sim) subscribe(receivers ...string) {
 		case "bulk", "bulk-ordered":
 			w.Events = []string{"product.updated"}
 			w.MaxInFlight = 2
+		case "flaky-delayed-ordered":
+			w.DelayMS = 4000
 		case "patient-ordered":
 			w.MaxInFlight = 1
 		case "sifted", "flaky-sifted-batches":

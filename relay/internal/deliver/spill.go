@@ -36,7 +36,7 @@ func (d *Dispatcher) checkLanes() {
 	var inFlight []*delivery
 	d.cursor.dropSettled()
 	for _, l := range d.cursor.holders {
-		l.rowsThrough = max(l.rowsThrough, wanted)
+		l.requireRows(wanted)
 		l.throughput.measure(now)
 		l.hurryToNewest()
 		l.spillLongWaiting(now)
@@ -79,7 +79,7 @@ func (l *lane) spillLongWaiting(now time.Time) {
 		return
 	}
 	// Busy ordering keys must not take the room of the keys that are still unread.
-	needsRoom := l.position.behind() && l.lacksKeys() && !l.hasRoom()
+	needsRoom := l.hasDueEvents() && l.lacksKeys() && !l.hasRoom()
 	for _, q := range l.ordering.byGroup {
 		if q.waiting.Len() > 0 && (needsRoom || l.heldTooLong(q.waiting.At(0), now)) {
 			l.ordering.spillWaiting(q)

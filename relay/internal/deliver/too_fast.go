@@ -71,7 +71,7 @@ func (dl *delivery) cameTooFast(o *relay.Outcome, result *attemptResult) bool {
 
 	attempt := dl.describe(o, result)
 	attempt.Batch = o.Batch != nil
-	attempt.WaitingSince = time.UnixMilli(dl.acceptedAt)
+	attempt.WaitingSince = time.UnixMilli(dl.dueAt())
 	if dl.replayed {
 		attempt.WaitingSince = time.UnixMilli(dl.waitsSince)
 	}

@@ -79,7 +79,7 @@ func (w *worker) observe(o *relay.Outcome, dl *delivery) {
 	case o.Error != "":
 		m.AttemptFailed(o.Error)
 	case o.State == relay.Succeeded && !dl.replayed:
-		took := time.Duration(o.StartedAt-o.AcceptedAt)*time.Millisecond + time.Duration(o.DurationUS)*time.Microsecond
+		took := time.Duration(o.StartedAt-dl.dueAt())*time.Millisecond + time.Duration(o.DurationUS)*time.Microsecond
 		m.Delivered(max(took, 0))
 	}
 }

@@ -83,6 +83,8 @@ func (r *Reader) selectedAction(c *candidate) Action {
 		return Leave
 	case r.selection.Basis == ByDelivery:
 		return Skip
+	case c.status == Waiting && c.delivery.DelayedUntil(c.webhook, c.event, r.Job.CreatedAt) != 0:
+		return Leave // a resend after an outage must not send reminders early
 	case c.status == Waiting:
 		return TryNow
 	}

@@ -58,7 +58,7 @@ const (
 	// plugins that read the ordering key, the customer and the channels.
 	Format11 = 11
 	// Format12 introduced failures that wait for an automatic resend, the newest state that a webhook has got, URLs
-	// of RabbitMQ with a routing key or the default exchange, and partitionstate.PreparedAccept with its packs.
+	// of RabbitMQ with a routing key or the default exchange, partitionstate.PreparedAccept with its packs, and delays.
 	Format12 = 12
 )
 

@@ -34,6 +34,7 @@ var All = []Setting{
 	{Name: "max_in_flight", Customers: AccessChange},
 	{Name: "ordered", Customers: AccessChange, Plain: true, Clearable: true},
 	{Name: "latest_only", Customers: AccessChange, Clearable: true, FlagsKeepParts: true},
+	{Name: "delay_ms", Customers: AccessNone, Plain: true},
 	{Name: "auto_replay", Customers: AccessChange, Plain: true},
 	{Name: "plugins", Customers: AccessNone, Clearable: true},
 }
@@ -132,6 +133,7 @@ var Fields = map[string]Field{
 	"latest_only.events.*":      {},
 	"latest_only.wait_ms":       {Default: `0`, Max: 30000},
 	"latest_only.by":            {Default: `"created_at"`, Zero: "arrival", Values: []string{"arrival", "created_at"}},
+	"delay_ms":                  {Default: `0`, Max: 31536000000},
 	"auto_replay":               {Default: `true`},
 	"plugins":                   {Nullable: true, Max: 10},
 	"plugins.*":                 {},

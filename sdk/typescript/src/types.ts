@@ -1682,6 +1682,12 @@ export interface NewWebhook {
    */
   latest_only?: LatestOnlyInput | null;
   /**
+   * How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies to
+   * the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and doesn't
+   * see it.
+   */
+  delay_ms?: number;
+  /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
    * `ordering_key` wait for them.
@@ -1868,7 +1874,9 @@ export interface Partition {
   backlog: number;
   /** The approximate number of events and attempts in the last minute. Leaders are balanced by it. */
   load: number;
-  /** When the event of the oldest waiting delivery was published; null if there is none or it is unknown. */
+  /**
+   * When the event of the oldest waiting delivery was published, plus `delay_ms`; null if none is due or it is unknown.
+   */
   backlog_since: string | null;
   /** The number of log entries that the slowest replica has not applied yet. */
   lag: number;
@@ -2306,7 +2314,7 @@ export interface Problem {
   next_attempt_at: string | null;
   /** The number of waiting deliveries. */
   pending: number;
-  /** When the oldest waiting event was published. */
+  /** When the oldest waiting event was published, plus `delay_ms`. Null if none is due. */
   oldest_pending_at: string | null;
   /** Deliveries that have used up their attempts and were not resent. */
   failed_deliveries: number;
@@ -2834,7 +2842,7 @@ export interface Stats {
 
 export interface StatsBacklog {
   pending: number;
-  /** When the oldest waiting event was published. Null if nothing is waiting. */
+  /** When the oldest waiting event was published, plus `delay_ms`. Null if none is due. */
   since: string | null;
 }
 
@@ -3246,14 +3254,15 @@ export interface VerifyClusterRequest {
 /** Why a delivery isn't finished. */
 export interface Waiting {
   /**
-   * `queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
-   * an earlier event with the same ordering key, or a running resend, comes first. `on_hold`: the receiver fails
-   * constantly and is only tried from time to time, or the webhook needs a new login. `retry_after`: the receiver has
-   * asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept
-   * failing. `all_paused`: an administrator has paused all deliveries.
+   * `queued`: it is next in line, or being sent. `delayed`: the webhook has `delay_ms`, and the event is due at
+   * `next_attempt_at`. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the
+   * same ordering key, or a running resend, comes first. `on_hold`: the receiver fails constantly and is only tried
+   * from time to time, or the webhook needs a new login. `retry_after`: the receiver has asked to wait. `paused`,
+   * `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an
+   * administrator has paused all deliveries.
    */
-  reason: 'queued' | 'retry' | 'in_order' | 'on_hold' | 'retry_after' | 'paused' | 'inactive' | 'plugin_stopped' |
-  'all_paused';
+  reason: 'queued' | 'delayed' | 'retry' | 'in_order' | 'on_hold' | 'retry_after' | 'paused' | 'inactive' |
+  'plugin_stopped' | 'all_paused';
   /** The reason in words. */
   message: string;
   /** Null if it is not known. */
@@ -3408,6 +3417,12 @@ export interface Webhook {
    * left out. Null to send every event.
    */
   latest_only: LatestOnly | null;
+  /**
+   * How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies to
+   * the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and doesn't
+   * see it.
+   */
+  delay_ms: number;
   /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
@@ -3591,6 +3606,12 @@ export interface WebhookChange {
    * left out. Null to send every event.
    */
   latest_only?: LatestOnlyInput | null;
+  /**
+   * How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies to
+   * the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and doesn't
+   * see it.
+   */
+  delay_ms?: number;
   /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
@@ -3776,6 +3797,12 @@ export interface WebhookWithSecret {
    * left out. Null to send every event.
    */
   latest_only: LatestOnly | null;
+  /**
+   * How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies to
+   * the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and doesn't
+   * see it.
+   */
+  delay_ms: number;
   /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same

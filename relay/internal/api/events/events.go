@@ -44,6 +44,7 @@ type Store interface {
 	GiveUp(ctx context.Context, webhook uint32, partition int, sequence uint64) error
 	// TryOneNow makes a delivery that waits for its retry due now, without using up an attempt.
 	TryOneNow(ctx context.Context, webhook uint32, partition int, sequence uint64) error
+	EndDelay(ctx context.Context, w *relay.Webhook, partition int, event *relay.Event) error
 	// Erase deletes an event's data and the details of its attempts, also from the disk.
 	Erase(ctx context.Context, partition int, sequence uint64) error
 	// EraseReference takes one step, of a few seconds, to erase or count the events with a reference.
@@ -179,14 +180,13 @@ func displayState(webhooks *registry.Registry, d partitionstate.Delivery) relay.
 
 func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s deliveryJSON, err error) {
 	s = deliveryJSON{
-		ID:            relay.DeliveryID(e.Tenant, e.OrderingKey, e.ID, d.Webhook),
-		Status:        displayState(h.Node.Registry, d).String(),
-		SupersededBy:  d.SupersededBy,
-		Dismissed:     d.Dismissed,
-		PluginFailed:  d.Drop.Cause == partitionstate.DropAfterError,
-		Attempts:      d.Attempts,
-		NextAttemptAt: web.TimeOfMS(d.NextAt),
-		ResponseCode:  web.OrNull(d.StatusCode),
+		ID:           relay.DeliveryID(e.Tenant, e.OrderingKey, e.ID, d.Webhook),
+		Status:       displayState(h.Node.Registry, d).String(),
+		SupersededBy: d.SupersededBy,
+		Dismissed:    d.Dismissed,
+		PluginFailed: d.Drop.Cause == partitionstate.DropAfterError,
+		Attempts:     d.Attempts,
+		ResponseCode: web.OrNull(d.StatusCode),
 	}
 	if h.Principal.Customer == "" {
 		s.SkippedBy = d.Drop.By
@@ -195,12 +195,13 @@ func (h Handler) newDeliveryJSON(e *relay.Event, d partitionstate.Delivery) (s d
 	if w := h.Node.Registry.Webhook(d.Webhook); w != nil {
 		s.WebhookID = w.ID
 		s.WillResend = d.AwaitsResend && w.AutoReplay
+		d.NextAt = max(d.NextAt, d.DelayedUntil(w, e, h.Node.Now().UnixMilli()))
+		s.NextAttemptAt = web.TimeOfMS(d.NextAt)
 		if t := h.Judge.Receivers.OfWebhook(d.Webhook); !d.State.Terminal() && t.NextAt > d.NextAt && !w.DeliveriesPaused() {
 			s.NextAttemptAt = web.TimeOfMS(t.NextAt)
 		}
 		return s, nil
 	}
-	s.NextAttemptAt = nil
 	s.WebhookID, err = h.Node.Deleted.DeletedWebhookID(d.Webhook)
 	if err == nil {
 		s.DeletedWebhook, err = h.DeletedWebhook(s.WebhookID)

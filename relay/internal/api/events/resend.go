@@ -188,9 +188,21 @@ func (h Handler) stillAllows(w *relay.Webhook, e *relay.Event) bool {
 	return len(passed) > 0
 }
 
+// endDelay sends an event before it is due. The delay is the tenant's decision, so a customer can't end it.
+func (h Handler) endDelay(w *relay.Webhook, f Found) (int, []relay.Warning, error) {
+	if h.Principal.Customer != "" {
+		return 0, nil, relay.FieldConflict("event_id", "the sender delays this event; ask the sender to send it now")
+	}
+	return 1, nil, h.Partitions.EndDelay(context.Background(), w, f.partition, f.Event)
+}
+
 // attemptNow brings the retry of an unfinished delivery forward, and ends a Retry-After or hold of its webhook. It
 // returns 1 if it did either. A warning says what else the delivery waits for.
 func (h Handler) attemptNow(w *relay.Webhook, f Found, d partitionstate.Delivery) (n int, _ []relay.Warning, err error) {
+	if d.DelayedUntil(w, f.Event, h.Node.Now().UnixMilli()) != 0 {
+		return h.endDelay(w, f)
+	}
+
 	if waits := h.Waits.For(h.Request); waits.LeavesReceiverAlone(w) {
 		if waits.End(w) {
 			return 1, nil, nil

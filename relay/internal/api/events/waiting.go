@@ -57,6 +57,10 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 	if i >= 0 && all[i].Waiting != attention.WaitsQueued {
 		return w.because(all[i])
 	}
+	if due := d.DelayedUntil(webhook, w.event, w.Node.Now().UnixMilli()); due != 0 {
+		message := "The webhook has a delay. The event is due at " + attention.TimeInText(due) + "."
+		return &waitingJSON{attention.WaitsDelay, message, web.TimeOfMS(w.event.AcceptedAt)}
+	}
 	if until := w.gathersUntil(webhook, d); until > w.Node.Now().UnixMilli() {
 		message := "The delivery waits for newer events that may replace it, until " + attention.TimeInText(until) +
 			" at the latest."
@@ -84,7 +88,7 @@ func (w *waitingReasons) of(d partitionstate.Delivery, s *deliveryJSON, last *re
 		return &waitingJSON{attention.WaitsOrder, message, nil}
 	}
 
-	since := w.event.AcceptedAt
+	since := webhook.DueAt(w.event.AcceptedAt)
 	if d.State == relay.Retrying || d.State == relay.Replaying {
 		since = d.NextAt // when it was due
 	}
@@ -131,7 +135,7 @@ func (w *waitingReasons) gathersUntil(webhook *relay.Webhook, d partitionstate.D
 	if l == nil || l.WaitMs == 0 || !untried || w.event.OrderingKey == "" || !registry.Covers(l.Events, w.event.Type) {
 		return 0
 	}
-	return w.event.AcceptedAt + int64(l.WaitMs)
+	return webhook.DueAt(w.event.AcceptedAt) + int64(l.WaitMs)
 }
 
 // because returns a condition of the webhook as the reason why a delivery waits.

@@ -96,6 +96,7 @@ func (h Handler) NewJob(f *Fields, w *relay.Webhook, selection *resend.Selection
 	j.AsAccepted = f.AsAccepted
 	j.PerSecond = f.PerSecond
 	j.StartedBy = h.userName()
+	j.CreatedAt = h.Node.Now().UnixMilli()
 	return j
 }
 
@@ -122,7 +123,6 @@ func (h Handler) JobOfNewWebhook(f *Fields, w *relay.Webhook) (*relay.ReplayJob,
 
 	j := h.NewJob(f, w, f.Selection(resend.ByEvent, resend.NotSent))
 	j.ID = h.newID()
-	j.CreatedAt = h.Node.Now().UnixMilli()
 	return j, h.warnPastRetention(j), h.checkSince(f)
 }
 

@@ -378,7 +378,7 @@ components:
         applied_index: {type: integer, minimum: 0}
         backlog: {type: integer, minimum: 0, description: The number of waiting deliveries.}
         load: {type: integer, minimum: 0, description: The approximate number of events and attempts in the last minute. Leaders are balanced by it.}
-        backlog_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published; null if there is none or it is unknown."}
+        backlog_since: {type: [string, 'null'], format: date-time, description: "When the event of the oldest waiting delivery was published, plus `delay_ms`; null if none is due or it is unknown."}
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
         moving: {type: boolean, description: "True while replicas are being moved, added or removed, or are catching up."}
         behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet."}

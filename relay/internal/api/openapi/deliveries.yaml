@@ -762,7 +762,7 @@ components:
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When it began. For `failed_deliveries`: when the oldest of them failed. Null if it isn't known, as for webhooks that an older release switched off."}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "With `on_hold`: when the next waiting delivery is tried."}
         pending: {type: integer, minimum: 0, description: The number of waiting deliveries.}
-        oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest waiting event was published.}
+        oldest_pending_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When the oldest waiting event was published, plus `delay_ms`. Null if none is due."}
         failed_deliveries: {type: integer, minimum: 0, description: Deliveries that have used up their attempts and were not resent.}
         unsent_events: {type: integer, minimum: 0, description: "The count of `GET /api/webhooks/{id}/unsent`."}
         late: {type: boolean, description: "A delivery has waited for 8 minutes, deliveries wait while the webhook is paused or switched off, or its rate limit needs over an hour for them."}
@@ -920,7 +920,7 @@ components:
           additionalProperties: false
           properties:
             pending: {type: integer, minimum: 0}
-            since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: When the oldest waiting event was published. Null if nothing is waiting.}
+            since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When the oldest waiting event was published, plus `delay_ms`. Null if none is due."}
         by_event:
           type: object
           additionalProperties:

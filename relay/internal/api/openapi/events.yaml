@@ -367,7 +367,7 @@ components:
       additionalProperties: false
       properties:
         reason:
-          enum: [queued, retry, in_order, on_hold, retry_after, paused, inactive, plugin_stopped, all_paused]
-          description: "`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the same ordering key, or a running resend, comes first. `on_hold`: the receiver fails constantly and is only tried from time to time, or the webhook needs a new login. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries."
+          enum: [queued, delayed, retry, in_order, on_hold, retry_after, paused, inactive, plugin_stopped, all_paused]
+          description: "`queued`: it is next in line, or being sent. `delayed`: the webhook has `delay_ms`, and the event is due at `next_attempt_at`. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the same ordering key, or a running resend, comes first. `on_hold`: the receiver fails constantly and is only tried from time to time, or the webhook needs a new login. `retry_after`: the receiver has asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has paused all deliveries."
         message: {type: string, description: The reason in words., examples: ['The receiver has failed since 2025-01-16T02:57:00Z with HTTP 401. Next attempt at 2025-01-16T10:30:20Z.']}
         since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: Null if it is not known.}

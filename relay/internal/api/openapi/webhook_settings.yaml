@@ -282,6 +282,16 @@ components:
           x-generate:
             own-code: read
             response: {anyOf: [{$ref: '#/components/schemas/LatestOnly'}, {type: 'null'}]}
+        delay_ms:
+          type: integer
+          minimum: 0
+          maximum: 31536000000
+          default: 0
+          description: "How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies to the events that wait. Resends and test events are not delayed."
+          x-customers: none
+          x-generate:
+            go: {server: int64, client: int64, fields: '*int64'}
+            flag: {help: "Send each event this long after it was accepted, such as 2h. 0 ends the delay."}
         auto_replay:
           type: boolean
           default: true

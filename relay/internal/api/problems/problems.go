@@ -151,10 +151,11 @@ func (h Handler) describe(page []*attention.Problem) ([]*problemJSON, []relay.Wa
 
 func (h Handler) newJSON(p *attention.Problem, stored history) *problemJSON {
 	w := p.Webhook
+	dueSince := stored.Pending.DueSince(w, h.Node.Now().UnixMilli())
 	s := &problemJSON{
 		Webhook: w.ID, Name: w.Name, URL: h.ShownURL(w), Problem: p.Kind, State: NewStateJSON(h.Request, p.Condition),
 		Since: web.TimeOfMS(p.Since), FailedDeliveries: p.Failed, UnsentEvents: p.Unsent, Late: p.Late > 0,
-		Pending: stored.Pending.Pending, OldestPendingAt: web.TimeOfMS(stored.Pending.Since),
+		Pending: stored.Pending.Pending, OldestPendingAt: web.TimeOfMS(dueSince),
 	}
 	if s.State.Reason != nil {
 		s.Message = *s.State.Reason

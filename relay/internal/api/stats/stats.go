@@ -118,7 +118,7 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	s.Since = web.TimeOfMS(w.since)
 	s.Until = web.TimeOfMS(w.until)
 	s.StepSeconds = w.step / 1000
-	s.Backlog = backlogJSON{wait.Pending, web.TimeOfMS(wait.Since)}
+	s.Backlog = backlogJSON{wait.Pending, web.TimeOfMS(wait.DueSince(webhook, h.Node.Now().UnixMilli()))}
 	trouble := attention.WebhookHealth(h.Judge.Receivers, webhook)
 	s.Status, s.Next = trouble.Status, web.TimeOfMS(trouble.NextAt)
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {

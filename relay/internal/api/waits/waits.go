@@ -55,7 +55,13 @@ func (h Handler) TryNow(w *relay.Webhook) error {
 	if err != nil {
 		return err
 	}
-	return h.Succeed(200, map[string]int{"pending": pending}, h.warnHeld(w)...)
+
+	warnings := h.warnHeld(w)
+	if w.Delay() > 0 && pending > 0 && h.Principal.Customer == "" {
+		const message = "Events that are not due still wait. Resend one by its id, or set delay_ms to 0 to send all."
+		warnings = append(warnings, relay.Warning{Code: "delivery_waits", Message: message})
+	}
+	return h.Succeed(200, map[string]int{"pending": pending}, warnings...)
 }
 
 // CheckRate returns an error if a customer asks too often to try now.

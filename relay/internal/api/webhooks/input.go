@@ -53,7 +53,7 @@ func (in *Input) Apply(body []byte) error {
 			return err
 		}
 	}
-	if err := in.checkLatestOnly(was.LatestOnly); err != nil {
+	if err := cmp.Or(in.checkLatestOnly(was.LatestOnly), in.checkDelay(was.Delay())); err != nil {
 		return err
 	}
 	if err := cmp.Or(in.fitToKind(was.URL), in.checkBatch(), in.readSchedule()); err != nil {

@@ -43,6 +43,7 @@ type settingsJSON struct {
 	MaxInFlight         int               `json:"max_in_flight"`
 	Ordered             bool              `json:"ordered"`
 	LatestOnly          json.RawMessage   `json:"latest_only"`
+	DelayMS             int64             `json:"delay_ms"`
 	AutoReplay          bool              `json:"auto_replay"`
 	Plugins             []chainEntryJSON  `json:"plugins"`
 }
@@ -110,6 +111,8 @@ func (in *Input) readSetting(key string, raw []byte) error {
 		return readPlain(raw, key, &in.Webhook.Ordered, decode.Bool)
 	case "latest_only":
 		return in.readLatestOnly(raw)
+	case "delay_ms":
+		return readPlain(raw, key, &in.Webhook.DelayMS, readInt)
 	case "auto_replay":
 		return readPlain(raw, key, &in.Webhook.AutoReplay, decode.Bool)
 	case "plugins":
@@ -145,6 +148,7 @@ func (s *settingsJSON) showPlain(w *relay.Webhook) {
 	s.MaxInFlight = cmp.Or(w.MaxInFlight, 64)
 	s.Ordered = w.Ordered
 	s.LatestOnly = showObject("latest_only", w.LatestOnly)
+	s.DelayMS = w.DelayMS
 	s.AutoReplay = w.AutoReplay
 }
 
@@ -156,6 +160,7 @@ func (s *settingsJSON) hideFromCustomer() {
 	s.Success = nil
 	s.GiveUp = nil
 	s.BackOff = nil
+	s.DelayMS = 0
 	s.Plugins = []chainEntryJSON{}
 }
 

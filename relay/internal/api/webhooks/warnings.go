@@ -94,7 +94,7 @@ func isNear(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsPrivate() }
 
 // warnRetries warns if the retries of a failing delivery take too long.
 func (in *Input) warnRetries() {
-	whole := retry.Schedule{MaxRetries: in.Webhook.MaxRetries, Retry: in.Webhook.Retry}.Span()
+	whole := retry.Schedule{MaxRetries: in.Webhook.MaxRetries, Retry: in.Webhook.Retry}.Span() + in.Webhook.Delay()
 	if kept := in.Node.Retention(); whole > kept {
 		in.warn("retry_exceeds_retention", "retry", fmt.Sprintf("the retry schedule is too long: "+
 			"the last of %d attempts would be made after %s, but deliveries fail after %s, "+

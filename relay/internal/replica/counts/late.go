@@ -55,7 +55,8 @@ func (c *Counts) FindLate(r state.Reader, deadline time.Time) error {
 				return err
 			}
 
-			since := min(now, max(age.since, cmp.Or(oldest.Since, now)))
+			due := oldest.DueSince(c.opt.Registry.Webhook(webhook), now)
+			since := min(now, max(age.since, cmp.Or(due, now)))
 			age = backlogAge{since: since, late: since < limit, pending: n.Pending, readAt: time.Now()}
 		}
 		ages[webhook] = age

@@ -24,12 +24,16 @@ func (o *oldestPending) searchFrom(sequence uint64) {
 	o.restarts++
 }
 
-// OldestPending returns when the event of the oldest pending delivery was accepted (unix ms), or 0 if none is pending.
+// OldestPending returns when the oldest pending delivery was first due (unix ms), or 0 if none is due.
 // Behind very many failed deliveries, it takes several calls to find. Until then they return the previous result.
 func (c *Counts) OldestPending(r state.Reader) (at int64, err error) {
 	if c.deliveries.total() == 0 {
 		return 0, nil
 	}
+	if c.LongestDelay() > 0 {
+		return c.oldestDue(r)
+	}
+
 	o := &c.oldest
 	o.mu.Lock()
 	from, restarts := o.from, o.restarts

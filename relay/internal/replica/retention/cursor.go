@@ -14,6 +14,9 @@ import (
 // counts again at its start.
 const maxCursorAge = time.Hour
 
+// maxDelayedLag takes that role for the events that a delay keeps above the cursor for longer.
+const maxDelayedLag = 10_000_000
+
 // limitCursorLag asks for the cursor to pass the events that are too old, or whose space is needed.
 func (k *Keeper) limitCursorLag(p *partition.Partition, status partitionstate.Status) error {
 	if status.Cursor == status.Sequence {
@@ -24,7 +27,12 @@ func (k *Keeper) limitCursorLag(p *partition.Partition, status partitionstate.St
 		hurryCursor(p, status, deleted) // a follower may be the one that lacks space
 	}
 
-	age := min(maxCursorAge, k.Partitions.Retention())
+	age := maxCursorAge
+	if status.Sequence-status.Cursor <= maxDelayedLag {
+		age += p.Counts.LongestDelay()
+	}
+	age = min(age, k.Partitions.Retention())
+
 	recent, err := partitionstate.FirstAcceptedSince(p.Raft().View(), k.stamp()-age.Milliseconds(), status.Sequence)
 	if err != nil {
 		return err

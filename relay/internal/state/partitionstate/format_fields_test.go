@@ -74,7 +74,7 @@ func stored() []any {
 		DeleteReplayed{}, Status{}, idRow{}, DeliveryRow{}, BacklogEntry{}, relay.Attempt{}, relay.AttemptDetails{},
 		relay.Failure{}, JobProgressRow{}, jobResultsRow{}, hourRow{}, FailureStreak{}, Recovery{}, feedRow{},
 		ClosedRow{}, EndWait{}, SelectChain{}, StartTotals{}, TryNow{}, Dismiss{}, AdoptErrors{}, ReleaseKept{},
-		Shed{}, JobStep{}, Withdraw{}, PreparedAccept{},
+		Shed{}, JobStep{}, Withdraw{}, PreparedAccept{}, EndDelay{},
 	}
 }
 

@@ -97,6 +97,7 @@ func formats(t testing.TB) map[string][]byte {
 		"command replay in order": (&Replay{Stamp: 7, Webhook: 3, Failures: []string{"fail_1"}, InOrder: true}).Encode(),
 		"row resent dismissed":    (&DeliveryRow{State: relay.Replaying, Failure: 4, Job: 9, Before: FromDismissed}).encode(),
 		"row status ended":        (&Status{Sequence: 1, EndedThrough: 300}).encode(),
+		"command end delay":       (&EndDelay{Stamp: 7, Webhook: 3, Sequences: []uint64{3, 300}}).Encode(),
 		"command shed":            (&Shed{Stamp: 7, Webhook: 3, Sequences: []uint64{3, 300}}).Encode(),
 		"command release kept":    (&ReleaseKept{Stamp: 7, Sequences: []uint64{3, 300}}).Encode(),
 		"command accept kept":     (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "e"}, Kept: []byte("k")}}}).Encode(),

@@ -36,6 +36,7 @@ const (
 	kindJobStep
 	kindWithdraw
 	kindPreparedAccept
+	kindEndDelay
 )
 
 // commands has, by kind, the format that introduced a command and the function that applies its body.
@@ -70,6 +71,7 @@ var commands = [256]struct {
 	kindJobStep:          {state.Format12, applyWith(readJobStep, (*applier).jobStep)},
 	kindWithdraw:         {state.Format12, applyWith(readWithdraw, (*applier).withdraw)},
 	kindPreparedAccept:   {state.Format12, applyWith(readPreparedAccept, (*applier).acceptPrepared)},
+	kindEndDelay:         {state.Format12, applyWith(readEndDelay, (*applier).endDelay)},
 	state.KindCheckpoint: {state.Format9, applyWith(state.ReadCheckpoint, (*applier).checkpoint)},
 }
 

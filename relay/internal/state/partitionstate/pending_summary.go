@@ -22,6 +22,14 @@ func (p *PendingSummary) Add(other PendingSummary) {
 	p.Since = relay.Earliest(p.Since, other.Since)
 }
 
+// DueSince returns since when the oldest delivery has been due, or 0 if none is due now. Times are unix ms.
+func (p *PendingSummary) DueSince(w *relay.Webhook, now int64) int64 {
+	if p.Since == 0 || w.Delay() > 0 && w.DueAt(p.Since) > now {
+		return 0
+	}
+	return w.DueAt(p.Since)
+}
+
 const (
 	// maxOldestRows bounds the rows, and the events after the cursor, that are read to find the oldest delivery.
 	maxOldestRows = 5000

@@ -38,7 +38,7 @@ func TestSystemEventsAreAcceptedWithTheirOutcome(t *testing.T) {
 	if found, err := FindEvents(r.rows, 1, got.Events[0].ID); err != nil || len(found) != 1 {
 		t.Errorf("the system event is not found: %v %v", found, err)
 	}
-	read := Unfinished{Webhooks: []uint32{9}, After: a, Through: a + 1, Limit: 10}
+	read := Unfinished{Webhooks: []uint32{9}, After: a, Through: a + 1, Limit: 10, AcceptedBy: AnyTime}
 	if events, _, err := read.Read(r.rows); err != nil || len(events) != 1 || string(events[0].Data) == "" {
 		t.Errorf("a new dispatcher sees %v, %v", events, err)
 	}

@@ -1,6 +1,7 @@
 package partitionstate
 
 import (
+	"math"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -10,11 +11,16 @@ import (
 // maxDataPerRead bounds a read of large events, in bytes.
 const maxDataPerRead = 4 << 20
 
+// AnyTime is the Unfinished.AcceptedBy that ends no read.
+const AnyTime = math.MaxInt64
+
 // Unfinished selects the pending deliveries that have no row.
 type Unfinished struct {
 	Webhooks       []uint32 // ascending
 	After, Through uint64   // After < sequence <= Through
 	Limit          int      // of events
+	// AcceptedBy ends a read with the first event of the webhooks that was accepted after it, in unix ms.
+	AcceptedBy int64
 }
 
 // Read returns the first events that have such deliveries, with their data and only these targets. It reads at most
@@ -76,7 +82,8 @@ func (u Unfinished) readHeaders(r state.Reader, first uint64) (events []*relay.E
 		if len(e.Targets) > 0 {
 			events = append(events, e)
 		}
-		if len(events) >= u.Limit || targets >= maxTargetsPerRead {
+		isLater := len(e.Targets) > 0 && e.AcceptedAt > u.AcceptedBy
+		if isLater || len(events) >= u.Limit || targets >= maxTargetsPerRead {
 			last = e.Sequence
 			break
 		}

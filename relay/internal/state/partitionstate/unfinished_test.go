@@ -38,10 +38,11 @@ func TestUnfinishedEqualsAFullScan(t *testing.T) {
 
 	for _, webhooks := range [][]uint32{{1}, {2}, {3}, {4}, {2, 3}, {1, 2, 3}} {
 		u := Unfinished{
-			Webhooks: webhooks,
-			After:    rng.Uint64N(events / 4),
-			Through:  events - rng.Uint64N(events/4),
-			Limit:    20 + rng.IntN(300),
+			Webhooks:   webhooks,
+			After:      rng.Uint64N(events / 4),
+			Through:    events - rng.Uint64N(events/4),
+			Limit:      20 + rng.IntN(300),
+			AcceptedBy: AnyTime,
 		}
 		want := slices.DeleteFunc(slices.Clone(pending), func(p Position) bool {
 			return p.Sequence <= u.After || p.Sequence > u.Through || !slices.Contains(webhooks, p.Webhook)

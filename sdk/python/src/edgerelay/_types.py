@@ -1655,6 +1655,11 @@ class NewWebhook(TypedDict):
     customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
     out. Null to send every event.
     """
+    delay_ms: NotRequired[int]
+    """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
+    to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
+    doesn't see it.
+    """
     auto_replay: NotRequired[bool]
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
     400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
@@ -1833,7 +1838,9 @@ class Partition(TypedDict):
     load: int
     """The approximate number of events and attempts in the last minute. Leaders are balanced by it."""
     backlog_since: str | None
-    """When the event of the oldest waiting delivery was published; null if there is none or it is unknown."""
+    """When the event of the oldest waiting delivery was published, plus `delay_ms`; null if none is due or it is
+    unknown.
+    """
     lag: int
     """The number of log entries that the slowest replica has not applied yet."""
     moving: bool
@@ -2255,7 +2262,7 @@ class Problem(TypedDict):
     pending: int
     """The number of waiting deliveries."""
     oldest_pending_at: str | None
-    """When the oldest waiting event was published."""
+    """When the oldest waiting event was published, plus `delay_ms`. Null if none is due."""
     failed_deliveries: int
     """Deliveries that have used up their attempts and were not resent."""
     unsent_events: NotRequired[int]
@@ -2748,7 +2755,7 @@ class Stats(TypedDict):
 class StatsBacklog(TypedDict):
     pending: int
     since: str | None
-    """When the oldest waiting event was published. Null if nothing is waiting."""
+    """When the oldest waiting event was published, plus `delay_ms`. Null if none is due."""
 
 
 class StatsByEvent(TypedDict):
@@ -3133,13 +3140,14 @@ class VerifyClusterRequest(TypedDict):
 class Waiting(TypedDict):
     """Why a delivery isn't finished."""
 
-    reason: Literal["queued", "retry", "in_order", "on_hold", "retry_after", "paused", "inactive", "plugin_stopped",
-    "all_paused"]
-    """`queued`: it is next in line, or being sent. `retry`: an attempt failed, and the next one has a time. `in_order`:
-    an earlier event with the same ordering key, or a running resend, comes first. `on_hold`: the receiver fails
-    constantly and is only tried from time to time, or the webhook needs a new login. `retry_after`: the receiver has
-    asked to wait. `paused`, `inactive`: the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing.
-    `all_paused`: an administrator has paused all deliveries.
+    reason: Literal["queued", "delayed", "retry", "in_order", "on_hold", "retry_after", "paused", "inactive",
+    "plugin_stopped", "all_paused"]
+    """`queued`: it is next in line, or being sent. `delayed`: the webhook has `delay_ms`, and the event is due at
+    `next_attempt_at`. `retry`: an attempt failed, and the next one has a time. `in_order`: an earlier event with the
+    same ordering key, or a running resend, comes first. `on_hold`: the receiver fails constantly and is only tried from
+    time to time, or the webhook needs a new login. `retry_after`: the receiver has asked to wait. `paused`, `inactive`:
+    the webhook is paused or switched off. `plugin_stopped`: a plugin kept failing. `all_paused`: an administrator has
+    paused all deliveries.
     """
     message: str
     """The reason in words."""
@@ -3275,6 +3283,11 @@ class Webhook(TypedDict):
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
     customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
     out. Null to send every event.
+    """
+    delay_ms: int
+    """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
+    to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
+    doesn't see it.
     """
     auto_replay: bool
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
@@ -3434,6 +3447,11 @@ class WebhookChange(TypedDict):
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
     customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
     out. Null to send every event.
+    """
+    delay_ms: NotRequired[int]
+    """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
+    to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
+    doesn't see it.
     """
     auto_replay: NotRequired[bool]
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
@@ -3596,6 +3614,11 @@ class WebhookWithSecret(TypedDict):
     """If set, a waiting event of a listed type is skipped when a newer one with the same type, `ordering_key` and
     customer waits too or was sent. It needs `ordered`. A change replaces the whole object, but keeps `by` if it is left
     out. Null to send every event.
+    """
+    delay_ms: int
+    """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
+    to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
+    doesn't see it.
     """
     auto_replay: bool
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with

@@ -107,7 +107,7 @@ func (s setting) Hidden() string {
 		return "nil"
 	}
 
-	zero := map[string]string{"bool": "false", "int": "0", "float64": "0", "string": `""`}[goType]
+	zero := map[string]string{"bool": "false", "int": "0", "int64": "0", "float64": "0", "string": `""`}[goType]
 	return cmp.Or(s.GoDefault(), zero, goType+"{}")
 }
 

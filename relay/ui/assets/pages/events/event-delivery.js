@@ -112,7 +112,7 @@ const checkEvery = 500; // milliseconds
 
 /**
  * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
- * attempted now if it waits for its retry or its receiver. The children are further buttons.
+ * attempted now if it waits for its delay, its retry or its receiver. The children are further buttons.
  */
 function Resend({d, e, onChange, children}) {
   const [isSent, setSent] = useState(false);
@@ -155,9 +155,9 @@ function Resend({d, e, onChange, children}) {
   };
   return html`<div class="resend">
     ${
-      (!isWaiting(d) || isSent || ['retry', 'retry_after', 'on_hold'].includes(d.waiting?.reason)) &&
+      (!isWaiting(d) || isSent || ['delayed', 'retry', 'retry_after', 'on_hold'].includes(d.waiting?.reason)) &&
       html`<${ActionButton} class="mini" action=${resend} success="Sending">
-      ${isWaiting(d) ? 'Try now' : 'Resend'}</>`
+      ${!isWaiting(d) ? 'Resend' : d.waiting?.reason === 'delayed' ? 'Send now' : 'Try now'}</>`
     }
     ${
       (isWaiting(d) || d.will_resend) &&

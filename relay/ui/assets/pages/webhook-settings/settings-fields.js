@@ -146,16 +146,17 @@ function limitsOf(path) {
   return {min, max, step};
 }
 
-// DurationField edits a member of a setting. The API's error about its limit would be in milliseconds.
-function DurationField({form: {values, change, errorOf}, path, label}) {
+// DurationField edits a setting or its member. The API's error about its limit would be in milliseconds.
+function DurationField({form: {values, change, errorOf}, path, label, hint}) {
   const [setting, member] = path.split('.');
-  const value = values[setting][member];
+  const value = member ? values[setting][member] : values[setting];
   const {max} = numbers[path];
   const error = errorOf(path);
 
-  return html`<${Field} label=${label} error=${error && value > max ? `Enter at most ${duration(max)}.` : error}>
+  return html`<${Field} label=${label} hint=${hint}
+    error=${error && value > max ? `Enter at most ${duration(max)}.` : error}>
     <${DurationInput} label=${label} value=${value}
-      onChange=${ms => change({[setting]: {...values[setting], [member]: ms}})}/></>`;
+      onChange=${ms => change({[setting]: member ? {...values[setting], [member]: ms} : ms})}/></>`;
 }
 
 // Setting is the input that fits a setting's type and limits.
@@ -352,6 +353,11 @@ export const Limits = ({w, form}) => html`<${Panel} id="limits" title="Limits"><
       <${Checkbox} checked=${form.values.ordered}
         onChange=${ordered => form.change({ordered, ...(!ordered && {latest_only: null})})}>
         One event at a time per ordering key</></div>
+    ${
+      !session.portal &&
+      html`<${DurationField} form=${form} path="delay_ms" label="Delay"
+        hint="Each event is sent this long after it was accepted. A change also applies to waiting events."/>`
+    }
   </div>
   <${LatestOnly} w=${w} form=${form}/>
 </div></>`;

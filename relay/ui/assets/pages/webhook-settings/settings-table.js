@@ -29,6 +29,7 @@ export const simpleSettings = {
   back_off: {input: 'text', nullable: true},
   max_in_flight: {input: 'number'},
   ordered: {input: 'checkbox', checked: true},
+  delay_ms: {input: 'number'},
   auto_replay: {input: 'checkbox', checked: true},
 };
 
@@ -51,6 +52,7 @@ export const numbers = {
   'batch.max_wait_ms': {min: 0, max: 30000, initial: 1000},
   'max_in_flight': {min: 1, max: 1000, initial: 64},
   'latest_only.wait_ms': {min: 0, max: 30000, initial: 0},
+  'delay_ms': {min: 0, max: 31536000000, initial: 0},
 };
 
 /**
