@@ -120,10 +120,14 @@ func (r *reader) appendScalar(b []byte, n *yaml.Node, t reflect.Type, field stri
 	}
 	boolean := booleans[strings.ToLower(text)]
 	number := text != "" && strings.Contains("-0123456789", text[:1]) && json.Valid([]byte(text))
-	switch kind, untyped := t.Kind(), t == anyType; {
+	kind := t.Kind()
+	untyped := t == anyType
+	wantsNumber := kind == reflect.Int || kind == reflect.Int64 || kind == reflect.Float64
+
+	switch {
 	case boolean != "" && (kind == reflect.Bool || untyped && n.ShortTag() == "!!bool"):
 		return append(b, boolean...), nil
-	case number && (kind == reflect.Int || kind == reflect.Float64 || untyped && n.Style == 0 && text == n.Value):
+	case number && (wantsNumber || untyped && n.Style == 0 && text == n.Value):
 		return append(b, text...), nil
 	}
 	return canonical.AppendString(b, text), r.grow(n, len(text)-len(n.Value))
