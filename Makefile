@@ -189,7 +189,7 @@ full-size:
 	$(TEST) ./relay/internal/deliver -run 'TestLife|TestDay|TestOrderHoldsAfterRepartitioning' \
 		-life.runs 7 -life.hours 24 -repartition.pause 20ms
 	$(TEST) ./plugins -run 'TestScripts|FuzzScriptJSON' -json-events 12
-	$(TEST) ./relay/server/nodetest -run TestWeek -week.whole
+	$(TEST) ./relay/server/nodetest -run 'TestWeek|TestEachNotice' -week.whole -responses.notices 10000
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'ClusterMembers|IsReplacedWithoutDowntime' -load.pause 0
 	$(TEST) -tags e2e ./cmd/edgerelay -run 'OutboxSurvivesFaults|Schemathesis' -outbox.rounds 6 -schemathesis.full
 

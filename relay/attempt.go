@@ -17,7 +17,7 @@ type Outcome struct {
 	UncountedForReceiver bool `json:"NodeFault,omitempty" since:"9,gateway"`
 	// LaterInBatch is set for all events of a batch but one, so that the request counts once for the receiver.
 	LaterInBatch bool `json:",omitempty" since:"8,gateway"`
-	// Judged is set if a rule, and not the status code, decided whether the attempt succeeded.
+	// Judged is set if a rule or an AttemptResponse, and not the status code, decided whether the attempt succeeded.
 	Judged bool `since:"8,gateway"`
 	// AcceptedFault is set if that rule has accepted an HTTPFault. The delivery has succeeded, but the attempt counts
 	// as a failure for the receiver's health. It is not stored or sent to other nodes.
@@ -61,6 +61,9 @@ type Outcome struct {
 	// SystemEvents are events that the gateway raises because of this outcome, without ids. The raft entry that records
 	// the outcome also accepts them, if the outcome takes effect.
 	SystemEvents []*Event `json:"Notices"`
+	// Response is the event that the response has become, with its id; only if State is Succeeded. It is accepted like
+	// SystemEvents, unless the delivery's event was erased.
+	Response *Event `json:",omitempty" since:"12"`
 }
 
 // Fails reports whether the delivery is a listed failure after this outcome.
@@ -186,11 +189,11 @@ func (o *Outcome) OmitItemResult() {
 
 // Rule returns the name of the rule that decided the attempt, or "".
 func (a *Attempt) Rule() string {
-	rule := ParseAttemptError(a.Error).Rule
-	if rule == "" && a.Judged {
+	e := ParseAttemptError(a.Error)
+	if e.Rule == "" && a.Judged && e.Code != AttemptResponse {
 		return RuleSuccess
 	}
-	return rule
+	return e.Rule
 }
 
 // ReceiverUp reports whether the receiver has accepted the event or blamed it.

@@ -38,7 +38,10 @@ const (
 	AttemptRule   AttemptCode = "rule"   // a rule has refused the response, or has given the delivery up
 	AttemptPlugin AttemptCode = "plugin" // nothing was sent
 	AttemptFilter AttemptCode = "filter" // nothing was sent
+	AttemptCircle AttemptCode = "circle" // nothing was sent, because the event has MaxSteps
 	AttemptToken  AttemptCode = "token"  // there is no access token
+
+	AttemptResponse AttemptCode = "response_event" // the response can't become an event
 
 	AttemptTimeout            AttemptCode = "timeout"
 	AttemptConnectionRefused  AttemptCode = "connection_refused"
@@ -67,7 +70,8 @@ func (e AttemptError) HasKnownCode() bool {
 		return slices.Contains(ruleNames, e.Rule)
 	case AttemptPlugin, AttemptToken, AttemptTimeout, AttemptConnectionRefused, AttemptConnectionReset,
 		AttemptConnectionFailed, AttemptDNS, AttemptTLS, AttemptDestinationRefused, AttemptProtocol, AttemptProxy,
-		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptBacklogFull, AttemptFilter:
+		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptBacklogFull, AttemptFilter, AttemptResponse,
+		AttemptCircle:
 		return true
 	}
 	return false
@@ -116,8 +120,10 @@ func (e AttemptError) BackedOff() bool { return e.Rule == RuleBackOff }
 // InPlugin reports whether a plugin has failed, so that nothing was sent.
 func (e AttemptError) InPlugin() bool { return e.Code == AttemptPlugin }
 
-// AtSender reports whether a plugin or the filter has failed, so that nothing was sent.
-func (e AttemptError) AtSender() bool { return e.InPlugin() || e.Code == AttemptFilter }
+// AtSender reports whether nothing was sent because of the tenant's plugins, filter or circle of webhooks.
+func (e AttemptError) AtSender() bool {
+	return e.InPlugin() || e.Code == AttemptFilter || e.Code == AttemptCircle
+}
 
 // ByPolicy reports whether the node's rules for destinations, or its egress proxy, have forbidden the connection.
 func (e AttemptError) ByPolicy() bool {
@@ -145,10 +151,10 @@ func (e AttemptError) WithoutItemResult() AttemptError {
 }
 
 // ForCustomer returns the error for the customer who owns the webhook: without the text of a plugin or filter, without
-// parts of a rule, and without advice to the operator.
+// parts of a rule or schema, and without advice to the operator.
 func (e AttemptError) ForCustomer() AttemptError {
-	if e.AtSender() || e.QuotesRule { // a code selects failures, but a part of an error would not
-		return e.OnlyCode()
+	if e.AtSender() || e.QuotesRule || e.Code == AttemptResponse {
+		return e.OnlyCode() // a code selects failures, but a part of an error would not
 	}
 
 	e.Advice = ""
@@ -161,6 +167,7 @@ var failureTexts = map[AttemptCode]struct {
 	text     string
 	detailed bool
 }{
+	AttemptCircle:             {"the webhooks form a circle", true},
 	AttemptConnectionFailed:   {"the connection failed", true},
 	AttemptConnectionRefused:  {"the connection was refused", false},
 	AttemptConnectionReset:    {"the receiver closed the connection", false},
@@ -174,6 +181,7 @@ var failureTexts = map[AttemptCode]struct {
 	AttemptPlugin:             {"a plugin failed", true},
 	AttemptProtocol:           {"the response was not valid HTTP", true},
 	AttemptProxy:              {"the egress proxy failed", true},
+	AttemptResponse:           {"the response could not become an event", true},
 	AttemptTimeout:            {"the receiver did not answer in time", false},
 	AttemptTLS:                {"the TLS connection failed", true},
 	AttemptToken:              {"there is no access token", true},

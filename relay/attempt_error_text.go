@@ -80,7 +80,7 @@ func (e AttemptError) Explanation() string {
 // beforeQuote returns the separator of a quote, and whether an error with this code can have one.
 func (e AttemptError) beforeQuote() (separator string, ok bool) {
 	switch e.Code {
-	case AttemptPlugin:
+	case AttemptPlugin, AttemptResponse:
 		return ": ", true
 	case AttemptRule:
 		return beforeItemResult, true

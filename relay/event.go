@@ -42,6 +42,26 @@ type Event struct {
 	// Untimed means that the source gave no time, so CreatedAt is from the clock of the node that took the request. It
 	// is set only with an OrderingKey.
 	Untimed bool `json:",omitempty" since:"12,gateway"`
+	// Cause is set if the event is the response to another one. It then has no Customer.
+	Cause *Cause `json:",omitempty" since:"12"`
+}
+
+// Cause names the event whose delivery had another event as its response: see Webhook.ResponseEvent. Both are in the
+// same partition, and have the same ordering key.
+type Cause struct {
+	EventID string
+	Steps   int // 1 for the response to a published event, 2 for the response to that response, and so on
+}
+
+// MaxSteps limits Cause.Steps, so that a circle of webhooks ends.
+const MaxSteps = 8
+
+// Steps returns how many responses have led to the event, including itself.
+func (e *Event) Steps() int {
+	if e.Cause == nil {
+		return 0
+	}
+	return e.Cause.Steps
 }
 
 // SetCreated sets CreatedAt and CreatedMicros.
@@ -109,6 +129,12 @@ func (e *Event) AppendBody(dst []byte) []byte {
 	dst = append(dst, `","data":`...)
 	dst = append(dst, e.Data...)
 	return append(dst, '}')
+}
+
+// BodySize returns the length of the result of AppendBody.
+func (e *Event) BodySize() int {
+	const envelope = `{"id":"","event":"","created_at":"` + TimeFormat + `","data":}`
+	return len(envelope) + len(e.ID) + len(e.Type) + len(e.Data)
 }
 
 // DataOfBody returns the data in a result of AppendBody.

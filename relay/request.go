@@ -13,7 +13,10 @@ import (
 )
 
 // Methods lists the HTTP methods that a delivery can have.
-var Methods = []string{"POST", "PUT", "PATCH", "DELETE"}
+var Methods = []string{"POST", "PUT", "PATCH", "DELETE", MethodGet}
+
+// MethodGet is the only method whose requests have no body.
+const MethodGet = "GET"
 
 // ValidMethod reports whether s is one of Methods.
 func ValidMethod(s string) bool { return slices.Contains(Methods, s) }

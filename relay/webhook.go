@@ -34,7 +34,7 @@ type Webhook struct {
 	// SignatureHeaders is OnlyStandard or OnlyOmniSales; "" is both.
 	SignatureHeaders string `json:"signature_headers,omitempty" since:"11" values:"standard:11,omnisales:11"`
 	// Method is one of Methods; "" is POST. A plugin can replace it.
-	Method string `json:"method,omitempty" since:"8"`
+	Method string `json:"method,omitempty" since:"8" values:"POST:8,PUT:8,PATCH:8,DELETE:8,GET:12"`
 	// AllowEncodedSlashes lets plugins set a path with %2F.
 	AllowEncodedSlashes bool `json:"allow_encoded_slashes,omitempty" since:"9"`
 	// Format is the form of the request body, one of package message; "" is the event's JSON.
@@ -76,6 +76,8 @@ type Webhook struct {
 	GiveUp  string `json:"give_up,omitempty" since:"8"`
 	// BackOff is such a rule too. It makes a response that is not a success count like the status 503.
 	BackOff string `json:"back_off,omitempty" since:"11"`
+	// ResponseEvent is the type of the event that each successful response becomes; "": none does.
+	ResponseEvent string `json:"response_event,omitempty" since:"12"`
 	// Ordered sends the events of an ordering key one at a time, in the order in which they were accepted.
 	Ordered bool `json:"ordered,omitempty"`
 	// LatestOnly skips waiting events that newer ones replace. nil: all are sent. It is only set with Ordered.

@@ -298,6 +298,8 @@ func (n *Node) startEngine(context.Context) error {
 			Delivered:  delivered.Of,
 		},
 		Registry:             n.webhooks,
+		Types:                n.webhooks.Types,
+		MaxEventBytes:        c.eventLimit(),
 		NodeID:               n.self.ID,
 		Peers:                n.replicas.Quotas,
 		EgressPeers:          replica.EgressPeers{Metadata: n.replicas.Metadata},

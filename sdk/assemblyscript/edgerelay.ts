@@ -94,7 +94,7 @@ export function setHeader(name: string, value: string): bool {
   return hostHeaderSet(n.start, n.length, v.start, v.length) == 0;
 }
 
-/** Sets the method of the request: POST, PUT, PATCH or DELETE; false: it is refused. */
+/** Sets the method of the request: GET, POST, PUT, PATCH or DELETE; false: it is refused. */
 export function setMethod(method: string): bool {
   const m = Json.of(method);
   return hostMethodSet(m.start, m.length) == 0;

@@ -55,7 +55,7 @@ static inline int er_deliver_raw(er_str type, er_str bytes) {
 	if (!er_host_output_raw(type.at, type.len, bytes.at, bytes.len)) return ER_OUTPUT;
 	return er_fail(er_s("the content type is not a media type, such as application/xml"));
 }
-/* POST, PUT, PATCH or DELETE; and what is added to the webhook's URL, such as /orders/4711?v=2. false: refused. */
+/* GET, POST, PUT, PATCH or DELETE; and what is added to the webhook's URL, such as /orders/4711. false: refused. */
 static inline bool er_method_set(er_str method) { return !er_host_method_set(method.at, method.len); }
 static inline bool er_path_set(er_str path) { return !er_host_path_set(path.at, path.len); }
 

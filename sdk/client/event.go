@@ -112,6 +112,8 @@ type Event struct {
 	Matched     int       `json:"matched"` // number of webhooks that get the event
 	// FailedFilters is the number of webhooks that lack the event because their filter failed.
 	FailedFilters int `json:"failed_filters"`
+	// ResponseTo is the id of the event whose delivery had this event as its response, or empty.
+	ResponseTo string `json:"response_to"`
 	// TraceParent has the event's trace (W3C Trace Context), or is empty.
 	TraceParent string `json:"traceparent"`
 	// Deliveries has all deliveries in GetEvent, the first ones in a list, and none in a stream.
@@ -156,10 +158,11 @@ type Delivery struct {
 	// DeletedWebhook is nil unless the webhook was deleted.
 	DeletedWebhook *DeletedWebhook `json:"deleted_webhook"`
 	// The following fields are set by GetEvent only.
-	LastAttemptAt   time.Time `json:"last_attempt_at"`
-	Error           string    `json:"error"`            // of the last attempt
-	ResponseExcerpt string    `json:"response_excerpt"` // start of the response, if it is text
-	Waiting         *Waiting  `json:"waiting"`          // nil if the delivery is finished
+	ResponseEventIDs []string  `json:"response_event_ids"` // of the events that the responses have become
+	LastAttemptAt    time.Time `json:"last_attempt_at"`
+	Error            string    `json:"error"`            // of the last attempt
+	ResponseExcerpt  string    `json:"response_excerpt"` // start of the response, if it is text
+	Waiting          *Waiting  `json:"waiting"`          // nil if the delivery is finished
 	// Plugins has the plugin results of the last attempt. Only GetEvent returns it.
 	Plugins []PluginRun `json:"plugins"`
 }

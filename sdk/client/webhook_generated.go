@@ -69,6 +69,8 @@ type Webhook struct {
 	GiveUp string `json:"give_up"`
 	// A rule that is evaluated before give_up, for the same responses.
 	BackOff string `json:"back_off"`
+	// An event type.
+	ResponseEvent string `json:"response_event"`
 	// Maximum rate of attempts; null for no limit.
 	RateLimit *RateLimit `json:"rate_limit"`
 	// If set, each request has several events, by default as a JSON array.
@@ -141,6 +143,7 @@ type WebhookFields struct {
 	Success             *string           `json:"success,omitzero"`
 	GiveUp              *string           `json:"give_up,omitzero"`
 	BackOff             *string           `json:"back_off,omitzero"`
+	ResponseEvent       *string           `json:"response_event,omitzero"`
 	RateLimit           *RateLimit        `json:"rate_limit,omitzero"`
 	Batch               *BatchFields      `json:"batch,omitzero"`
 	MaxInFlight         int               `json:"max_in_flight,omitzero"`

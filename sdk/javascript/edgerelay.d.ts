@@ -30,7 +30,7 @@ interface WebhookContext<Config = any> {
   /** Adds a header to the request. Headers that edgerelay sets itself are refused. */
   setHeader(name: string, value: string): void;
   /** Sets the method of the request. For Kafka, DELETE makes the record a tombstone. */
-  setMethod(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE'): void;
+  setMethod(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'): void;
   /** Appends a path to the webhook's path, and a query to its query, such as /orders/4711?v=2. */
   setPath(path: string): void;
   /** Makes a body that is not JSON. Return the result. Only the last plugin of a webhook may do so. */

@@ -167,10 +167,10 @@ func SetHeader(name, value string) error {
 	return nil
 }
 
-// SetMethod sets the method of the request: POST, PUT, PATCH or DELETE.
+// SetMethod sets the method of the request: GET, POST, PUT, PATCH or DELETE.
 func SetMethod(method string) error {
 	if methodSet(method) != 0 {
-		return fmt.Errorf("the method %q is not POST, PUT, PATCH or DELETE", method)
+		return fmt.Errorf("the method %q is not GET, POST, PUT, PATCH or DELETE", method)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 type Content struct {
 	Data     []byte   // a canonical JSON object
 	Wrapped  bool     // the body is a list, a text or another value, so it is the field body of Data
+	InBase64 bool     // the body is not text, so it is the field body_base64 of Data
 	Broken   bool     // the body should have fields, but they can't be read
 	Warnings []string // they quote nothing of the body
 
@@ -120,12 +121,13 @@ func wrapBinary(body []byte) *Content {
 	if utf8.Valid(body) {
 		return wrapText(body)
 	}
-	return (&Content{Data: inBase64(body)}).warn("the body is not text, so the event has it in data.body_base64")
+	return (&Content{Data: inBase64(body), InBase64: true}).warn("the body is not text, so the event has it in data.body_base64")
 }
 
 // wrapUndecoded returns a body that should be text, but can't be decoded.
 func wrapUndecoded(body []byte, why string) *Content {
-	return (&Content{Data: inBase64(body), Undecoded: why}).warn(why + ", so the event has it in data.body_base64")
+	c := &Content{Data: inBase64(body), InBase64: true, Undecoded: why}
+	return c.warn(why + ", so the event has it in data.body_base64")
 }
 
 func inBase64(body []byte) []byte {

@@ -53,9 +53,7 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 	}
 	ready := dl.lane.prepare(webhook)
 	if ready == nil {
-		o.Attempt, o.StartedAt = dl.attempts+1, e.opt.Now().UnixMilli()
-		o.RequestVersion = webhook.Requests.Version
-		o.Error = errNotLoaded.String()
+		w.beginUnsent(a, webhook, errNotLoaded)
 		o.OrderingGroup = dl.orderingGroup
 		nothingSent := &attemptResult{Result: egress.Result{Uncounted: relay.UncountedNodeFault}}
 		w.setNextState(o, webhook, dl, nothingSent)
@@ -76,7 +74,18 @@ func (w *worker) prepare(dl *delivery) (*relay.Outcome, *sender.Webhook) {
 		a.postpone()
 		return o, nil
 	}
+	if w.stoppedByResponse(a, ready.Webhook) {
+		return o, nil
+	}
 	return o, ready
+}
+
+// beginUnsent records an attempt that fails before its request.
+func (w *worker) beginUnsent(a attempt, webhook *relay.Webhook, err relay.AttemptError) {
+	a.o.Attempt = a.dl.attempts + 1
+	a.o.StartedAt = w.engine.opt.Now().UnixMilli()
+	a.o.RequestVersion = webhook.Requests.Version
+	a.o.Error = err.String()
 }
 
 // prevented reports whether nothing may be sent, and sets the outcome's state if so. webhook is the current version, or
@@ -192,6 +201,11 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 	}
 	w.buffers.ReviewToken(r.Result)
 
+	if webhook.ResponseEvent != "" && r.Class.Has(relay.ClassAccepted) {
+		w.takeResponse(&r.Result, webhook, &m, first)
+	}
+	w.buffers.ShortenResponse()
+
 	counted, throttled := sender.CountedItems(items)
 
 	for i, a := range attempts {
@@ -205,7 +219,7 @@ func (w *worker) send(webhook *sender.Webhook, attempts ...attempt) attemptResul
 		a.o.Error = own.Error.String()
 		a.o.ResponseBytes = own.ResponseBytes
 		a.o.DurationUS = min(own.Duration.Microseconds(), math.MaxInt32)
-		a.o.Judged = judged && (webhook.Success != "" || own.FailedByRule())
+		a.o.Judged = judged && (webhook.Success != "" || own.FailedByRule()) || own.ResponseRefused()
 		a.o.AcceptedFault = judged && own.AcceptedFault()
 		a.o.LaterInBatch = i != counted && i != throttled
 	}

@@ -36,7 +36,7 @@ type Dispatcher struct {
 	newest    uint64 // the last event that was applied
 	inherited uint64 // the last event of earlier leaders
 	startedAt time.Time
-	closedAt  uint64 // the last event of a closed partition; 0: it is open
+	closed    bool // the partition accepts no more published events
 	cursor    cursor
 	catchUp   catchUp
 	window    window
@@ -116,7 +116,7 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 	if closed, err := partitionstate.LoadClosed(partition.Reader()); err != nil {
 		panic(fmt.Errorf("read whether a led partition is closed: %w", err)) // the disk failed
 	} else if closed != nil {
-		d.closedAt = closed.Sequence
+		d.closed = true
 	}
 	if partition.HasPredecessors() {
 		d.predecessors = &predecessorCheck{d: d, kick: make(chan struct{}, 1)}
@@ -163,8 +163,8 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	if r.TryNow != nil && r.TryNow.Stamp != d.releaseStamp { // only a person overrules Retry-After
 		d.engine.tryNow(r.TryNow.Webhook, r.TryNow.Stamp)
 	}
-	if r.Closed && d.closedAt == 0 {
-		d.closedAt = d.newest
+	if r.Closed && !d.closed {
+		d.closed = true
 		d.wake()
 	}
 
@@ -212,6 +212,9 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
 	dl.waitsSince = min(dl.dueAt(), now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
+	if ev.steps > 0 && l.isOrdered(dl.orderingGroup) {
+		l.ordering.noteResponse(dl.orderingGroup)
+	}
 
 	switch {
 	case erased || dl.givenUp:

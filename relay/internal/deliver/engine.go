@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 	"github.com/omnisales/edgerelay/relay/events/filter"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/egress"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
@@ -67,8 +68,11 @@ type Options struct {
 	Registry Registry
 	// Preparer has what sending needs. New sets its Tokens.
 	sender.Preparer
-	NodeID  string
-	Plugins Plugins
+	// Types and MaxEventBytes check the responses that become events. Only webhooks with a ResponseEvent need them.
+	Types         *catalogue.Types
+	MaxEventBytes int
+	NodeID        string
+	Plugins       Plugins
 	// MaxInFlight is the limit of attempts in flight over all webhooks.
 	MaxInFlight int
 	// MaxPerHost is the limit of attempts in flight to one destination host.

@@ -57,10 +57,11 @@ type orderQueues struct {
 	rowsSince int64
 	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
 	// none of a group, the group is in unconfirmed. clearIn is the round in which they had none.
-	unconfirmed []uint64
-	clearIn     uint64
-	resentByID  uint64                 // how many deliveries were
-	behindJobs  map[*orderQueue]uint64 // the queues with headBehindJob, and their first sequences
+	unconfirmed   []uint64
+	clearIn       uint64
+	getsResponses bool                   // see noteResponse
+	resentByID    uint64                 // how many deliveries were
+	behindJobs    map[*orderQueue]uint64 // the queues with headBehindJob, and their first sequences
 
 	rowsUnknown   bool // the groups with rows are not known yet, so no delivery with a key may start
 	startedBefore int  // how many deliveries were in flight when the lane became ordered

@@ -41,7 +41,16 @@ func (o *orderQueues) mustAskPredecessors(q *orderQueue) bool {
 	}
 
 	round := o.round()
-	return o.clearIn != round && q.checkedIn != round
+	return (o.clearIn != round || o.getsResponses) && q.checkedIn != round
+}
+
+// noteResponse is called for each new delivery of a response event. An older partition may have got the key's previous
+// response after it last answered, so it is asked again.
+func (o *orderQueues) noteResponse(group uint64) {
+	o.getsResponses = true
+	if q := o.byGroup[group]; q != nil {
+		q.checkedIn = 0
+	}
 }
 
 // awaitsPredecessors holds a queue without an active delivery if mustAskPredecessors, and reports whether it did.

@@ -32,7 +32,11 @@ func (d *Dispatcher) checkLanes() {
 	d.checkedAt = time.Now()
 
 	now := e.opt.Now()
-	wanted := max(d.closedAt, d.partition.WantedCursor()) // later partition sets wait for a closed one
+	wanted := d.partition.WantedCursor()
+	if d.closed { // later partition sets wait for the cursor, and read the events after it
+		wanted = d.newest
+	}
+
 	var inFlight []*delivery
 	d.cursor.dropSettled()
 	for _, l := range d.cursor.holders {

@@ -27,6 +27,7 @@ type windowEvent struct {
 	stateTime       int64               // see relay.Event.StateTime
 	trace           *relay.TraceContext // nil: the event belongs to no trace
 	failedFilters   *failedFilters      // nil: there are none
+	steps           int                 // see relay.Event.Steps
 	tenant          uint32
 	shared          bool   // it was read for several lanes
 	erased          bool   // its data is gone and its deliveries are cancelled
@@ -50,6 +51,7 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 		stateTime:     e.StateTime(),
 		acceptedAt:    e.AcceptedAt,
 		trace:         e.Trace,
+		steps:         e.Steps(),
 		shared:        len(e.Targets) > 1,
 		erased:        e.ErasedAt != 0,
 	}

@@ -46,9 +46,9 @@ func (i *Intake) PublishInbound(ctx context.Context, events []*relay.Event, kept
 // DeliveredSize returns the size that counts against --max-event-bytes, also before the event has an id.
 func (*Intake) DeliveredSize(e *relay.Event) int {
 	if e.ID == "" {
-		return bodySize(e) + newIDBytes
+		return e.BodySize() + newIDBytes
 	}
-	return bodySize(e)
+	return e.BodySize()
 }
 
 // acceptInbound stores a batch and completes its results. If any event has failed, it returns the error of one.

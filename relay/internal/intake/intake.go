@@ -294,7 +294,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		e.CreatedAt = i.opt.Now().Unix()
 		e.Untimed = e.OrderingKey != ""
 	}
-	if err := relay.CheckEventSize(bodySize(e), i.opt.MaxEventBytes); err != nil {
+	if err := relay.CheckEventSize(e.BodySize(), i.opt.MaxEventBytes); err != nil {
 		return err
 	}
 
@@ -309,7 +309,7 @@ func (i *Intake) finish(p *parsedEvent, checks *schema.Budget) *relay.Error {
 		}
 		return refusal
 	}
-	p.warnSize(bodySize(e), i.opt.MaxEventBytes)
+	p.warnSize(e.BodySize(), i.opt.MaxEventBytes)
 	p.Digest = partitionstate.Digest(e)
 	return nil
 }
@@ -331,11 +331,6 @@ func (p *parsedEvent) warnSize(size, limit int) {
 		return
 	}
 	p.warnings = append(p.warnings, relay.Warning{Code: "large_body", Message: message, Field: "data"})
-}
-
-// bodySize returns the length of the result of Event.AppendBody. The envelope adds a constant length.
-func bodySize(e *relay.Event) int {
-	return len(`{"id":"","event":"","created_at":"2006-01-02T15:04:05Z","data":}`) + len(e.ID) + len(e.Type) + len(e.Data)
 }
 
 // maxIDTries limits how many random ids are tried to find one that the Acceptor prefers.

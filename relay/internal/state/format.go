@@ -58,7 +58,8 @@ const (
 	// plugins that read the ordering key, the customer and the channels.
 	Format11 = 11
 	// Format12 introduced failures that wait for an automatic resend, the newest state that a webhook has got, URLs
-	// of RabbitMQ with a routing key or the default exchange, partitionstate.PreparedAccept with its packs, and delays.
+	// of RabbitMQ with a routing key or the default exchange, partitionstate.PreparedAccept with its packs, the method
+	// GET, responses that become events, and delays.
 	Format12 = 12
 )
 

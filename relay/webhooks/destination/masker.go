@@ -4,11 +4,8 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"html"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -33,34 +30,44 @@ const (
 // /hooks/TOKEN". It ignores the case of ASCII letters, and sees through percent-encoding and the escapes of HTML and
 // JSON. The zero value knows no secrets.
 type Masker struct {
-	sets []secretSet
+	sets []*secretSet
 }
 
-// secretSet has folded secrets by their first bytes.
-type secretSet map[[minPassword]byte][][]byte
+// secretSet has folded secrets.
+type secretSet struct {
+	byStart map[[minPassword]byte][][]byte
+	// positions has for each byte a bit for each position in a start at which it occurs. It saves most lookups.
+	positions [256]uint8
+}
+
+func (s *secretSet) add(secret []byte) {
+	start := [minPassword]byte(secret)
+	s.byStart[start] = append(s.byStart[start], secret)
+	for i, c := range start {
+		s.positions[c] |= 1 << i
+	}
+}
+
+// startingWith returns the secrets that have the same start as a text.
+func (s *secretSet) startingWith(text []byte) [][]byte {
+	p := &s.positions
+	if p[text[0]]&(p[text[1]]>>1)&(p[text[2]]>>2)&(p[text[3]]>>3)&1 == 0 {
+		return nil
+	}
+	return s.byStart[[minPassword]byte(text)]
+}
 
 // NewMasker returns the Masker for everything that the API masks in a webhook's request. open decrypts a field. A field
 // that can't be decrypted is left out.
-func NewMasker(w *relay.Webhook, open func(field string, s relay.Sealed) ([]byte, error)) Masker {
-	plain := func(field string, s *relay.Sealed) string {
-		if s == nil {
-			return ""
-		}
-		value, _ := open(field, *s)
-		return string(value)
-	}
-	values, passwords := MaskedParts(w.URL), []string{plain("secret", &w.Secret), plain("secret", w.NextSecret)}
-	if w.Signature != nil {
-		passwords = append(passwords, plain("signature.secret", w.Signature.Secret))
-	}
+func NewMasker(w *relay.Webhook, open Opener) Masker {
+	passwords, headers := secretsOf(w, open)
+
+	values := MaskedParts(w.URL)
 	if w.Auth != nil {
-		password := plain(relay.FieldAuthSecret, &w.Auth.Secret)
-		passwords = append(passwords, password, base64.StdEncoding.EncodeToString([]byte(w.Auth.User+":"+password)))
-		passwords = append(passwords, plain(relay.FieldRefreshToken, w.Auth.RefreshToken))
 		values = append(values, MaskedParts(w.Auth.TokenURL)...)
 	}
-	for name, sealed := range w.Headers {
-		values = append(values, plain("header:"+name, &sealed))
+	for _, header := range headers {
+		values = append(values, header[1])
 	}
 	for _, plugin := range w.Plugins {
 		values = append(values, ConfigValues(plugin.Config)...)
@@ -68,32 +75,68 @@ func NewMasker(w *relay.Webhook, open func(field string, s relay.Sealed) ([]byte
 	return Masker{}.with(passwords, values)
 }
 
+// Opener decrypts a field of a webhook.
+type Opener func(field string, s relay.Sealed) ([]byte, error)
+
+// secretsOf returns the encrypted fields of a webhook.
+func secretsOf(w *relay.Webhook, open Opener) (passwords []string, headers [][2]string) {
+	plain := func(field string, s *relay.Sealed) string {
+		if s == nil {
+			return ""
+		}
+		value, _ := open(field, *s)
+		return string(value)
+	}
+	passwords = []string{plain("secret", &w.Secret), plain("secret", w.NextSecret)}
+	if w.Signature != nil {
+		passwords = append(passwords, plain("signature.secret", w.Signature.Secret))
+	}
+	if w.Auth != nil {
+		password := plain(relay.FieldAuthSecret, &w.Auth.Secret)
+		passwords = append(passwords, password, base64.StdEncoding.EncodeToString([]byte(w.Auth.User+":"+password)))
+		passwords = append(passwords, plain(relay.FieldRefreshToken, w.Auth.RefreshToken))
+	}
+	for name, sealed := range w.Headers {
+		headers = append(headers, [2]string{name, plain("header:"+name, &sealed)})
+	}
+	return passwords, headers
+}
+
 // ConfigValues returns the string values of a plugin's config, at any depth. Of a text with spaces it returns only the
 // long words, as in "Bearer TOKEN". Such a text is usually meant to be shown, for example as the reason for a drop.
 func ConfigValues(config []byte) (values []string) {
-	var walk func(any)
-	walk = func(v any) {
+	for _, field := range configFields(config) {
+		values = append(values, field[1])
+	}
+	return values
+}
+
+// configFields returns ConfigValues, each with the name of its field.
+func configFields(config []byte) (fields [][2]string) {
+	var walk func(name string, v any)
+	walk = func(name string, v any) {
 		switch v := v.(type) {
 		case string:
 			for word := range strings.SplitSeq(v, " ") {
 				if word == v || len(word) >= 2*minSecret {
-					values = append(values, word)
+					fields = append(fields, [2]string{name, word})
 				}
 			}
 		case []any:
 			for _, item := range v {
-				walk(item)
+				walk(name, item)
 			}
 		case map[string]any:
-			for _, member := range v {
-				walk(member)
+			for name, member := range v {
+				walk(name, member)
 			}
 		}
 	}
+
 	var root any
 	_ = json.Unmarshal(config, &root) // it is valid or missing
-	walk(root)
-	return values
+	walk("", root)
+	return fields
 }
 
 // MaskedParts returns the parts of a URL that MaskURL replaces.
@@ -115,14 +158,14 @@ func MaskedParts(address string) []string {
 func (m Masker) With(values ...string) Masker { return m.with(nil, values) }
 
 func (m Masker) with(passwords, values []string) Masker {
-	set, known := secretSet{}, map[string]bool{}
+	set := &secretSet{byStart: map[[minPassword]byte][][]byte{}}
+	known := map[string]bool{}
 	add := func(value string, shortest int) {
 		text := []byte(strings.TrimSpace(value))
 		for n, more := 0, true; more && n <= maxLayers && len(text) >= shortest && !known[string(text)]; n++ {
 			known[string(text)] = true
-			secret := fold(text)
-			set[[minPassword]byte(secret)] = append(set[[minPassword]byte(secret)], secret)
-			text, _, more = unescape(text, nil)
+			set.add(fold(text))
+			text, _, more = unescape(text)
 		}
 	}
 	addWithLastWord := func(value string) {
@@ -144,7 +187,7 @@ func (m Masker) with(passwords, values []string) Masker {
 			}
 		}
 	}
-	if len(set) > 0 {
+	if len(set.byStart) > 0 {
 		m.sets = append(slices.Clip(m.sets), set)
 	}
 	return m
@@ -196,6 +239,9 @@ func (m Masker) PluginText(text string) string {
 // Text returns a text with its secrets masked.
 func (m Masker) Text(text string) string { return string(m.mask([]byte(text), false)) }
 
+// Bytes is Text for bytes. It returns its argument if that has no secret.
+func (m Masker) Bytes(text []byte) []byte { return m.mask(text, false) }
+
 // Path returns a plugin's path and query with its secrets masked, and with the parts that MaskURL replaces.
 func (m Masker) Path(path string) string {
 	masked := m.Text(path)
@@ -207,8 +253,8 @@ func (m Masker) Path(path string) string {
 
 // mask returns a text with its secrets masked. If the text was cut, it may end with the start of a secret.
 func (m Masker) mask(text []byte, cut bool) []byte {
-	var ends []int    // by position in text: the end of the longest secret that starts there
-	var origins []int // positions in text of the bytes of layer, and of its end; nil: the same positions
+	var ends []int       // by position in text: the end of the longest secret that starts there
+	var undone []escapes // what has made layer of text
 	layer, work := text, workPerByte*len(text)
 	for n, more := 0, len(text) >= minPassword; more && n <= maxLayers; n++ {
 		folded := fold(layer)
@@ -217,14 +263,17 @@ func (m Masker) mask(text []byte, cut bool) []byte {
 				if ends == nil {
 					ends = make([]int, len(text))
 				}
-				start = origin(origins, start)
-				ends[start] = max(ends[start], origin(origins, end))
+				start = origin(undone, start)
+				ends[start] = max(ends[start], origin(undone, end))
 			})
 		}
 		if work < 0 {
 			return []byte(Mask)
 		}
-		layer, origins, more = unescape(layer, origins)
+
+		var last escapes
+		layer, last, more = unescape(layer)
+		undone = append(undone, last)
 	}
 	if ends == nil {
 		return text
@@ -245,12 +294,12 @@ func (m Masker) mask(text []byte, cut bool) []byte {
 }
 
 // find calls found for each secret in a folded text, and returns how much work is left. It gives up below zero.
-func (s secretSet) find(text []byte, cut bool, work int, found func(start, end int)) int {
+func (s *secretSet) find(text []byte, cut bool, work int, found func(start, end int)) int {
 	inWord := func(i int) bool {
 		return i >= 0 && i < len(text) && (text[i] >= 'a' && text[i] <= 'z' || text[i] >= '0' && text[i] <= '9')
 	}
 	for start := 0; start+minPassword <= len(text); start++ {
-		for _, secret := range s[[minPassword]byte(text[start:])] {
+		for _, secret := range s.startingWith(text[start:]) {
 			n := min(len(secret), len(text)-start)
 			if work -= 1 + n/32; work < 0 {
 				return work
@@ -275,50 +324,4 @@ func fold(text []byte) []byte {
 		}
 	}
 	return folded
-}
-
-func origin(origins []int, i int) int {
-	if origins == nil {
-		return i
-	}
-	return origins[i]
-}
-
-// unescape undoes one layer of escapes, and reports whether there were any. It maps origins to the new positions.
-func unescape(text []byte, origins []int) (plain []byte, moved []int, changed bool) {
-	if !bytes.ContainsAny(text, `%&\`) {
-		return text, origins, false
-	}
-	plain, moved = make([]byte, 0, len(text)), make([]int, 0, len(text)+1)
-	for i, size := 0, 0; i < len(text); i += size {
-		plain, size = appendUnescaped(plain, text[i:])
-		for len(moved) < len(plain) {
-			moved = append(moved, origin(origins, i))
-		}
-	}
-	return plain, append(moved, origin(origins, len(text))), len(plain) < len(text)
-}
-
-// appendUnescaped appends what the first size bytes of a text stand for.
-func appendUnescaped(dst, text []byte) (_ []byte, size int) {
-	switch c := text[0]; {
-	case c == '%' && len(text) >= 3:
-		if n, err := strconv.ParseUint(string(text[1:3]), 16, 8); err == nil {
-			return append(dst, byte(n)), 3
-		}
-	case c == '\\' && len(text) >= 6 && text[1] == 'u':
-		if n, err := strconv.ParseUint(string(text[2:6]), 16, 16); err == nil {
-			return utf8.AppendRune(dst, rune(n)), 6
-		}
-	case c == '\\' && len(text) >= 2 && strings.IndexByte(`\/"'`, text[1]) >= 0:
-		return append(dst, text[1]), 2
-	case c == '\\' && len(text) >= 2 && strings.IndexByte("nrt", text[1]) >= 0:
-		return append(dst, "\n\r\t"[strings.IndexByte("nrt", text[1])]), 2
-	case c == '&':
-		entity := text[:bytes.IndexByte(text[:min(len(text), 10)], ';')+1]
-		if plain := html.UnescapeString(string(entity)); utf8.RuneCountInString(plain) == 1 {
-			return append(dst, plain...), len(entity)
-		}
-	}
-	return append(dst, text[0]), 1
 }

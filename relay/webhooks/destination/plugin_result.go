@@ -14,6 +14,9 @@ func CheckResult(w *relay.Webhook, chain *relay.ChainResult) error {
 	if w.Batch != nil && w.Batch.Path != "" && !w.Batch.Takes(chain) { // all such requests would have the same path
 		return errors.New("with batch.path, a raw body must not be empty, and batch.format must be lines")
 	}
+	if w.Batch != nil && chain.Method == relay.MethodGet {
+		return errors.New("a plugin set the method GET, which sends no body; turn batches off")
+	}
 
 	kind := KindOf(w.URL)
 	needsRequest := chain.Path != "" || chain.Method != "" && !kind.IsTombstone(chain.Method)

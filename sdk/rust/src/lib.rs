@@ -137,7 +137,7 @@ pub fn deliver_raw(content_type: &str, body: impl AsRef<[u8]>) -> Result<Outcome
     }
 }
 
-/// Sets the method of the request: POST, PUT, PATCH or DELETE; false: it is refused.
+/// Sets the method of the request: GET, POST, PUT, PATCH or DELETE; false: it is refused.
 #[must_use]
 pub fn set_method(method: &str) -> bool {
     unsafe { host::method_set(method.as_ptr(), method.len()) == 0 }

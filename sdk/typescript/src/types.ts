@@ -431,6 +431,11 @@ export interface Delivery {
   /** `superseded`: it was skipped for a newer event, because of the webhook's `latest_only`. */
   status: 'pending' | 'retrying' | 'succeeded' | 'dead' | 'filtered' | 'cancelled' | 'superseded';
   /**
+   * The ids of the events that the receiver's responses have become, oldest first. Each resend makes another. Only if
+   * there are any, and not in lists.
+   */
+  response_event_ids?: string[];
+  /**
    * The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is
    * `superseded`.
    */
@@ -635,6 +640,11 @@ export interface Event {
   matched: number;
   /** The number of webhooks that lack the event because their filter failed. Only if there are any. */
   failed_filters?: number;
+  /**
+   * The id of the event whose delivery had this event as its response (`response_event` of a webhook). Both have the
+   * same `ordering_key`. Only if there is one.
+   */
+  response_to?: string;
   /** The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one. */
   traceparent?: string;
   ordering_key: string | null;
@@ -1493,7 +1503,7 @@ export interface LostPartition {
 
 export interface Message {
   /** Of a request. A mail has none. */
-  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'GET';
   /**
    * Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys
    * that can't read them, in the event stream, and once the webhook has another URL.
@@ -1564,8 +1574,11 @@ export interface NewWebhook {
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it can't
+   * be used with `batch` or another `format`.
+   */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'GET' | '' | null;
   /**
    * If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F` as
    * a separator. The key of a portal link can't set this, and doesn't see it.
@@ -1660,6 +1673,12 @@ export interface NewWebhook {
    * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off?: string | null | '';
+  /**
+   * An event type. Each successful response becomes an event of this type, with the data `{status, body, request: {id,
+   * event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be used
+   * with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
+   */
+  response_event?: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
@@ -3300,8 +3319,11 @@ export interface Webhook {
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /**
+   * The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it can't
+   * be used with `batch` or another `format`.
+   */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'GET';
   /**
    * If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F` as
    * a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3396,6 +3418,12 @@ export interface Webhook {
    * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off: string | null;
+  /**
+   * An event type. Each successful response becomes an event of this type, with the data `{status, body, request: {id,
+   * event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be used
+   * with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
+   */
+  response_event: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit: RateLimitWithBurst | null;
   /**
@@ -3489,8 +3517,11 @@ export interface WebhookChange {
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url?: string;
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | '' | null;
+  /**
+   * The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it can't
+   * be used with `batch` or another `format`.
+   */
+  method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'GET' | '' | null;
   /**
    * If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F` as
    * a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3585,6 +3616,12 @@ export interface WebhookChange {
    * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off?: string | null | '';
+  /**
+   * An event type. Each successful response becomes an event of this type, with the data `{status, body, request: {id,
+   * event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be used
+   * with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
+   */
+  response_event?: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit?: RateLimit | null;
   /**
@@ -3680,8 +3717,11 @@ export interface WebhookWithSecret {
    * has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
    */
   url: string;
-  /** The HTTP method of requests, unless a plugin sets another. Empty or null means POST. */
-  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /**
+   * The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it can't
+   * be used with `batch` or another `format`.
+   */
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'GET';
   /**
    * If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F` as
    * a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3776,6 +3816,12 @@ export interface WebhookWithSecret {
    * applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
    */
   back_off: string | null;
+  /**
+   * An event type. Each successful response becomes an event of this type, with the data `{status, body, request: {id,
+   * event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be used
+   * with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
+   */
+  response_event: string | null;
   /** Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams. */
   rate_limit: RateLimitWithBurst | null;
   /**

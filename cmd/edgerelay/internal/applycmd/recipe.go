@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
+	"regexp"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
 	"github.com/omnisales/edgerelay/sdk"
@@ -13,7 +13,7 @@ import (
 
 // Recipe writes the files for apply that connect a service.
 type Recipe struct {
-	Service string `arg:"" enum:"algolia,bigquery,elasticsearch,eventbridge,pubsub,quickbooks,s3,s3-archive,salesforce,service-bus,sqs,sqs-fifo" help:"One of algolia, bigquery, elasticsearch, eventbridge, pubsub, quickbooks, s3, s3-archive, salesforce, service-bus, sqs and sqs-fifo."`
+	Service string `arg:"" enum:"algolia,bigcommerce,bigcommerce-reminder,bigcommerce-write-back,bigquery,elasticsearch,eventbridge,line-items,pubsub,quickbooks,s3,s3-archive,salesforce,service-bus,sqs,sqs-fifo" help:"One of algolia, bigcommerce, bigcommerce-reminder, bigcommerce-write-back, bigquery, elasticsearch, eventbridge, line-items, pubsub, quickbooks, s3, s3-archive, salesforce, service-bus, sqs and sqs-fifo."`
 	Dir     string `default:"config" placeholder:"DIR" help:"Directory to add the files to (config). It is created if necessary."`
 }
 
@@ -46,9 +46,10 @@ func (c *Recipe) Run(t *cli.Terminal) error {
 		return err
 	}
 
-	comment, _, _ := strings.Cut(string(text), "\nwebhooks:")
-	_, err = fmt.Fprintf(t.Out, "Wrote %[1]s.yaml and plugins/%[1]s.js to %[2]s.\n\n%[3]s\n\n"+
-		"Set these environment variables, then run: edgerelay apply -f %[4]s\n",
-		c.Service, dir, comment, cli.ShellJoin(dir))
+	_, err = fmt.Fprintf(t.Out, "Wrote the recipe %s to %s.\n\n%s\n"+
+		"Set the environment variables, then run: edgerelay apply -f %s\n",
+		c.Service, dir, leadingComment.Find(text), cli.ShellJoin(dir))
 	return err
 }
+
+var leadingComment = regexp.MustCompile(`^(#.*\n)*`)

@@ -82,6 +82,10 @@ webhooks:
       «≈token_header: authorization»
       «≈token_prefix: 'Bearer '»
       jwt: {private_key: «UNIX_KEY≈WINDOWS_KEY», key_id: «a≠b», claims: {«a: 1, b: 2≈b: 2, a: 1», c: «a≠b»}}
+  - name: Fetch
+    url: http://127.0.0.1:1/
+    events: [bill]
+    response_event: order.«created≠updated»
   - name: Role
     url: http://127.0.0.1:1/
     events: ['*']

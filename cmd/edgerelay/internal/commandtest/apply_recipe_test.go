@@ -90,6 +90,12 @@ func (s *service) grantForJWT(path string, want object) string {
 // value.
 func (s *service) apply(name string, variables map[string]string) (dir string) {
 	dir = s.TempDir()
+	s.applyIn(dir, name, variables)
+	return dir
+}
+
+// applyIn is apply for a directory that may have other recipes.
+func (s *service) applyIn(dir, name string, variables map[string]string) {
 	out := clitest.Run(s, "", "recipe", name, "--dir", dir).Want(s, 0, "Tested against a").Out
 	for _, match := range regexp.MustCompile(`(?m)^# (\w+_\w+)`).FindAllStringSubmatch(out, -1) {
 		s.Setenv(match[1], match[1])
@@ -105,7 +111,6 @@ func (s *service) apply(name string, variables map[string]string) (dir string) {
 	must(s, os.WriteFile(file, text, 0o666))
 
 	clitest.Run(s, s.node.URL, "apply", "-f", dir).Want(s, 0, "created webhook")
-	return dir
 }
 
 func (s *service) publish(event string, data ...string) {

@@ -134,7 +134,11 @@ func (c *eventGetCmd) Run(ctx context.Context, s *cli.Session) error {
 		return err
 	}
 	return s.Print(e.Answer, func(w io.Writer) {
-		cli.PrintPairs(w, "id", e.ID, "event", e.Event, "created", cli.LocalTime(e.CreatedAt), "accepted", cli.LocalTime(e.AcceptedAt), "ordering key", e.OrderingKey, "channels", strings.Join(e.Channels, ", "), "customer", e.Customer, "traceparent", e.TraceParent)
+		cli.PrintPairs(w, "id", e.ID, "event", e.Event, "response to", e.ResponseTo,
+			"created", cli.LocalTime(e.CreatedAt), "accepted", cli.LocalTime(e.AcceptedAt),
+			"ordering key", e.OrderingKey, "channels", strings.Join(e.Channels, ", "), "customer", e.Customer,
+			"traceparent", e.TraceParent)
+
 		var data bytes.Buffer
 		if e.DataDeleted != "" {
 			fmt.Fprintln(w, whyDataDeleted[e.DataDeleted])
@@ -193,13 +197,15 @@ func statusWithoutDelivery(reason string) string {
 	return "skipped"
 }
 
-// reasonOf returns why a delivery has not arrived.
+// reasonOf returns why a delivery has not arrived, or what its response has become.
 func reasonOf(d *client.Delivery, isErased bool) string {
 	switch {
 	case d.Waiting != nil:
 		return cli.StripControl(cli.WithLocalTimes(d.Waiting.Message))
 	case d.Status == "superseded":
 		return "replaced by " + cli.StripControl(d.SupersededBy)
+	case d.Status == "succeeded" && len(d.ResponseEventIDs) > 0:
+		return "the response became " + cli.StripControl(strings.Join(d.ResponseEventIDs, ", "))
 	case d.SkippedBy != "":
 		return "skipped by " + cli.StripControl(d.SkippedBy)
 	case d.Status == "cancelled" && d.DeletedWebhook != nil && !isErased:

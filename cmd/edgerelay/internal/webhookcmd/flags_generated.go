@@ -26,6 +26,7 @@ type settingFlags struct {
 	Success             *string           `setting:"success" name:"success" placeholder:"CEL" help:"Responses that are a success, instead of all 2xx, such as status == 200 && body.ok."`
 	GiveUp              *string           `setting:"give_up" name:"give-up" placeholder:"CEL" help:"Responses after which a delivery fails without retries, such as status == 422."`
 	BackOff             *string           `setting:"back_off" name:"back-off" placeholder:"CEL" help:"Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."`
+	ResponseEvent       *string           `setting:"response_event" name:"response-event" placeholder:"TYPE" help:"Publish each successful response as an event of this type."`
 	RateLimitPerSecond  cli.Rate          `setting:"rate_limit.per_second" name:"rate-limit" placeholder:"PER-SECOND" help:"Maximum requests per second. --clear rate-limit removes the limit."`
 	RateLimitBurst      cli.Positive      `setting:"rate_limit.burst" name:"burst" placeholder:"N" help:"Burst size of --rate-limit."`
 	Batch               *bool             `setting:"batch" name:"batch" negatable:"" help:"Send several events in each request. The flags below turn it on too."`

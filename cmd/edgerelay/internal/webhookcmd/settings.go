@@ -263,7 +263,7 @@ type webhookFlags struct {
 	ClientCert string   `type:"existingfile" placeholder:"FILE" help:"Client certificate (PEM). If the webhook has a CA too, give --ca again: each flag replaces both."`
 	ClientKey  string   `type:"existingfile" placeholder:"FILE" help:"Private key (PEM) of --client-cert. It is never shown."`
 	authFlags
-	Method    *string  `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH or DELETE."`
+	Method    *string  `placeholder:"METHOD" help:"HTTP method: POST (the default), PUT, PATCH, DELETE, or GET, which sends no body."`
 	Signature string   `placeholder:"PRESET" help:"Additional signature in the form of another system: ${signatures}, or JSON, or @file.json."`
 	Plugins   []string `name:"plugin" sep:"none" placeholder:"NAME[@VERSION][=CONFIG]" help:"Plugin that transforms deliveries: redact, redact@3, 'redact={\"fields\":[\"email\"]}' or redact=@config.json. Append ,on_error=deliver_original or ,on_error=drop to skip retries when the plugin fails. Repeat the flag for more plugins, which run in that order. In an update, a plugin without =CONFIG keeps its configuration; ={} removes it."`
 }

@@ -113,7 +113,6 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 	}
 	stamp, prefix := strconv.FormatInt(a.StartedAt/1000, 10), cmp.Or(settings.HeaderPrefix, relay.DefaultHeaderPrefix)
 	x := &Exchange{URL: destination.MaskURL(w.URL), Headers: map[string]string{
-		"Content-Type":       render.ContentTypeOf(w),
 		"User-Agent":         cmp.Or(settings.UserAgent, relay.DefaultUserAgent),
 		prefix + "ID":        w.ID,
 		prefix + "Timestamp": stamp,
@@ -125,9 +124,8 @@ func RequestOf(settings *relay.Settings, w *relay.Webhook, a *relay.Attempt) *Ex
 		prefix + "Delivery":  relay.DeliveryID(w.Tenant, a.OrderingKey, a.EventID, w.Ordinal),
 		prefix + "Attempt":   strconv.Itoa(a.Attempt),
 	}}
-	if kind.Requests {
-		x.Method = cmp.Or(w.Method, "POST")
-	} else if a.OrderingKey != "" {
+	x.SetMethodAndType(w, cmp.Or(w.Method, "POST"), "")
+	if !kind.Requests && a.OrderingKey != "" {
 		x.Headers[destination.OrderingKeyHeader] = a.OrderingKey
 	}
 	switch {
@@ -185,7 +183,12 @@ func (e *Exchange) SetMethodAndType(w *relay.Webhook, method, contentType string
 	if kind.Requests || kind.IsTombstone(method) {
 		e.Method = method
 	}
-	if kind.Signed {
+
+	switch {
+	case !kind.Signed:
+	case method == relay.MethodGet && contentType == "":
+		delete(e.Headers, "Content-Type")
+	default:
 		e.Headers["Content-Type"] = cmp.Or(contentType, render.ContentTypeOf(w))
 	}
 }

@@ -76,6 +76,8 @@ type HeadJSON struct {
 	TraceParent string            `json:"traceparent,omitempty"`
 
 	FailedFilters int `json:"failed_filters,omitempty"`
+	// ResponseTo is the id of the event whose delivery had this event as its response.
+	ResponseTo string `json:"response_to,omitempty"`
 }
 
 // NewHeadJSON returns the JSON of an event that has matched some webhooks. A new event has no known deliveries.
@@ -90,6 +92,9 @@ func NewHeadJSON(
 	}
 	if e.Trace != nil {
 		s.TraceParent = string(e.Trace.AppendParent(nil))
+	}
+	if e.Cause != nil {
+		s.ResponseTo = e.Cause.EventID
 	}
 	return s
 }
@@ -123,6 +128,8 @@ type deliveryJSON struct {
 	DeletedWebhook *web.DeletedWebhookJSON `json:"deleted_webhook,omitempty"`
 	// Plugins has the plugin results of the last attempt. It is not set in lists.
 	Plugins []attempts.PluginRunJSON `json:"plugins,omitempty"`
+	// ResponseEvents has the ids of the events that the responses have become. It is not set in lists.
+	ResponseEvents []string `json:"response_event_ids,omitempty"`
 }
 
 // Get serves GET /api/events/{id}.

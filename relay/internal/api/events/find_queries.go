@@ -25,6 +25,7 @@ type storedEvent struct {
 	// BehindEarlier has the webhooks that must first get an earlier event of the same ordering key.
 	BehindEarlier map[uint32]bool
 	LastAttempts  map[uint32]lastAttempt // by webhook, for the first shownDeliveries
+	Responses     map[uint32][]string    `json:",omitempty"` // see partitionstate.Responses; only with LastAttempts
 }
 
 // lastAttempt is what is still stored about the last attempt of a delivery.
@@ -55,6 +56,9 @@ var findQuery = query.Define("event", func(s query.Source, q eventLookup) (*stor
 		err = stored.loadDeliveries(s)
 		if err == nil && q.LastAttempts {
 			err = stored.loadLastAttempts(s)
+		}
+		if err == nil && q.LastAttempts {
+			stored.Responses, err = partitionstate.Responses(s, sequence)
 		}
 		return stored, err
 	}

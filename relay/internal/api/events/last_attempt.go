@@ -29,6 +29,7 @@ func (j *eventJSON) addLastAttempts(h Handler, f Found) error {
 			item.PluginFailed = relay.ParseAttemptError(*item.Error).InPlugin()
 		}
 		item.Waiting = reasons.of(d, item, last.Attempt)
+		item.ResponseEvents = f.Responses[d.Webhook]
 	}
 	return nil
 }

@@ -721,7 +721,7 @@ components:
       required: [headers, body]
       additionalProperties: false
       properties:
-        method: {enum: [POST, PUT, PATCH, DELETE], description: "Of a request. A mail has none."}
+        method: {enum: [POST, PUT, PATCH, DELETE, GET], description: "Of a request. A mail has none."}
         url: {type: string, description: "Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for keys that can't read them, in the event stream, and once the webhook has another URL."}
         url_incomplete: {const: true, description: "Present if `url` is only the webhook's URL of that time. Plugins may have added a path or a query, which are not known."}
         url_missing: {type: string, description: "Why the settings with which a request was made are not known. It then has no `url`."}

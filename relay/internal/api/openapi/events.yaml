@@ -303,6 +303,7 @@ components:
         data_deleted: {enum: [erased, disk_space], description: "Why `data` is null; not in lists. `disk_space`: the data was larger than `--retention-bytes`. Failed deliveries of the event were deleted with it."}
         matched: {type: integer, minimum: 0, description: "The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for the event returns all."}
         failed_filters: {type: integer, minimum: 1, description: "The number of webhooks that lack the event because their filter failed. Only if there are any."}
+        response_to: {type: string, description: "The id of the event whose delivery had this event as its response (`response_event` of a webhook). Both have the same `ordering_key`. Only if there is one."}
         traceparent: {type: string, description: "The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."}
         ordering_key: {type: [string, 'null']}
         references: {$ref: '#/components/schemas/References'}
@@ -347,6 +348,7 @@ components:
         webhook_id: {type: string, format: uuid}
         deleted_webhook: {$ref: '#/components/schemas/DeletedWebhook', description: "Present if the webhook was deleted, as long as `GET /api/deleted-webhooks` lists it."}
         status: {enum: [pending, retrying, succeeded, dead, filtered, cancelled, superseded], description: "`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."}
+        response_event_ids: {type: array, minItems: 1, items: {type: string}, description: "The ids of the events that the receiver's responses have become, oldest first. Each resend makes another. Only if there are any, and not in lists."}
         superseded_by: {type: string, description: "The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is `superseded`."}
         skipped_by: {type: string, description: "The name of the key or user that skipped the delivery, whose status is then `cancelled`. Absent for the key of a portal link."}
         dismissed: {const: true, description: Present if the delivery has failed and was dismissed.}

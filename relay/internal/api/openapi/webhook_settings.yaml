@@ -48,9 +48,9 @@ components:
             own-code: read
             go: {fields: string}
         method:
-          enum: [POST, PUT, PATCH, DELETE, '', null]
+          enum: [POST, PUT, PATCH, DELETE, GET, '', null]
           default: POST
-          description: "The HTTP method of requests, unless a plugin sets another. Empty or null means POST."
+          description: "The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it can't be used with `batch` or another `format`."
           x-customers: change
           x-generate:
             go: {fields: string}
@@ -238,6 +238,14 @@ components:
           x-generate:
             reader: readResponseRule
             flag: {placeholder: CEL, help: "Responses that count like 503, such as status == 400 && text.contains(\"Throttling\")."}
+        response_event:
+          type: [string, 'null']
+          maxLength: 128
+          default: null
+          description: "An event type. Each successful response becomes an event of this type, with the data `{status, body, request: {id, event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be used with `batch` or system events. Null for none."
+          x-customers: none
+          x-generate:
+            flag: {placeholder: TYPE, help: "Publish each successful response as an event of this type."}
         rate_limit:
           anyOf: [{$ref: '#/components/schemas/RateLimit'}, {type: 'null'}]
           default: null

@@ -108,6 +108,7 @@ func (p *planner) pruneTypes() {
 	matched := p.matchedPatterns()
 	subscribers := map[string]string{}
 	for _, w := range p.webhooks {
+		subscribers[w.after.ResponseEvent] = w.after.Name
 		for _, name := range w.after.Events {
 			if w.after.Customer != "" || !matched[name] {
 				subscribers[name] = w.after.Name
@@ -124,7 +125,7 @@ func (p *planner) pruneTypes() {
 		case returns && t.Hidden:
 			p.warnNotPruned("event type "+t.Name, "customers would get its events; name it with hidden set to true or false")
 		case !returns && subscriber != "":
-			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q subscribes to it", subscriber))
+			p.warnNotPruned("event type "+t.Name, fmt.Sprintf("the webhook %q uses it", subscriber))
 		default:
 			p.add(stepJSON{Action: "delete", Kind: "event_type", Name: t.Name, ETag: web.TypeTag(t)})
 		}

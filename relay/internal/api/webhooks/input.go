@@ -59,6 +59,9 @@ func (in *Input) Apply(body []byte) error {
 	if err := cmp.Or(in.fitToKind(was.URL), in.checkBatch(), in.readSchedule()); err != nil {
 		return err
 	}
+	if err := cmp.Or(in.checkMethod(), in.checkResponseEvent(was.ResponseEvent)); err != nil {
+		return err
+	}
 	in.applyDefaults(&was)
 	w := in.Webhook
 	switch {

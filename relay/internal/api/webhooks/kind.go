@@ -57,6 +57,10 @@ func (in *Input) fitToKind(earlierURL string) error {
 		return nil
 	}
 
+	if w.ResponseEvent != "" {
+		return relay.Invalid("response_event", "can't be used with "+kind.URLName()+"; set it to null, or use an HTTP URL")
+	}
+
 	for _, s := range []struct {
 		name  string
 		value *string
@@ -72,4 +76,13 @@ func (in *Input) fitToKind(earlierURL string) error {
 			"can't be used with "+kind.URLName()+"; turn batches off (batch: null), or use an HTTP URL")
 	}
 	return nil
+}
+
+// checkMethod refuses GET together with the settings that describe a body.
+func (in *Input) checkMethod() error {
+	w := in.Webhook
+	if w.Method != relay.MethodGet || w.Batch == nil && w.Format == "" {
+		return nil
+	}
+	return relay.InvalidBecause("method", "GET sends no body; use another method, or remove batch and set format to json")
 }

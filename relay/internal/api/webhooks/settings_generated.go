@@ -38,6 +38,7 @@ type settingsJSON struct {
 	Success             *string           `json:"success"`
 	GiveUp              *string           `json:"give_up"`
 	BackOff             *string           `json:"back_off"`
+	ResponseEvent       *string           `json:"response_event"`
 	RateLimit           json.RawMessage   `json:"rate_limit"`
 	Batch               *relay.Batch      `json:"batch"`
 	MaxInFlight         int               `json:"max_in_flight"`
@@ -101,6 +102,8 @@ func (in *Input) readSetting(key string, raw []byte) error {
 		return readResponseRule(raw, key, &in.Webhook.GiveUp)
 	case "back_off":
 		return readResponseRule(raw, key, &in.Webhook.BackOff)
+	case "response_event":
+		return readPlain(raw, key, &in.Webhook.ResponseEvent, readString)
 	case "rate_limit":
 		return ReadRateLimit(raw, key, &in.Webhook.RateLimit)
 	case "batch":
@@ -143,6 +146,7 @@ func (s *settingsJSON) showPlain(w *relay.Webhook) {
 	s.Success = web.OrNull(w.Success)
 	s.GiveUp = web.OrNull(w.GiveUp)
 	s.BackOff = web.OrNull(w.BackOff)
+	s.ResponseEvent = web.OrNull(w.ResponseEvent)
 	s.RateLimit = showObject("rate_limit", w.RateLimit)
 	s.Batch = w.Batch
 	s.MaxInFlight = cmp.Or(w.MaxInFlight, 64)
@@ -160,6 +164,7 @@ func (s *settingsJSON) hideFromCustomer() {
 	s.Success = nil
 	s.GiveUp = nil
 	s.BackOff = nil
+	s.ResponseEvent = nil
 	s.DelayMS = 0
 	s.Plugins = []chainEntryJSON{}
 }

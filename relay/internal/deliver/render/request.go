@@ -23,12 +23,16 @@ type Request struct {
 // none. A raw body is not put into the webhook's format, and its type replaces any other Content-Type. ui is as for
 // Body.
 func NewRequest(w *relay.Webhook, event []byte, chain *relay.ChainResult, ui string) Request {
+	if chain == nil && w.Method == relay.MethodGet {
+		return Request{Method: w.Method}
+	}
 	if chain == nil {
 		return Request{Method: cmp.Or(w.Method, "POST"), Body: Body(w, event, ui)}
 	}
+
 	r := Request{cmp.Or(chain.Method, w.Method, "POST"), chain.Path, chain.Headers, chain.Body}
 	switch {
-	case destination.KindOf(w.URL).IsTombstone(chain.Method):
+	case r.Method == relay.MethodGet, destination.KindOf(w.URL).IsTombstone(chain.Method):
 		r.Body = nil
 	case chain.ContentType == "":
 		r.Body = Body(w, r.Body, ui)
@@ -40,7 +44,9 @@ func NewRequest(w *relay.Webhook, event []byte, chain *relay.ChainResult, ui str
 }
 
 // IsEvent reports whether the result of NewRequest has the event's JSON as its body, whatever else changes later.
-func IsEvent(w *relay.Webhook, chain *relay.ChainResult) bool { return chain == nil && w.Format == "" }
+func IsEvent(w *relay.Webhook, chain *relay.ChainResult) bool {
+	return chain == nil && w.Format == "" && w.Method != relay.MethodGet
+}
 
 // Hash returns a hash of the parts of a request that the log shows. It is never 0. Attempts store it, so the result
 // must be the same in all releases.

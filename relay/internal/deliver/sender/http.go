@@ -42,10 +42,13 @@ func (h *httpSender) Send(m Message, b *Buffers) Result {
 		Lease:       m.Lease,
 		Body:        m.Body,
 		Timeout:     h.webhook.Timeout(),
-		WaitForBody: h.rules.NeedWholeResponse(),
-		BodyLimit:   h.rules.bodyLimit(),
 		HeaderLines: h.appendHeader(req.HeaderLines[:0], &m),
 	}
+	if h.rules.NeedWholeResponse() || h.webhook.ResponseEvent != "" {
+		req.WaitForBody = true
+		req.BodyLimit = wire.MaxText
+	}
+
 	b.begin(h.signer, &m)
 	err := h.sendAuthenticated(b, m.Headers)
 	req.Body = nil

@@ -75,6 +75,9 @@ func (r Result) FinalReason() string {
 	if r.Error.GaveUp() {
 		return "the rule " + r.Error.Rule + " ended the delivery"
 	}
+	if r.ResponseRefused() {
+		return "the response could not become an event"
+	}
 	return "the mail server refused the mail permanently"
 }
 

@@ -1,7 +1,6 @@
 package sender
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -78,13 +77,6 @@ func (r *Rules) NeedWholeResponse() bool {
 
 func (s ruleSet) statusOnly() bool {
 	return s.success.StatusOnly() && s.backOff.StatusOnly() && s.giveUp.StatusOnly()
-}
-
-func (r *Rules) bodyLimit() int {
-	if r.NeedWholeResponse() {
-		return wire.MaxText
-	}
-	return wire.MaxBody
 }
 
 // Apply decides whether a request has succeeded, and if not, whether the receiver is in trouble or the request is the
@@ -224,8 +216,7 @@ func (r namedRule) newError() relay.AttemptError {
 	return relay.AttemptError{Code: relay.AttemptRule, Rule: r.name}
 }
 
-// Response returns the HTTP response of the last attempt for rules. It is valid until the next attempt. Afterwards b
-// has only as much of the body as the log keeps.
+// Response returns the HTTP response of the last attempt for rules. It is valid until the next attempt.
 func (b *Buffers) Response(rules *Rules) *filter.Response {
 	r := &b.response
 	response := &filter.Response{Status: r.Status, VisitHeader: r.VisitHeader}
@@ -239,11 +230,6 @@ func (b *Buffers) Response(rules *Rules) *filter.Response {
 	if err != nil {
 		response.Unreadable = filter.Unreadable(err.Error())
 		response.Cost = wire.MaxText / filter.BytesPerCost
-	}
-
-	if len(r.Body) > wire.MaxBody {
-		r.Body = bytes.Clone(r.Body[:wire.MaxBody])
-		r.Truncated = true
 	}
 	return response
 }

@@ -3,6 +3,7 @@
 package sender
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -73,6 +74,20 @@ func (b *Buffers) ReviewToken(r Result) {
 		b.tokens.Suspect(b.token, r.StatusCode)
 	}
 	b.token = ""
+}
+
+// ShortenResponse keeps only as much of the last response's body as the log does.
+func (b *Buffers) ShortenResponse() {
+	if r := &b.response; len(r.Body) > wire.MaxBody {
+		r.Body = bytes.Clone(r.Body[:wire.MaxBody])
+		r.Truncated = true
+	}
+}
+
+// DropResponseBody keeps the body of the last response out of the log.
+func (b *Buffers) DropResponseBody() {
+	b.response.Body = b.response.Body[:0]
+	b.response.Truncated = false
 }
 
 // DetailsSize estimates the size of Details, in bytes.

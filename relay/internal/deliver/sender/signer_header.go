@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/render"
 	"github.com/omnisales/edgerelay/sdk/webhook"
 )
 
 // appendHeader appends all header lines of a request. During a secret rotation, it signs with both secrets.
 func (s *signer) appendHeader(b []byte, m *Message) []byte {
 	at := m.Time.Unix()
-	b = s.appendHeaders(append(b, s.fixedLines...), m.Headers)
+	b = s.appendHeaders(append(b, s.fixedLines...), m.Method, m.Headers)
 	b = numberHeader(b, s.names.timestamp, at)
 	secret, next := s.secret, s.next
 	if next != nil && at >= s.webhook.RotationEnds {
@@ -76,14 +77,17 @@ func (s *signer) appendStandardSignatures(b []byte, m *Message, secret, next *we
 	return append(b, "\r\n"...)
 }
 
-// appendHeaders appends the headers that plugins can replace, and those that plugins have set.
-func (s *signer) appendHeaders(b []byte, plugins [][2]string) []byte {
-	if len(plugins) == 0 {
+// appendHeaders appends the headers that plugins can replace, and those that plugins have set. A request
+// without a body has a Content-Type only if a plugin has set one.
+func (s *signer) appendHeaders(b []byte, method string, plugins [][2]string) []byte {
+	hasBody := method != relay.MethodGet
+	if len(plugins) == 0 && hasBody {
 		return append(b, s.headerLines...)
 	}
+
 	plugins = s.removeReserved(plugins)
 	for _, usual := range s.headers {
-		if !hasHeader(plugins, usual[0]) {
+		if !hasHeader(plugins, usual[0]) && (hasBody || !render.IsContentType(usual)) {
 			b = headerLine(b, usual[0], usual[1])
 		}
 	}

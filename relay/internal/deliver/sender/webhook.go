@@ -49,9 +49,10 @@ type Webhook struct {
 	Masker     destination.Masker
 	Rules      *Rules // nil: the status code decides
 
-	signer    *signer // nil for a mail
-	publicURL string
-	settings  *relay.Settings
+	signer     *signer            // nil for a mail
+	dataMasker destination.Masker // only with a ResponseEvent
+	publicURL  string
+	settings   *relay.Settings
 
 	lastResponse atomic.Pointer[maskedResponse] // see Buffers.ResponseStart
 }
@@ -69,7 +70,12 @@ func (p *Preparer) Prepare(w *relay.Webhook) (*Webhook, error) {
 
 	ready := &Webhook{Webhook: w, TenantName: p.TenantName(w.Tenant), publicURL: p.PublicURL}
 	ready.settings = p.Settings(w.Tenant)
-	ready.Masker = destination.NewMasker(w, func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) })
+
+	open := func(field string, s relay.Sealed) ([]byte, error) { return p.open(w, field, s) }
+	ready.Masker = destination.NewMasker(w, open)
+	if w.ResponseEvent != "" {
+		ready.dataMasker = destination.NewDataMasker(w, open)
+	}
 
 	kind := destination.KindOf(w.URL)
 	if kind == destination.Mail {

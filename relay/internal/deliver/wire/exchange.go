@@ -141,9 +141,12 @@ func (e *exchange) write() error {
 		b = append(b, " HTTP/1.1\r\n"...)
 		b = append(b, e.req.HeaderLines...)
 	}
-	b = append(b, "Content-Length: "...)
-	b = strconv.AppendInt(b, int64(len(e.req.Body)), 10)
-	b = append(b, "\r\n\r\n"...)
+	if e.req.Method != relay.MethodGet { // some servers refuse a GET that announces even an empty body
+		b = append(b, "Content-Length: "...)
+		b = strconv.AppendInt(b, int64(len(e.req.Body)), 10)
+		b = append(b, "\r\n"...)
+	}
+	b = append(b, "\r\n"...)
 	if len(e.req.Body) <= copyBody {
 		b = append(b, e.req.Body...)
 		e.out = b

@@ -143,7 +143,7 @@ func (e *recentErasures) add(sequence uint64, now time.Time) {
 	e.current[sequence] = true
 }
 
-// strip removes the details and proofs of erased events from outcomes, and other texts that may quote their data.
+// strip removes all that may quote erased events from outcomes: details, proofs, responses, and parts of errors.
 func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -157,6 +157,7 @@ func (e *recentErasures) strip(outcomes []*relay.Outcome) {
 		switch response := o.Proof.Response; {
 		case !o.Test && erased(o.Sequence):
 			o.Details = nil
+			o.Response = nil
 			o.Proof = relay.Proof{}
 			o.Error = relay.WithoutQuotes(o.Error)
 		case response == nil, response == clean:

@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -59,14 +58,12 @@ func applyFilters(
 // targetFailedFilters gives an event a delivery to each webhook whose filter has failed on it. That delivery becomes a
 // failure unless the filter is corrected first.
 func (p *Partition) targetFailedFilters(e *relay.Event) {
-	if len(e.FilterErrors) == 0 {
-		return
-	}
-
 	for _, webhook := range e.FilterErrors {
-		e.Targets = append(e.Targets, relay.Target{Webhook: webhook, Revision: p.opt.Registry.Revision(webhook)})
+		if at, found := e.TargetIndex(webhook); !found { // an outcome may be proposed twice
+			target := relay.Target{Webhook: webhook, Revision: p.opt.Registry.Revision(webhook)}
+			e.Targets = slices.Insert(slices.Clip(e.Targets), at, target)
+		}
 	}
-	slices.SortFunc(e.Targets, func(a, b relay.Target) int { return cmp.Compare(a.Webhook, b.Webhook) })
 }
 
 // turnFor waits for a turn if the events are a batch. Single publishes need none, and get nil.

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/queue"
@@ -27,13 +29,16 @@ type outcomeWriter struct {
 	sentCursor uint64
 	outcomes   chan *relay.Outcome
 	heldBytes  atomic.Int64 // the sum of Outcome.BodyBytes since the last entry
-	positions  chan *partitionstate.Positions
-	flushSoon  chan struct{} // something waits for a queued outcome, or there are enough for an entry
-	stop       chan struct{}
-	ctx        context.Context // ends when close no longer waits for commits
-	cancel     context.CancelFunc
-	wg         sync.WaitGroup
-	lastJob    atomic.Pointer[jobRate] // the last result of JobRate, which is called for each delivery of a job
+	// responseBytes limits the response events in outcomes, because receivers may be faster than the disk.
+	responseBytes *semaphore.Weighted
+
+	positions chan *partitionstate.Positions
+	flushSoon chan struct{} // something waits for a queued outcome, or there are enough for an entry
+	stop      chan struct{}
+	ctx       context.Context // ends when close no longer waits for commits
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+	lastJob   atomic.Pointer[jobRate] // the last result of JobRate, which is called for each delivery of a job
 
 	predecessorsClosedAt atomic.Int64 // when the last one was closed, unix ms; 0: not known yet
 }
@@ -45,10 +50,11 @@ const (
 	//
 	// Outcomes that a crash loses are delivered again, so the manual states this time and entryOutcomes.
 	batchWindow = 200 * time.Millisecond
-	// urgentBatchWindow replaces batchWindow if an ordering key or a retry waits for the outcome, or if the events of
-	// the queued outcomes have maxHeldBytes. They stay in memory until the commit.
+	// urgentBatchWindow replaces batchWindow if an ordering key, a retry or a response event waits for the outcome, or if
+	// the events of the queued outcomes have maxHeldBytes. They stay in memory until the commit.
 	urgentBatchWindow = 4 * time.Millisecond
 	maxHeldBytes      = 8 << 20
+	maxResponseBytes  = 32 << 20
 	entryOutcomes     = 1024
 	// restOfRequest is how long an entry waits for the other outcomes of a request with several events. If they were
 	// committed separately, the next events of their ordering keys would be sent in ever smaller batches.
@@ -74,6 +80,8 @@ func newOutcomeWriter(p *Partition, term uint64) *outcomeWriter {
 		cursorMoved: make(chan struct{}, 1),
 		flushSoon:   make(chan struct{}, 1),
 		stop:        make(chan struct{}),
+
+		responseBytes: semaphore.NewWeighted(maxResponseBytes),
 	}
 	s.wg.Go(s.run)
 	return s
@@ -93,6 +101,9 @@ func (w *outcomeWriter) Reader() state.Reader { return w.p.group.View() }
 // HasLease reports whether this node leads the partition in the writer's term, and no other node can. An attempt may
 // outlast its term, and another node may have led in between.
 func (w *outcomeWriter) HasLease() bool { return w.p.group.LeaseValid() && w.p.group.Term() == w.term }
+
+// DiskIsFull implements partitionstate.Leader.
+func (w *outcomeWriter) DiskIsFull() bool { return w.p.opt.Disk.IsFull() }
 
 // HasPredecessors reports whether there are partitions of older partition sets.
 func (w *outcomeWriter) HasPredecessors() bool { return len(predecessors(w.p)) > 0 }
@@ -141,13 +152,19 @@ func (w *outcomeWriter) SetCursor(sequence uint64) {
 // RecordOutcome queues an outcome. It blocks while the queue is full, which slows the dispatcher down to the speed of
 // the disk.
 func (w *outcomeWriter) RecordOutcome(o *relay.Outcome) {
+	if o.Response != nil && w.responseBytes.Acquire(w.ctx, int64(responseSize(o))) != nil {
+		return // the term is over
+	}
+
+	// These are read first, because the writer may change the outcome.
+	isAwaited := o.OrderingGroup != 0 || o.HadRow || o.State == relay.Retrying || o.Response != nil
+	held := w.heldBytes.Add(int64(o.BodyBytes))
+
 	select {
 	case w.outcomes <- o:
 	case <-w.stop: // the term is over, so the outcome would be dropped anyway
 	}
 
-	isAwaited := o.OrderingGroup != 0 || o.HadRow || o.State == relay.Retrying
-	held := w.heldBytes.Add(int64(o.BodyBytes))
 	if isAwaited || held >= maxHeldBytes || len(w.outcomes) >= entryOutcomes {
 		queue.Wake(w.flushSoon)
 	}
@@ -271,6 +288,12 @@ func endsWithinRequest(entry []*relay.Outcome) bool {
 // committed. More outcomes are queued in the meantime. It reports whether the entry was full.
 func (w *outcomeWriter) commitBatch(first *relay.Outcome) bool {
 	batch, full := w.fillEntry(first)
+	for _, o := range batch {
+		if o.Response != nil {
+			w.responseBytes.Release(int64(responseSize(o)))
+		}
+	}
+
 	w.p.outcomes.building.Lock()
 	defer w.p.outcomes.building.Unlock()
 	w.p.outcomes.erasures.strip(batch)

@@ -124,7 +124,7 @@ func (q *outcomeQueue) take() (batch []*relay.Outcome) {
 }
 
 func outcomeSize(o *relay.Outcome) int {
-	size := 64 + len(o.Details) + len(o.SupersededBy)
+	size := 64 + len(o.Details) + len(o.SupersededBy) + responseSize(o)
 	if r := o.Proof.Response; r != nil && !o.LaterInBatch {
 		size += len(r.Body)
 	}
@@ -132,4 +132,11 @@ func outcomeSize(o *relay.Outcome) int {
 		size += 128 + len(e.Data) + 4*len(e.Targets)
 	}
 	return size
+}
+
+func responseSize(o *relay.Outcome) int {
+	if o.Response == nil {
+		return 0
+	}
+	return len(o.Response.Data)
 }

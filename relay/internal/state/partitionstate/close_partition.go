@@ -2,13 +2,15 @@ package partitionstate
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
 // ClosePartition makes a partition stop accepting published events, because newer partitions accept them from now on.
-// It still recognizes the ids of its events, finishes their deliveries, and accepts the system events that these raise.
+// It still recognizes the ids of its events, finishes their deliveries, and accepts the system events and the
+// responses of these.
 type ClosePartition struct{ Stamp int64 }
 
 // Encode writes the command.
@@ -85,7 +87,7 @@ func LookupDuplicates(r state.Reader, events []NewEvent) ([]Accepted, error) {
 // partition. any reports whether there may be any ordered delivery for the webhook.
 //
 // The partition knows its pending deliveries once its cursor has passed its last event, because all of them have rows
-// then. Until that, or if the partition cannot be read, all groups are returned.
+// then, except those of later responses. Until that, or if the partition cannot be read, all groups are returned.
 func PendingOrderingGroups(r state.Reader, webhook uint32, groups []uint64) (pending []uint64, any bool, err error) {
 	closed, err := LoadClosed(r)
 	if err != nil || closed == nil {
@@ -95,14 +97,25 @@ func PendingOrderingGroups(r state.Reader, webhook uint32, groups []uint64) (pen
 	if err != nil || status.Cursor < closed.Sequence {
 		return groups, true, err
 	}
+	withoutRow, err := pendingResponseGroups(r, webhook, status.Cursor)
+	if err != nil {
+		return groups, true, err
+	}
+
 	any, err = state.HasKeys(r, state.KeyByWebhook(tableOrderingGroup, webhook, 0), state.KeyByWebhook(tableOrderingGroup, webhook+1, 0))
 	switch {
 	case err != nil:
 		return groups, true, err
-	case !any:
+	case !any && len(withoutRow) == 0:
 		return nil, false, nil
 	}
+
 	for _, group := range groups {
+		if _, found := slices.BinarySearch(withoutRow, group); found {
+			pending = append(pending, group)
+			continue
+		}
+
 		found, err := state.HasKeys(r, keyOrderingGroup(webhook, group, 0), keyOrderingGroup(webhook, group, 1<<64-1))
 		if err != nil {
 			return groups, true, err

@@ -98,6 +98,7 @@ func readAccept(d *codec.Reader) *Accept {
 
 // Flags of an encoded event: it ends with the time of its erasure, the webhooks whose filters failed, its trace, its
 // customer, its references, and the fraction of its time. headerUntimed is Event.Untimed. All eight bits are in use.
+// So a response, which never has a customer, is stored with an empty one that its cause follows.
 const (
 	headerErased = 1 << iota
 	headerFilterErrors
@@ -111,8 +112,9 @@ const (
 
 // appendHeader appends an event without its data. Event rows have the same encoding. The first byte has the flags.
 func appendHeader(b []byte, e *relay.Event) []byte {
-	indexed := e.IndexedFields != 0
-	flags := codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, e.Customer != "", indexed)
+	indexed := e.IndexedFields != 0 || len(e.References) > 0
+	hasCustomer := e.Customer != "" || e.Cause != nil
+	flags := codec.Flags(e.ErasedAt != 0, len(e.FilterErrors) > 0, e.Trace != nil, hasCustomer, indexed)
 	if e.CreatedMicros != 0 {
 		flags |= headerMicros
 	}
@@ -145,8 +147,11 @@ func appendHeader(b []byte, e *relay.Event) []byte {
 		b = append(append(append(b, t.TraceID[:]...), t.SpanID[:]...), t.Flags)
 		b = codec.AppendBytes(b, t.State)
 	}
-	if e.Customer != "" {
+	if hasCustomer {
 		b = codec.AppendBytes(b, e.Customer)
+	}
+	if e.Cause != nil {
+		b = appendCause(b, e.Cause)
 	}
 	if indexed {
 		b = appendReferences(b, e)
@@ -241,8 +246,9 @@ func readHeaderRest(d *codec.Reader, flags byte, webhook uint32) *relay.Event {
 		e.Trace.Flags, e.Trace.State = d.Byte(), d.String()
 	}
 	if flags&headerCustomer != 0 {
-		if e.Customer = d.String(); e.Customer == "" {
-			d.Fail()
+		e.Customer = d.String()
+		if e.Customer == "" {
+			e.Cause = readCause(d)
 		}
 	}
 	if flags&headerReferences != 0 {

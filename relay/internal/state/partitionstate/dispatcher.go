@@ -28,6 +28,10 @@ type Leader interface {
 	// NewerSent returns the id of an event of a subject that a webhook has got, and whose relay.Event.StateTime is after
 	// stateTime. It returns "" if there is none. The call may take long.
 	NewerSent(webhook uint32, of Subject, stateTime int64) (id string, err error)
+	// NewEventID returns an unused id that belongs to this partition.
+	NewEventID(tenant uint32) string
+	// DiskIsFull reports whether the partition accepts no events for lack of space.
+	DiskIsFull() bool
 	// RecordOutcome queues an outcome and takes it over from the caller. It blocks while the queue is full.
 	RecordOutcome(o *relay.Outcome)
 	// RecordLateOutcome records the outcome of an attempt that was in flight when this node transferred the partition

@@ -13,6 +13,7 @@ import (
 // Erase deletes an event's data, references, and the details and proofs of its attempts, but keeps its id. Failures are
 // deleted. Pending deliveries are cancelled by the dispatcher, because only the dispatcher knows the attempts in
 // flight. Deliveries with a row become due immediately, so that the current or the next dispatcher cancels them soon.
+// The responses to the event are erased with it.
 type Erase struct {
 	Stamp    int64
 	Sequence uint64
@@ -69,11 +70,14 @@ func (a *applier) erase(c *Erase) {
 		return
 	}
 
-	erased := a.eraseEvent(stamp, e, quoteErasure{c.MailReplies, c.KeepRequestVersion})
-	if c.ReplayedFailures {
-		erased.addFailures(a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})...)
+	a.result.Erased = &Erased{Event: e}
+	for _, e := range a.withResponses(e) {
+		erased := a.eraseEvent(stamp, e, quoteErasure{c.MailReplies, c.KeepRequestVersion})
+		if c.ReplayedFailures {
+			erased.addFailures(a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})...)
+		}
+		a.result.Erased.Spans = append(a.result.Erased.Spans, erased.Spans...)
 	}
-	a.result.Erased = erased
 }
 
 // quoteErasure says how an erasure rewrites attempts; see Erase. The command decides, because replicas of different
@@ -102,7 +106,7 @@ func (a *applier) eraseEvent(stamp int64, e *relay.Event, quotes quoteErasure) *
 		a.eraseReason(erased, n, quotes)
 	}
 	a.eraseProofs(erased, e.Sequence)
-	if e.IndexedFields != 0 {
+	if e.IndexedFields != 0 || e.Cause != nil {
 		erased.addRow(state.KeyByNumber(tableEvent, e.Sequence))
 		erased.Spans = append(erased.Spans, generationSpan(e.Sequence))
 	}
@@ -168,7 +172,8 @@ func (a *applier) eraseReason(erased *Erased, logIndex uint64, quotes quoteErasu
 
 	// Replicas of all releases must write the same rows, even if the quote is already gone.
 	failure := relay.ParseAttemptError(attempt.Error)
-	mayQuote := failure.InPlugin() || quotes.mailReplies && failure.Code == relay.AttemptSMTP ||
+	mayQuote := failure.InPlugin() || failure.Code == relay.AttemptResponse ||
+		quotes.mailReplies && failure.Code == relay.AttemptSMTP ||
 		(failure.Code == relay.AttemptRule || failure.Code == relay.AttemptFilter) && failure.Quote != nil
 	if !mayQuote {
 		return
@@ -226,14 +231,15 @@ func (a *applier) cancelled(o *relay.Outcome, ends *finalOutcomes) {
 	a.result.Outcomes = append(a.result.Outcomes, o)
 }
 
-// scrubErased changes the outcome of an attempt that was in flight when its event was erased. Its details are dropped,
-// and a delivery that would continue is cancelled.
+// scrubErased changes the outcome of an attempt that was in flight when its event was erased. Its details and its
+// response are dropped, and a delivery that would continue is cancelled.
 func (a *applier) scrubErased(o *relay.Outcome) {
 	goesOn := !o.State.Terminal() || o.State == relay.Dead
-	if o.Test || o.Details == nil && !goesOn || !a.isErased(o.Sequence) {
+	if o.Test || o.Details == nil && o.Response == nil && !goesOn || !a.isErased(o.Sequence) {
 		return
 	}
 	o.Details = nil
+	o.Response = nil
 	if relay.ParseAttemptError(o.Error).Code != relay.AttemptSMTP { // older replicas keep a reply, so the leader removes it
 		o.Error = relay.WithoutQuotes(o.Error)
 	}

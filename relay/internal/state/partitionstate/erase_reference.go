@@ -64,15 +64,17 @@ func (a *applier) eraseEvents(c *EraseEvents) {
 			continue
 		}
 
-		erased := a.eraseEvent(a.advance(c.Stamp), e, quotes)
-		// This must come first, because the ids of failures depend on the ordering key.
-		replayed := a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
-		if c.PurgeReplayed {
-			erased.addFailures(replayed...)
-		}
+		for _, e := range a.withResponses(e) {
+			erased := a.eraseEvent(a.advance(c.Stamp), e, quotes)
+			// This must come first, because the ids of failures depend on the ordering key.
+			replayed := a.deleteReplayedFailures(e.Sequence, e.Sequence, []*relay.Event{e})
+			if c.PurgeReplayed {
+				erased.addFailures(replayed...)
+			}
 
-		a.eraseLabels(erased, event)
-		spans = append(spans, erased.Spans...)
+			a.eraseLabels(erased, event)
+			spans = append(spans, erased.Spans...)
+		}
 	}
 
 	// An event is erased only once, so no other row ever gets this number.

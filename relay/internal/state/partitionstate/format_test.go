@@ -26,6 +26,16 @@ func sampleOutcome() *relay.Outcome {
 var samplePack = []byte("\xff\x02" + "\x28\xb5\x2f\xfd\x20\x05" + "\x29\x00\x00" + "\x011\x02{}")
 
 // formats returns a sample of everything that is written to a disk or a log.
+var responded = &relay.Outcome{Sequence: 5, Webhook: 3, State: relay.Succeeded, Response: &relay.Event{
+	Tenant: 1, ID: "r", Data: []byte("{}"), References: []uint32{9}, Cause: &relay.Cause{EventID: "e", Steps: 2},
+}}
+
+func finalRowOf(o *relay.Outcome) []byte {
+	var ends finalOutcomes
+	ends.add(1, o, 1, Drop{})
+	return ends[0].value
+}
+
 func formats(t testing.TB) map[string][]byte {
 	e, o, erased := sampleEvent(), sampleOutcome(), sampleEvent()
 	erased.ErasedAt = 1_736_000_009_000
@@ -106,6 +116,8 @@ func formats(t testing.TB) map[string][]byte {
 		"command supersede":       (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Superseded, SupersededBy: "e"}}}).Encode(),
 		"command await resend":    (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Retrying, NextAt: 9, AwaitsResend: true}}}).Encode(),
 		"command newest state":    (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 5, Webhook: 3, State: relay.Succeeded, NewestState: true}}}).Encode(),
+		"command response":        (&RecordOutcomes{Stamp: 7, Outcomes: []*relay.Outcome{{Sequence: 4}, responded}}).Encode(),
+		"row final response":      finalRowOf(responded),
 		"key newest state":        keyNewestState(3, SubjectOf("key", "a.b", "cus_1")),
 		"row newest state":        (&SentState{ID: "e", Sequence: 5, Time: 300}).encode(),
 		"command accept micros":   (&Accept{Stamp: 7, Events: []NewEvent{{Event: &relay.Event{Tenant: 1, ID: "e", CreatedMicros: 300}}}}).Encode(),

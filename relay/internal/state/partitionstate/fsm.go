@@ -216,7 +216,8 @@ func (a *applier) acceptOne(stamp int64, n *NewEvent) Accepted {
 		duplicate, err = findErasedID(a, n)
 	}
 	a.setErr(err)
-	if duplicate.Known() || a.fsm.closed && !relay.Reserved(e.Type) {
+	isPublished := e.Cause == nil && !relay.Reserved(e.Type)
+	if duplicate.Known() || a.fsm.closed && isPublished {
 		return duplicate
 	}
 	a.fsm.status.Sequence++

@@ -2,6 +2,7 @@ package partitionstate
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
@@ -52,6 +53,9 @@ func (r *RecordOutcomes) Encode() []byte {
 		if size += 64 + len(o.Error) + len(o.Details) + len(o.SupersededBy); o.Batch != nil {
 			size += 4 + len(o.Batch.ID)
 		}
+		if o.Response != nil {
+			size += 256 + len(o.Response.Data)
+		}
 	}
 	b := codec.AppendUints(state.StampedCommand(kindRecordOutcomes, r.Stamp, size), r.Term, r.Cursor, uint64(len(r.Outcomes)))
 	for _, o := range r.Outcomes {
@@ -59,7 +63,8 @@ func (r *RecordOutcomes) Encode() []byte {
 	}
 
 	proofs := proofsOf(r.Outcomes)
-	flags := codec.Flags(r.InRuns, r.DropCauses, proofs != nil)
+	hasResponses := slices.ContainsFunc(r.Outcomes, func(o *relay.Outcome) bool { return o.Response != nil })
+	flags := codec.Flags(r.InRuns, r.DropCauses, proofs != nil, hasResponses)
 	if len(r.SystemEvents) == 0 && flags == 0 {
 		return b // the encoding of releases without system events
 	}
@@ -73,6 +78,9 @@ func (r *RecordOutcomes) Encode() []byte {
 	}
 	if proofs != nil {
 		b = appendProofs(b, proofs)
+	}
+	if hasResponses {
+		b = appendResponses(b, r.Outcomes)
 	}
 	return b
 }
@@ -117,12 +125,15 @@ func readRecordOutcomes(d *codec.Reader) *RecordOutcomes {
 		}
 	}
 
-	var hasProofs bool
+	var hasProofs, hasResponses bool
 	if len(d.Rest()) > 0 {
-		d.Flags(&c.InRuns, &c.DropCauses, &hasProofs)
+		d.Flags(&c.InRuns, &c.DropCauses, &hasProofs, &hasResponses)
 	}
 	if hasProofs {
 		readProofsOf(d, c.Outcomes)
+	}
+	if hasResponses {
+		readResponses(d, c.Outcomes)
 	}
 	return c
 }

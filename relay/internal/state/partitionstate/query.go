@@ -90,6 +90,7 @@ type Delivery struct {
 
 	Drop         Drop   // as stored; LoadDrop completes it
 	SupersededBy string `json:",omitempty"` // see relay.Outcome.SupersededBy
+	ResponseID   string `json:",omitempty"` // of relay.Outcome.Response
 
 	Job      uint64 `json:",omitempty"` // see DeliveryRow.Job
 	LogIndex uint64 `json:",omitempty"` // about that of its last final outcome; 0: it has none
@@ -182,7 +183,7 @@ func eachFinalOutcome(v []byte, fn func(Delivery)) error {
 	for len(d.Rest()) > 0 {
 		e := Delivery{Webhook: d.Uint32()}
 		stateAndCause := d.Byte()
-		e.State = relay.State(stateAndCause & (1<<dropCauseShift - 1))
+		e.State = relay.State(stateAndCause & (finalHasResponse - 1))
 		e.Drop.Cause = DropCause(stateAndCause >> dropCauseShift)
 		e.Attempts = d.Int()
 		e.StatusCode = d.Int()
@@ -194,6 +195,9 @@ func eachFinalOutcome(v []byte, fn func(Delivery)) error {
 		}
 		if e.State == relay.Superseded {
 			e.SupersededBy = d.String()
+		}
+		if stateAndCause&finalHasResponse != 0 {
+			e.ResponseID = d.String()
 		}
 
 		if !d.Malformed() {

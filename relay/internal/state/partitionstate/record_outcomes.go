@@ -29,6 +29,9 @@ func (a *applier) recordOutcomes(c *RecordOutcomes) {
 				a.acceptOne(stamp, &systemEvents[0].NewEvent)
 			}
 		}
+		if effective && o.Response != nil {
+			a.acceptOne(stamp, &NewEvent{Event: o.Response}) // without a digest, no published event is its duplicate
+		}
 	}
 	for webhook, run := range a.runs {
 		a.endRun(dayOf(stamp), webhook, run)
@@ -62,7 +65,12 @@ func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int, dro
 	}
 
 	b := binary.AppendUvarint((*f)[i].value, uint64(o.Webhook))
-	b = append(b, byte(o.State)|byte(drop.Cause)<<dropCauseShift)
+	stateAndCause := byte(o.State) | byte(drop.Cause)<<dropCauseShift
+	if o.Response != nil {
+		stateAndCause |= finalHasResponse
+	}
+
+	b = append(b, stateAndCause)
 	b = codec.AppendUints(b, uint64(attempts), uint64(o.StatusCode))
 	if drop.Cause == DropAfterError {
 		b = binary.AppendVarint(b, drop.At)
@@ -72,6 +80,9 @@ func (f *finalOutcomes) add(logIndex uint64, o *relay.Outcome, attempts int, dro
 	}
 	if o.State == relay.Superseded {
 		b = codec.AppendBytes(b, o.SupersededBy)
+	}
+	if o.Response != nil {
+		b = codec.AppendBytes(b, o.Response.ID)
 	}
 	(*f)[i].value = b
 }

@@ -118,11 +118,13 @@ func appendReferences(b []byte, e *relay.Event) []byte {
 
 func readReferences(d *codec.Reader, e *relay.Event) {
 	e.IndexedFields = readFixed32(d)
-	if e.IndexedFields == 0 {
+	n := d.Count()
+	onlyInherited := e.Cause != nil && n > 0
+	if e.IndexedFields == 0 && !onlyInherited {
 		d.Fail()
 	}
 
-	if n := d.Count(); n > 0 {
+	if n > 0 {
 		e.References = make([]uint32, n)
 		for i := range e.References {
 			e.References[i] = readFixed32(d)

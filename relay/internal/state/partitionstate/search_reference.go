@@ -1,11 +1,13 @@
 package partitionstate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/reference"
+	"github.com/omnisales/edgerelay/relay/events/response"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 )
 
@@ -257,7 +259,28 @@ func labelsOf(e *relay.Event) []string {
 }
 
 // fieldWithValue returns the name of a reference that has the value, or "", and whether the search selects the event.
+// A response also has the references of the events that have led to it.
 func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, selected bool) {
+	if e.Cause == nil {
+		return c.ownFieldWithValue(e, data)
+	}
+
+	for eventType, data := range response.Chain(e, data) {
+		step := &relay.Event{Type: eventType, OrderingKey: e.OrderingKey, Channels: e.Channels}
+		if eventType == e.Type && e.IndexedFields != 0 {
+			step = e
+		}
+
+		found, ok := c.ownFieldWithValue(step, data)
+		field = cmp.Or(field, found)
+		if ok {
+			return found, true
+		}
+	}
+	return field, false
+}
+
+func (c *referenceCursor) ownFieldWithValue(e *relay.Event, data []byte) (field string, selected bool) {
 	only := c.Reference.Field
 	if only != "" && c.value.FieldIn(c.selectedFields(e), data) != "" {
 		return only, true

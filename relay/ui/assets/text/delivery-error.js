@@ -3,6 +3,8 @@ import {duration} from '../kit.js';
 
 const texts = {
   backlog_full: 'No room to wait',
+  circle: 'Webhooks form a circle',
+  response_event: 'Response not stored',
   connection_failed: 'Connection failed',
   connection_refused: 'Connection refused',
   connection_reset: 'Connection closed by the receiver',

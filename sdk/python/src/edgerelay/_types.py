@@ -472,6 +472,10 @@ class Delivery(TypedDict):
     """Present if the webhook was deleted, as long as `GET /api/deleted-webhooks` lists it."""
     status: Literal["pending", "retrying", "succeeded", "dead", "filtered", "cancelled", "superseded"]
     """`superseded`: it was skipped for a newer event, because of the webhook's `latest_only`."""
+    response_event_ids: NotRequired[list[str]]
+    """The ids of the events that the receiver's responses have become, oldest first. Each resend makes another. Only if
+    there are any, and not in lists.
+    """
     superseded_by: NotRequired[str]
     """The id of the event that has replaced this one, which has the same `ordering_key`. Present if the status is
     `superseded`.
@@ -666,6 +670,10 @@ class Event(TypedDict):
     """
     failed_filters: NotRequired[int]
     """The number of webhooks that lack the event because their filter failed. Only if there are any."""
+    response_to: NotRequired[str]
+    """The id of the event whose delivery had this event as its response (`response_event` of a webhook). Both have the
+    same `ordering_key`. Only if there is one.
+    """
     traceparent: NotRequired[str]
     """The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."""
     ordering_key: str | None
@@ -1490,7 +1498,7 @@ class LostPartition(TypedDict):
 
 
 class Message(TypedDict):
-    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE"]]
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "GET"]]
     """Of a request. A mail has none."""
     url: NotRequired[str]
     """Of a request: the URL that was called, with the path and query that plugins added. Secrets in it are `***` for
@@ -1556,8 +1564,10 @@ class NewWebhook(TypedDict):
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
-    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "GET", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it
+    can't be used with `batch` or another `format`.
+    """
     allow_encoded_slashes: NotRequired[bool]
     """If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F`
     as a separator. The key of a portal link can't set this, and doesn't see it.
@@ -1635,6 +1645,11 @@ class NewWebhook(TypedDict):
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
     status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
     applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
+    """
+    response_event: NotRequired[str | None]
+    """An event type. Each successful response becomes an event of this type, with the data `{status, body, request:
+    {id, event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be
+    used with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3185,8 +3200,10 @@ class Webhook(TypedDict):
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
-    method: Literal["POST", "PUT", "PATCH", "DELETE"]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    method: Literal["POST", "PUT", "PATCH", "DELETE", "GET"]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it
+    can't be used with `batch` or another `format`.
+    """
     allow_encoded_slashes: bool
     """If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F`
     as a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3264,6 +3281,11 @@ class Webhook(TypedDict):
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
     status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
     applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
+    """
+    response_event: str | None
+    """An event type. Each successful response becomes an event of this type, with the data `{status, body, request:
+    {id, event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be
+    used with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3349,8 +3371,10 @@ class WebhookChange(TypedDict):
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
-    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "", None]]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    method: NotRequired[Literal["POST", "PUT", "PATCH", "DELETE", "GET", "", None]]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it
+    can't be used with `batch` or another `format`.
+    """
     allow_encoded_slashes: NotRequired[bool]
     """If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F`
     as a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3428,6 +3452,11 @@ class WebhookChange(TypedDict):
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
     status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
     applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
+    """
+    response_event: NotRequired[str | None]
+    """An event type. Each successful response becomes an event of this type, with the data `{status, body, request:
+    {id, event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be
+    used with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: NotRequired[RateLimit | None]
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.
@@ -3516,8 +3545,10 @@ class WebhookWithSecret(TypedDict):
     `--allow-customer-destinations` if a customer has entered the address. A public address needs TLS, unless the node
     has `--allow-unencrypted`. With another host, the request must have the credentials again, or remove them.
     """
-    method: Literal["POST", "PUT", "PATCH", "DELETE"]
-    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST."""
+    method: Literal["POST", "PUT", "PATCH", "DELETE", "GET"]
+    """The HTTP method of requests, unless a plugin sets another. Empty or null means POST. GET sends no body, so it
+    can't be used with `batch` or another `format`.
+    """
     allow_encoded_slashes: bool
     """If true, a plugin may set a path with `%2F`, for an id that contains a slash. The receiver must not treat `%2F`
     as a separator. The key of a portal link can't set this, and doesn't see it.
@@ -3595,6 +3626,11 @@ class WebhookWithSecret(TypedDict):
     """A rule that is evaluated before `give_up`, for the same responses. If it is true, the attempt counts like the
     status 503: the receiver is in trouble, and no event is at fault. If `batch.item_success` judges the response, that
     applies to the events that would be retried. The key of a portal link can't set this, and doesn't see it.
+    """
+    response_event: str | None
+    """An event type. Each successful response becomes an event of this type, with the data `{status, body, request:
+    {id, event, data}}`, the same `ordering_key` and `channels`, and no customer. It needs an HTTP URL, and can't be
+    used with `batch` or system events. Null for none. The key of a portal link can't set this, and doesn't see it.
     """
     rate_limit: RateLimitWithBurst | None
     """Maximum rate of attempts; null for no limit. The default is 0.5 per second for mail, and 1 for Slack and Teams.

@@ -25,7 +25,7 @@ const shared = {
 
 const ofDeliveries = {
   header: described('(name) reads an added header'),
-  setMethod: described('(method) POST, PUT, PATCH or DELETE (a tombstone in Kafka)'),
+  setMethod: described('(method) GET, POST, PUT, PATCH or DELETE (a tombstone in Kafka)'),
   setPath: described('(path) appends to the webhook’s URL'),
   raw: described('(contentType, body) makes a body that is not JSON'),
   customer: described('text or null'),

@@ -85,6 +85,10 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
       html`<p class="replaced">Replaced by <${Link} class="mono" href=${eventAddress(d.superseded_by, e.ordering_key)}>
         <${Text}>${d.superseded_by}</></></p>`
     }
+    ${d.response_event_ids?.map(
+      id => html`<p class="replaced">The response became <${Link} class="mono" href=${eventAddress(id, e.ordering_key)}>
+        <${Text}>${id}</></></p>`,
+    )}
     ${isOpen && html`<${Attempts} d=${d} e=${e} webhook=${webhook}/>`}
   </li>`;
 }

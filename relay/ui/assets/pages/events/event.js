@@ -89,6 +89,11 @@ const Details = ({e}) => html`<${Panel} title="Details"><dl>
   <dt>Received</dt><dd><${Time} exact at=${e.accepted_at}/></dd>
   <dt>Created</dt><dd><${Time} exact at=${e.created_at}/></dd>
   ${e.customer && html`<dt>Customer</dt><dd><${Text}>${e.customer}</></dd>`}
+  ${
+    e.response_to &&
+    html`<dt>Response to</dt>
+      <dd><${Link} class="mono" href=${eventAddress(e.response_to, e.ordering_key)}><${Text}>${e.response_to}</></></dd>`
+  }
   ${e.ordering_key && html`<dt>Ordering key</dt><dd><${Text}>${e.ordering_key}</></dd>`}
   ${
     e.channels.length > 0 &&

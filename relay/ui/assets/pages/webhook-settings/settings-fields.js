@@ -308,6 +308,8 @@ export const Responses = ({form}) => html`<${Panel} id="responses" title="Respon
     hint="Fails the delivery at once, for example status == 422. Leave empty to retry after every response."/>
   <${Rule} form=${form} name="back_off" label="Back-off rule"
     hint="Counts the response like a 503, for example status == 400 && text.contains('Throttling')."/>
+  <${Setting} form=${form} name="response_event" label="Publish responses as (optional)"
+    hint="An event type, such as order.fetched. Other webhooks can then get each successful response."/>
 </div></>`;
 
 // RetrySchedule edits max_retries and retry. Its children are more fields.

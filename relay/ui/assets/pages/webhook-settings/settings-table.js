@@ -9,7 +9,7 @@
 export const simpleSettings = {
   name: {input: 'text'},
   url: {input: 'text'},
-  method: {input: 'choice', choices: ['POST', 'PUT', 'PATCH', 'DELETE', ]},
+  method: {input: 'choice', choices: ['POST', 'PUT', 'PATCH', 'DELETE', 'GET', ]},
   allow_encoded_slashes: {input: 'checkbox'},
   customer: {input: 'text', nullable: true},
   events: {input: 'lines'},
@@ -27,6 +27,7 @@ export const simpleSettings = {
   success: {input: 'text', nullable: true},
   give_up: {input: 'text', nullable: true},
   back_off: {input: 'text', nullable: true},
+  response_event: {input: 'text', nullable: true},
   max_in_flight: {input: 'number'},
   ordered: {input: 'checkbox', checked: true},
   delay_ms: {input: 'number'},

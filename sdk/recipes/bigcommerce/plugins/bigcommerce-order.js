@@ -1,0 +1,3 @@
+export default function transform({ data: notice }, ctx) {
+  ctx.setPath(`/${encodeURIComponent(notice.data.id)}`);
+}
