@@ -108,6 +108,10 @@ func (a *applier) stillWaits(stamp int64, o *relay.Outcome) bool {
 	case e == nil:
 		return false
 	case o.State == relay.Succeeded:
+		if end == relay.Succeeded { // two leaders have made the attempt, or its outcome was proposed twice
+			o.Response = nil
+		}
+
 		a.sendAgain(stamp, &Resend{Webhook: o.Webhook, AsAccepted: true}, e)
 		o.HadRow = true
 		return true
