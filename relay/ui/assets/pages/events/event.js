@@ -8,6 +8,7 @@ import {
   useInterval,
   useParams,
   query,
+  eventAddress,
   hasRole,
   setTitle,
   tenantHint,
