@@ -4,9 +4,9 @@
 package response
 
 import (
+	"bytes"
 	"fmt"
 	"iter"
-	"strings"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/canonical"
@@ -27,20 +27,19 @@ func Chain(e *relay.Event, data []byte) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		eventType := e.Type
 		for steps := e.Steps(); yield(eventType, data) && steps > 0; steps-- {
-			request := member(data, "request")
-			eventType = strings.Trim(string(member(request, "event")), `"`)
-			data = member(request, "data")
+			eventType, data = requestIn(data)
 		}
 	}
 }
 
-// member returns a member of a canonical object, or nil.
-func member(object []byte, name string) (value []byte) {
-	_ = canonical.EachMember(object, func(key string, raw []byte) error { // it fails only for data that was deleted
-		if key == name {
-			value = raw
-		}
-		return nil
-	})
-	return value
+// requestIn returns the type and the data of the request in a result of Data. Ids and types have no quotes.
+func requestIn(data []byte) (eventType string, requestData []byte) {
+	_, body, found := bytes.Cut(data, []byte(`"body":`))
+	if !found { // the data was deleted
+		return "", nil
+	}
+
+	_, rest, _ := bytes.Cut(body[canonical.ValueEnd(body, 0):], []byte(`"event":"`))
+	name, rest, _ := bytes.Cut(rest, []byte(`","data":`))
+	return string(name), bytes.TrimSuffix(rest, []byte("}}"))
 }

@@ -26,6 +26,14 @@ type Content struct {
 	Undecoded string
 }
 
+// Value returns the body as a JSON value, which need not be an object.
+func (c *Content) Value() []byte {
+	if c.Wrapped {
+		return c.Data[len(`{"body":`) : len(c.Data)-len(`}`)]
+	}
+	return c.Data
+}
+
 const (
 	formType      = "application/x-www-form-urlencoded"
 	multipartType = "multipart/form-data"

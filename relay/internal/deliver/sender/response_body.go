@@ -1,11 +1,12 @@
 package sender
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
-	"github.com/omnisales/edgerelay/relay/events/canonical"
 	"github.com/omnisales/edgerelay/relay/events/response"
 	"github.com/omnisales/edgerelay/relay/events/schema"
 	"github.com/omnisales/edgerelay/relay/internal/content"
@@ -46,20 +47,11 @@ func (b *Buffers) responseBody(w *Webhook, m *Message, event []byte) ([]byte, er
 		read = content.Read(contentType, masker.Bytes(body))
 	}
 
-	data := masker.Bytes(read.Data)
-	var wrapped []byte
-	err = canonical.EachMember(data, func(_ string, value []byte) error {
-		wrapped = value
-		return nil
-	})
-
-	switch {
-	case err != nil:
+	value := masker.Bytes(read.Value())
+	if wasMasked := !bytes.Equal(value, read.Value()); wasMasked && !json.Valid(value) {
 		return nil, errUnmaskable
-	case read.Wrapped:
-		return wrapped, nil
 	}
-	return data, nil
+	return value, nil
 }
 
 // requestCredentials is requestSecrets without the ordinary values that plugins have set.
