@@ -26,7 +26,8 @@ func (j *Judge) judge(f *Facts, w *relay.Webhook) Problem {
 
 	excused := j.isPaced(f, c) && f.now-n.LateSince < longQueue.Milliseconds()
 	isLate := n.LateSince != 0 && !excused
-	willBeLate := n.Pending > 0 && c.ByPerson || timeToSend(w, n.Pending) > longQueue+w.Delay()
+	heldByPerson := n.Pending > 0 && c.ByPerson && w.Delay() == 0 // delayed events may not be due before the pause ends
+	willBeLate := heldByPerson || timeToSend(w, n.Pending) > longQueue+w.Delay()
 	if isLate || willBeLate {
 		a.Late = 1
 		a.LateSince = n.LateSince

@@ -86,7 +86,8 @@ type testNode struct {
 	plugins       script
 	bounds        *bounds
 	wrapPartition func(partitionstate.Leader) partitionstate.Leader
-	clockOffset   atomic.Int64 // clock error of the node, in ns
+	retention     time.Duration // 0: that of replicatest
+	clockOffset   atomic.Int64  // clock error of the node, in ns
 	published     atomic.Int64
 	revisions     atomic.Uint32
 	client        sender.Client // replaces the network; nil: real requests
@@ -115,7 +116,12 @@ func closedNode(t testing.TB, fs vfs.FS) *testNode {
 
 func (t *testNode) open() {
 	t.t.Helper()
-	t.Start(t.t, t.fs, func(opt *replica.Options, _ *replica.Consumers) { opt.Clock = clock.New(t.now) })
+	t.Start(t.t, t.fs, func(opt *replica.Options, _ *replica.Consumers) {
+		opt.Clock = clock.New(t.now)
+		if t.retention != 0 {
+			opt.Retention = func() time.Duration { return t.retention }
+		}
+	})
 	t.eventually(func() bool { return t.Service.Cluster.Ready() == nil })
 }
 

@@ -74,20 +74,22 @@ func TestDelayedEventsArriveOnTimeAfterARestart(t *testing.T) {
 	})
 }
 
-func TestDelayedEventShowsWhenItIsDueAndIsNotLate(t *testing.T) {
+func TestDelayedEventShowsWhenItIsDueAndHasNoAge(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		d := subscribeDelayed(t, n.API, time.Hour, "")
 		d.publish("a1")
-		d.expectAfter(15 * time.Minute)
+		d.expectAfter(time.Minute)
 
 		var e client.Event
 		n.Must(t, 200, "GET", "/api/events/a1", "").Into(t, &e)
-		if got := e.Deliveries[0]; !got.NextAttemptAt.Equal(e.AcceptedAt.Add(time.Hour)) || got.Waiting.Reason != "delayed" {
+		got := e.Deliveries[0]
+		if !got.NextAttemptAt.Equal(e.AcceptedAt.Add(time.Hour)) || got.Waiting.Reason != "delayed" {
 			t.Errorf("the delivery is due at %v, and waits with %+v", got.NextAttemptAt, got.Waiting)
 		}
 
-		if backlog := n.Must(t, 200, "GET", d.path+"/stats", "").Object(t)["backlog"].(map[string]any); backlog["since"] != nil {
+		backlog := n.Must(t, 200, "GET", d.path+"/stats", "").Object(t)["backlog"].(map[string]any)
+		if backlog["since"] != nil {
 			t.Errorf("the backlog is %v", backlog)
 		}
 		metrics := n.Metrics(t)
@@ -96,8 +98,26 @@ func TestDelayedEventShowsWhenItIsDueAndIsNotLate(t *testing.T) {
 				t.Errorf("the metrics lack %q", want)
 			}
 		}
-		if problems := n.Must(t, 200, "GET", "/api/attention", "").Body.Data; strings.Contains(string(problems), `"late"`) {
-			t.Errorf("attention: %s", problems)
+	})
+}
+
+func TestDelayedEventIsLateFromWhenItIsDue(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		d := subscribeDelayed(t, n.API, 10*time.Minute, `,"paused":true`)
+		isLate := func() bool {
+			return strings.Contains(string(n.Must(t, 200, "GET", "/api/attention", "").Body.Data), `"late"`)
+		}
+
+		d.publish("a1")
+		d.expectAfter(17 * time.Minute)
+		if isLate() {
+			t.Error("the event is late seven minutes after it was due")
+		}
+
+		d.expectAfter(3 * time.Minute)
+		if !isLate() {
+			t.Error("the event is not late ten minutes after it was due")
 		}
 	})
 }

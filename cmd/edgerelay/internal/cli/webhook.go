@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/omnisales/edgerelay/sdk/client"
 )
@@ -120,8 +121,10 @@ func (s *Session) PrintWebhook(w *client.Webhook) error {
 		if w.AllowEncodedSlashes {
 			pairs = append(pairs, "%2F in paths", "allowed")
 		}
-		pairs = append(pairs, plainSettings(w, "method", "allow_encoded_slashes", "description", "paused", "format")...)
+		shown := []string{"method", "allow_encoded_slashes", "description", "paused", "format", "delay_ms"}
+		pairs = append(pairs, plainSettings(w, shown...)...)
 		pairs = append(pairs,
+			"delay", Unless(w.DelayMS == 0, (time.Duration(w.DelayMS)*time.Millisecond).String()),
 			"latest only", latestText(w.LatestOnly),
 			"plugins", PluginUses(w.Plugins),
 			"stopped plugins", quarantines(w),

@@ -164,8 +164,13 @@ func (c *webhookResendCmd) tryNow(ctx context.Context, s *cli.Session) error {
 			fmt.Fprintln(w, "no deliveries are waiting")
 			return
 		}
-		fmt.Fprintf(w, "%d %s due now. To see the attempts, run %s\n",
-			t.Pending, cli.Plural(t.Pending, "delivery is", "deliveries are"), s.Command("webhooks", "logs", id))
+
+		state := "due now"
+		if len(t.Warnings) > 0 { // they say what the deliveries still wait for
+			state = "waiting"
+		}
+		fmt.Fprintf(w, "%d %s %s. To see the attempts, run %s\n",
+			t.Pending, cli.Plural(t.Pending, "delivery is", "deliveries are"), state, s.Command("webhooks", "logs", id))
 	})
 }
 

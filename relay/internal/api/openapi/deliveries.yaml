@@ -443,7 +443,7 @@ paths:
       operationId: tryNow
       tags: [Deliveries]
       summary: Attempt waiting deliveries now
-      description: "Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is paused or switched off, the response has the warning `webhook_held`."
+      description: "Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the receiver at once. An early retry doesn't use up an attempt. Limits, ordering keys and `delay_ms` still apply. If the webhook is paused or switched off, the response has the warning `webhook_held`, and with a delay `delivery_waits`."
       responses:
         "200":
           description: The number of deliveries that were waiting.

@@ -143,6 +143,17 @@ func TestSendKeysWaitForFormat9(t *testing.T) {
 	}
 }
 
+// An older node would send the events at once.
+func TestDelayWaitsForFormat12(t *testing.T) {
+	b, err := (&PutWebhook{Webhook: &relay.Webhook{DelayMS: 1}}).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, needs, err := Check(b, state.Format11); needs.Format != state.Format12 || err != nil {
+		t.Errorf("the webhook needs %+v: %v", needs, err)
+	}
+}
+
 // Every value that the gateway accepts must pass the check.
 func TestAcceptedValuesAreListed(t *testing.T) {
 	for _, role := range relay.Roles {
