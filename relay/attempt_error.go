@@ -70,8 +70,8 @@ func (e AttemptError) HasKnownCode() bool {
 		return slices.Contains(ruleNames, e.Rule)
 	case AttemptPlugin, AttemptToken, AttemptTimeout, AttemptConnectionRefused, AttemptConnectionReset,
 		AttemptConnectionFailed, AttemptDNS, AttemptTLS, AttemptDestinationRefused, AttemptProtocol, AttemptProxy,
-		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptBacklogFull, AttemptFilter, AttemptResponse,
-		AttemptCircle:
+		AttemptMail, AttemptInternal, AttemptGivenUp, AttemptExpired, AttemptBacklogFull, AttemptFilter,
+		AttemptResponse, AttemptCircle:
 		return true
 	}
 	return false

@@ -39,8 +39,8 @@ func CheckEventSize(size, limit int) *Error {
 		remedy = ", the most that --max-event-bytes allows; shorten data, or send a link to the rest"
 	}
 
-	message := fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d%s", size, limit, remedy)
-	return &Error{Code: CodeTooLarge, Field: "data", Message: message}
+	message := fmt.Sprintf("the event would be delivered with %d bytes, more than the limit of %d", size, limit)
+	return &Error{Code: CodeTooLarge, Field: "data", Message: message + remedy}
 }
 
 // ParseObject returns the value of a field, which must be a JSON object, in canonical form. inexact has the paths of

@@ -129,7 +129,9 @@ func wrapBinary(body []byte) *Content {
 	if utf8.Valid(body) {
 		return wrapText(body)
 	}
-	return (&Content{Data: inBase64(body), InBase64: true}).warn("the body is not text, so the event has it in data.body_base64")
+
+	c := &Content{Data: inBase64(body), InBase64: true}
+	return c.warn("the body is not text, so the event has it in data.body_base64")
 }
 
 // wrapUndecoded returns a body that should be text, but can't be decoded.

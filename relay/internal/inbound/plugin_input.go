@@ -47,10 +47,7 @@ func (c *Call) Input() []byte { return c.AppendInput(nil) }
 
 // AppendInput appends the result of Input to b.
 func (c *Call) AppendInput(b []byte) []byte {
-	body := c.Usual.Data
-	if c.content.Wrapped {
-		body = body[len(`{"body":`) : len(body)-len("}")]
-	}
+	body := c.content.Value()
 	hidden := c.compiled.hidden
 
 	b = canonical.AppendString(append(b, `{"method":`...), c.Method)

@@ -64,7 +64,8 @@ func TestResponseBecomesAnEventThatIsLinkedToItsCause(t *testing.T) {
 		n := servertest.Start(t)
 		f := newFetcher(t, n, "", answering("application/json", `{"id": 820982911946154508}`))
 		n.Must(t, 202, "POST", "/api/events",
-			`{"id":"o1","event":"order.created","ordering_key":"k","channels":["eu"],"customer":"c","data":{"order_id":7}}`)
+			`{"id":"o1","event":"order.created","ordering_key":"k","channels":["eu"],"customer":"c",
+			"data":{"order_id":7}}`)
 
 		first := f.response(t, 1)
 		awaitText(t, n, "/api/events/"+first.ID, `"data":{"status":200,"body":{"id":820982911946154508},`+
@@ -96,6 +97,13 @@ func TestResponseIsReadLikeAnInboundRequest(t *testing.T) {
 		{"application/json", "", `[1, 2]`, `[1,2]`},
 		{"application/json", "", `{"body":1}`, `{"body":1}`},
 		{"application/json", "", "", `{}`},
+		{"application/json", "gzip", "", `{}`},
+		{"application/json", "", "\ufeff{\"a\":1}", `{"a":1}`},
+		{"application/json", "", `{"a":1,"a":2}`, `{"a":2}`},
+		{"application/json", "", `{"a":`, `"{\"a\":"`},
+		{"application/json; charset=utf-16le", "", "[\x001\x00]\x00", `[1]`},
+		{"text/html", "", `{"a":1}`, `{"a":1}`},
+		{"", "", "OK", `"OK"`},
 		{"application/json", "gzip", compressed.String(), `{"a":1}`},
 		{"text/xml; charset=iso-8859-1", "", "<a>\xe4</a>", `"<a>ä</a>"`},
 		{"text/plain", "", long, `"` + long + `"`},
@@ -144,7 +152,8 @@ func TestResponseEventHasNoCredentialsButAllOtherValues(t *testing.T) {
 		})
 		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"order_id":"tr_WDqYK6vllg7pQx2m"}}`)
 
-		want := `"/tr_WDqYK6vllg7pQx2m?include=products&api_key=*** *** *** tea.example.com 2026-01-01 Rotterdam v1,***"`
+		want := `"/tr_WDqYK6vllg7pQx2m?include=products&api_key=*** *** *** ` +
+			`tea.example.com 2026-01-01 Rotterdam v1,***"`
 		if got := f.response(t, 1).Data.Body; string(got) != want {
 			t.Errorf("the body is %s, want %s", got, want)
 		}
@@ -203,8 +212,8 @@ func TestCircleOfResponsesEndsWithAFailure(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		f := newFetcher(t, n, "", answering("application/json", "{}"))
-		n.Must(t, 201, "POST", "/api/webhooks",
-			`{"name":"back","url":"`+servertest.Respond(t, 200, "")+`","events":["fetched"],"response_event":"order.updated"}`)
+		n.Must(t, 201, "POST", "/api/webhooks", `{"name":"back","url":"`+servertest.Respond(t, 200, "")+`",
+			"events":["fetched"],"response_event":"order.updated"}`)
 		n.PublishOrder(t)
 
 		awaitText(t, n, "/api/failures", "circle: 8 responses in a row")

@@ -65,8 +65,8 @@ func (f *fetchedOrders) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // publishNotices publishes the nth notice of some keys.
 func publishNotices(t *testing.T, api servertest.API, keys, n int) {
 	for key := range keys {
-		api.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"id":"n%d-%d","event":"order.updated","ordering_key":"k%[1]d",`+
-			`"data":{"order_id":"o%[1]d","key":%[1]d,"n":%[2]d}}`, key, n))
+		api.Must(t, 202, "POST", "/api/events", fmt.Sprintf(`{"id":"n%d-%d","event":"order.updated",
+			"ordering_key":"k%[1]d","data":{"order_id":"o%[1]d","key":%[1]d,"n":%[2]d}}`, key, n))
 	}
 }
 

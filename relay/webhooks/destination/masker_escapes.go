@@ -2,9 +2,9 @@ package destination
 
 import (
 	"bytes"
-	"cmp"
 	"html"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -19,7 +19,7 @@ type escape struct{ from, to, plainFrom, plainTo int }
 // origin returns the position in a text that a position comes from, after layers of escapes were undone.
 func origin(layers []escapes, at int) int {
 	for _, layer := range slices.Backward(layers) {
-		after, _ := slices.BinarySearchFunc(layer, at+1, func(e escape, at int) int { return cmp.Compare(e.plainFrom, at) })
+		after := sort.Search(len(layer), func(i int) bool { return layer[i].plainFrom > at })
 		if after == 0 {
 			continue
 		}

@@ -35,8 +35,9 @@ func withBigCommerce(t *testing.T, test func(b *bigCommerce)) {
 		b := &bigCommerce{service: s, orders: map[string]object{}}
 		s.mux.HandleFunc("/stores/BIGCOMMERCE_STORE_HASH/v2/orders/{id}", b.serveOrder)
 		serve(s, "PUT /{id}", "Content-Type: application/json", func(r *http.Request, order object) (int, any) {
-			s.stored = append(s.stored, fmt.Sprint("ERP ", r.PathValue("id"), " ", order["status_id"], order["consignments"]))
-			return 200, object{"number": "SO-" + r.PathValue("id")}
+			id := r.PathValue("id")
+			s.stored = append(s.stored, fmt.Sprint("ERP ", id, " ", order["status_id"], order["consignments"]))
+			return 200, object{"number": "SO-" + id}
 		})
 
 		b.dir = s.apply("bigcommerce", nil)
@@ -142,7 +143,8 @@ func TestReminderRecipeSkipsAnOrderThatIsPaidByThen(t *testing.T) {
 	}
 
 	withBigCommerce(t, func(b *bigCommerce) {
-		serve(b.service, "POST /{$}", "X-Webhook-Event: shop.order.checked", func(_ *http.Request, e checked) (int, any) {
+		const header = "X-Webhook-Event: shop.order.checked"
+		serve(b.service, "POST /{$}", header, func(_ *http.Request, e checked) (int, any) {
 			b.stored = append(b.stored, fmt.Sprint("reminder ", e.Data.Body.ID))
 			return 200, nil
 		})

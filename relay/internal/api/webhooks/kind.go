@@ -58,7 +58,8 @@ func (in *Input) fitToKind(earlierURL string) error {
 	}
 
 	if w.ResponseEvent != "" {
-		return relay.Invalid("response_event", "can't be used with "+kind.URLName()+"; set it to null, or use an HTTP URL")
+		return relay.Invalid("response_event",
+			"can't be used with "+kind.URLName()+"; set it to null, or use an HTTP URL")
 	}
 
 	for _, s := range []struct {
@@ -84,5 +85,6 @@ func (in *Input) checkMethod() error {
 	if w.Method != relay.MethodGet || w.Batch == nil && w.Format == "" {
 		return nil
 	}
-	return relay.InvalidBecause("method", "GET sends no body; use another method, or remove batch and set format to json")
+	return relay.InvalidBecause("method",
+		"GET sends no body; use another method, or remove batch and set format to json")
 }

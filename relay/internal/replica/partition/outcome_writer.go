@@ -50,8 +50,8 @@ const (
 	//
 	// Outcomes that a crash loses are delivered again, so the manual states this time and entryOutcomes.
 	batchWindow = 200 * time.Millisecond
-	// urgentBatchWindow replaces batchWindow if an ordering key, a retry or a response event waits for the outcome, or if
-	// the events of the queued outcomes have maxHeldBytes. They stay in memory until the commit.
+	// urgentBatchWindow replaces batchWindow if an ordering key, a retry or a response event waits for the outcome,
+	// or if the events of the queued outcomes have maxHeldBytes. They stay in memory until the commit.
 	urgentBatchWindow = 4 * time.Millisecond
 	maxHeldBytes      = 8 << 20
 	maxResponseBytes  = 32 << 20

@@ -63,7 +63,7 @@ func Responses(r state.Reader, sequence uint64) (all map[uint32][]string, err er
 		}
 	}
 
-	for _, row := range state.Scan(r, keyOutcome(sequence, 0), state.KeyByNumber(tableOutcome, sequence+1), false, &err) {
+	for _, row := range state.Scan(r, keyOutcome(sequence, 0), keyOutcome(sequence+1, 0), false, &err) {
 		if err := eachFinalOutcome(row, note); err != nil {
 			return nil, err
 		}

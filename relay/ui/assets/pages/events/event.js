@@ -93,7 +93,8 @@ const Details = ({e}) => html`<${Panel} title="Details"><dl>
   ${
     e.response_to &&
     html`<dt>Response to</dt>
-      <dd><${Link} class="mono" href=${eventAddress(e.response_to, e.ordering_key)}><${Text}>${e.response_to}</></></dd>`
+      <dd><${Link} class="mono" href=${eventAddress(e.response_to, e.ordering_key)}>
+        <${Text}>${e.response_to}</></></dd>`
   }
   ${e.ordering_key && html`<dt>Ordering key</dt><dd><${Text}>${e.ordering_key}</></dd>`}
   ${
