@@ -143,9 +143,12 @@ func (c *invocation) grant(fuel int64) int64 {
 	return next
 }
 
-// charge deducts fuel for work that the host is about to do for the guest.
-func (c *invocation) charge(bytes int) {
-	fuel := int64(c.fuel.Get()) - fuelPerImport - int64(bytes/bytesPerFuel)
+// charge deducts fuel for an import that is about to copy bytes for the guest.
+func (c *invocation) charge(bytes int) { c.spend(fuelPerImport + int64(bytes/bytesPerFuel)) }
+
+// spend deducts fuel for work that the host does for the guest. It ends the call if the budget is too small.
+func (c *invocation) spend(price int64) {
+	fuel := int64(c.fuel.Get()) - price
 	if fuel < 0 {
 		fuel = c.grant(fuel)
 	}

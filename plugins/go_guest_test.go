@@ -125,3 +125,12 @@ func TestE2E_DeeplyNestedBodiesAreDecoded(t *testing.T) {
 		}
 	}
 }
+
+// Go's runtime reads a clock by itself.
+func TestE2E_ResultOfAGoGuestIsShared(t *testing.T) {
+	t.Parallel()
+	out := openHost(t, withSecret("ours")).runModule(guest(t, "set_field_go"), "", event("evt_1", kilobyte))
+	if out.Verdict != relay.ChainDeliver || !out.Reusable {
+		t.Error(show(out))
+	}
+}

@@ -1,9 +1,9 @@
 // Package plugins runs the WebAssembly modules that tenants have uploaded. It checks, compiles, loads and calls them,
 // and prevents them from harming the node or each other.
 //
-// The result of a call depends only on the event, the webhook's config and the module. A call ends within its budget,
-// whatever the module does, and leaves nothing behind for the next one. Calls run on the callers' goroutines. DESIGN.md
-// explains how this works.
+// The result of a call depends only on the event, the webhook's config, the attempt's time and the module. A call ends
+// within its budget, whatever the module does, and leaves nothing behind for the next one. Calls run on the callers'
+// goroutines. DESIGN.md explains how this works.
 package plugins
 
 import (

@@ -1,16 +1,17 @@
 package plugins
 
 import (
+	"crypto"
 	"crypto/hmac"
-	"crypto/sha1"
-	"crypto/sha256"
-	"crypto/sha512"
+	_ "crypto/sha1" // these register the algorithms
+	_ "crypto/sha256"
+	_ "crypto/sha512"
 	"hash"
 	"slices"
 )
 
-// algorithms has the hash functions of the imports hash and hmac. Some receivers still want SHA-1.
-var algorithms = map[uint32]func() hash.Hash{1: sha1.New, 256: sha256.New, 384: sha512.New384, 512: sha512.New}
+// algorithms has the hash functions of the imports hash, hmac and subtle. Some receivers still want SHA-1.
+var algorithms = map[uint32]crypto.Hash{1: crypto.SHA1, 256: crypto.SHA256, 384: crypto.SHA384, 512: crypto.SHA512}
 
 // Fuel for a digest, about what it costs on a processor without instructions for it.
 const (
@@ -21,8 +22,8 @@ const (
 func digest(c *invocation, stack []uint64) {
 	data := c.memoryAt("hash", stack[1], stack[2])
 	var sum []byte
-	if algorithm := algorithms[uint32(stack[0])]; algorithm != nil {
-		sum = c.sum(algorithm(), data)
+	if algorithm, ok := algorithms[uint32(stack[0])]; ok {
+		sum = c.sum(algorithm.New(), data)
 	}
 	stack[0] = c.copyIfFound("hash", stack[3], stack[4], sum, sum != nil)
 }
@@ -30,11 +31,11 @@ func digest(c *invocation, stack []uint64) {
 func mac(c *invocation, stack []uint64) {
 	key, data := c.memoryAt("hmac", stack[1], stack[2]), c.memoryAt("hmac", stack[3], stack[4])
 	var sum []byte
-	if algorithm := algorithms[uint32(stack[0])]; algorithm != nil {
-		if h := algorithm(); len(key) > h.BlockSize() {
+	if algorithm, ok := algorithms[uint32(stack[0])]; ok {
+		if h := algorithm.New(); len(key) > h.BlockSize() {
 			key = c.sum(h, key) // hmac.New would do the same, but without charging for it
 		}
-		sum = c.sum(hmac.New(algorithm, key), data)
+		sum = c.sum(hmac.New(algorithm.New, key), data)
 	}
 	stack[0] = c.copyIfFound("hmac", stack[5], stack[6], sum, sum != nil)
 }

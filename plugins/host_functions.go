@@ -30,7 +30,7 @@ type hostFunc struct {
 const notFound = uint64(0xffffffff)
 
 // imports lists all functions that a guest may import.
-var imports = slices.Concat(firstImports, laterImports, wasi())
+var imports = slices.Concat(firstImports, laterImports, engineImports, wasi())
 
 var firstImports = []hostFunc{
 	{"edgerelay", "input", "ii", "i", input},
@@ -52,6 +52,11 @@ var laterImports = []hostFunc{
 	{"edgerelay", "attempt_at", "", "I", attemptAt},
 	{"edgerelay", "hash", "iiiii", "i", digest},
 	{"edgerelay", "hmac", "iiiiiii", "i", mac},
+}
+
+// engineImports are not part of the ABI. They can't change all the same, because a stored script keeps its engine.
+var engineImports = []hostFunc{
+	{"edgerelay", "subtle", "iiiiiiiiii", "i", subtle},
 }
 
 // hasLaterImports reports whether a module imports one of laterImports.

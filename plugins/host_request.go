@@ -106,9 +106,7 @@ func attemptAt(c *invocation, stack []uint64) {
 	c.charge(0)
 	at := int64(-1)
 	if c.in != nil {
-		if at, c.usesAttemptAt = c.in.AttemptAt, true; at == 0 {
-			at = c.in.CreatedAt * 1000
-		}
+		at = c.readAttemptAt()
 	}
 	stack[0] = uint64(at)
 }

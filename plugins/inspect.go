@@ -142,7 +142,7 @@ func (p *modulePool) runTrial(ctx context.Context, in *relay.ChainInput) (relay.
 	var r run
 	var out relay.ChainResult
 	r.begin(p.host, in, &out)
-	link := relay.ResolvedPlugin{Plugin: &relay.Plugin{}}
+	link := relay.ResolvedPlugin{Plugin: &relay.Plugin{AttemptClock: true}}
 	step := r.step(link.Plugin)
 	f, usable := r.transform(guest, &link, step)
 	if f != nil {

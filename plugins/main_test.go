@@ -85,6 +85,7 @@ func openHost(tb testing.TB, change ...func(*Options)) *testHost {
 func (th *testHost) add(name string, module []byte, config string) relay.ResolvedPlugin {
 	sha := th.store(module)
 	l := relay.ResolvedPlugin{Plugin: &relay.Plugin{Tenant: 1, Name: name, Version: 1, SHA256: sha, Size: len(module)}, Use: relay.ChainEntry{Name: name, OnError: relay.OnErrorRetry}}
+	l.Plugin.AttemptClock = true
 	if config != "" {
 		l.Use.Config = []byte(config)
 	}

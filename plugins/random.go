@@ -16,19 +16,20 @@ type random struct {
 	seeded bool
 }
 
-// fillRandom fills a slice with random bytes.
-func (c *invocation) fillRandom(to []byte) {
+// randomSource returns the source of the call's random bytes, and notes that the result depends on it.
+func (c *invocation) randomSource() *rand.ChaCha8 {
+	c.usesWebhook = true
 	if !c.random.seeded {
 		c.random.source.Seed(c.randomSeed())
 		c.random.seeded = true
 	}
-	_, _ = c.random.source.Read(to) // never fails
+	return &c.random.source
 }
 
 // publicSeed starts the seeds that have no secret. Test cases of users contain the values that follow from it.
 const publicSeed = "edgerelay plugin random v1\n"
 
-// randomSeed returns the same seed for the same call, on every node that has the same secret.
+// randomSeed returns the same seed for the same call of the same attempt, on every node that has the same secret.
 func (c *invocation) randomSeed() [sha256.Size]byte {
 	if c.in == nil { // the guest's initialization
 		if c.host.options.Secret == nil {
@@ -43,8 +44,16 @@ func (c *invocation) randomSeed() [sha256.Size]byte {
 
 	// Each entry of a chain has its own values, so that one plugin's visible id is not another one's token.
 	plugin := c.link.Plugin
-	return c.host.secretSeed("call %d %q %q %q %d",
+	call := fmt.Sprintf("call %d %q %q %q %d",
 		plugin.Tenant, c.in.WebhookID, c.in.EventID, plugin.Name, countUses(c.run.earlier, plugin.Name))
+
+	// If a sender repeats a request, an inbound plugin must give the same ids, or the events would be stored twice.
+	if !plugin.AttemptClock || c.in.Inbound {
+		return c.host.secretSeed("%s", call)
+	}
+
+	// The attempt log has this time, so it can repeat the call.
+	return c.host.secretSeed("%s at %d", call, c.readAttemptAt())
 }
 
 // secretSeed returns a seed for a purpose that nobody can compute without the secret.

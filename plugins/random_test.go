@@ -1,7 +1,9 @@
 package plugins
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/omnisales/edgerelay/cluster/testcheck"
 	"github.com/omnisales/edgerelay/relay"
@@ -77,5 +79,82 @@ func TestEachEntryOfAChainHasItsOwnRandomValues(t *testing.T) {
 	}
 	if got := h.lastOutput(trace, token); got != alone {
 		t.Errorf("an added plugin has changed %s to %s", alone, got)
+	}
+}
+
+// attemptAfter returns the input of an attempt that starts some time after the event evt_1.
+func attemptAfter(d time.Duration) *relay.ChainInput {
+	in := event("evt_1", data)
+	in.AttemptAt = in.CreatedAt*1000 + d.Milliseconds()
+	return in
+}
+
+func TestClockAndRandomValuesAreThoseOfTheAttempt(t *testing.T) {
+	t.Parallel()
+	h := openHost(t, withSecret("ours"))
+	for name, module := range map[string][]byte{
+		"Date.now":    transform(t, `return Date.now()`),
+		"new Date":    transform(t, `return new Date()`),
+		"randomUUID":  transform(t, `return crypto.randomUUID()`),
+		"Math.random": transform(t, `return Math.random()`),
+		"WASI":        guest(t, "probe"),
+	} {
+		run := func(d time.Duration) *relay.ChainResult {
+			return h.runModule(module, `{"do":"world"}`, attemptAfter(d))
+		}
+		first, repeated, retry := run(0), run(0), run(time.Millisecond)
+		if string(repeated.Body) != string(first.Body) || string(retry.Body) == string(first.Body) {
+			t.Errorf("%s: %s, for the log %s, and in a retry %s", name, first.Body, repeated.Body, retry.Body)
+		}
+		if !first.UsesAttemptAt || first.Reusable {
+			t.Errorf("%s: the result doesn't say that it depends on the attempt", name)
+		}
+	}
+}
+
+func TestOnlyTheWallClockShowsTheAttemptsTime(t *testing.T) {
+	t.Parallel()
+	out := openHost(t).runModule(guest(t, "probe"), `{"do":"world"}`, attemptAfter(time.Hour+time.Millisecond))
+	const want = `{"clock":[1763983800001000000,1763980200000000000,1763983800001000000],`
+	if !strings.HasPrefix(string(out.Body), want) {
+		t.Errorf("got %s", out.Body)
+	}
+}
+
+func TestResultIsSharedUnlessAScriptAsksForTheTime(t *testing.T) {
+	t.Parallel()
+	module := transform(t, `const at = new Date(ctx.createdAt)
+return [at, at.toLocaleString('de-DE'), Date.parse(event.created_at), new URL('https://bücher.example').href]`)
+	out := openHost(t, withSecret("ours")).runModule(module, "", attemptAfter(time.Hour))
+	if !out.Reusable || !strings.HasPrefix(string(out.Body), `["2025-11-24T10:30:00.000Z"`) {
+		t.Errorf("got %s %s, shared: %v", out.Body, out.Reason, out.Reusable)
+	}
+}
+
+func TestVersionsOfEarlierReleasesKeepTheirValuesInARetry(t *testing.T) {
+	t.Parallel()
+	h := openHost(t, withSecret("ours"))
+	link := h.add("probe", guest(t, "probe"), `{"do":"world"}`)
+	link.Plugin.AttemptClock = false
+
+	var first, retry relay.ChainResult
+	h.Run([]relay.ResolvedPlugin{link}, attemptAfter(0), &first)
+	h.Run([]relay.ResolvedPlugin{link}, attemptAfter(time.Hour), &retry)
+	if len(first.Body) == 0 || string(retry.Body) != string(first.Body) {
+		t.Errorf("got %s, then %s", first.Body, retry.Body)
+	}
+}
+
+func TestRepeatedInboundRequestGetsTheSameRandomValues(t *testing.T) {
+	t.Parallel()
+	h := openHost(t, withSecret("ours"))
+	module := transform(t, `return {events: [{id: crypto.randomUUID(), data: {}}]}`)
+	after := func(d time.Duration) string {
+		in := attemptAfter(d)
+		in.Inbound = true
+		return string(h.runModule(module, "", in).Body)
+	}
+	if first, again := after(0), after(time.Hour); first == "" || again != first {
+		t.Errorf("got %s, then %s", first, again)
 	}
 }

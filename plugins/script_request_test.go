@@ -85,7 +85,7 @@ func TestMistakesWithTheRequestNameTheRemedy(t *testing.T) {
 		`return ctx.raw('xml', '<a/>')`:             `"xml" is not a media type such as application/xml at transform.js:2:`,
 		`return new URLSearchParams('a=1')`:         "which is not JSON: return ctx.raw(type, body)",
 		`return new TextEncoder().encode('a')`:      "a value of type Uint8Array, which is not JSON",
-		`ctx.setMethod('GET')`:                      `must be POST, PUT, PATCH or DELETE, not "GET"`,
+		`ctx.setMethod('HEAD')`:                     `must be GET, POST, PUT, PATCH or DELETE, not "HEAD"`,
 		`ctx.setPath('/a/../b')`:                    `ctx.setPath: "/a/../b" is not allowed: pass a text such as /orders/1?v=2`,
 		`ctx.setPath(event.data.missing)`:           "a value of type Undefined is not allowed",
 		`ctx.url += '/orders'`:                      "ctx.url can't be assigned: call ctx.setPath(",

@@ -1,13 +1,14 @@
 package plugins
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 )
 
 // WASI preview 1, as far as Go, Rust and wasi-libc need it. A guest has no files, sockets, arguments or environment
-// variables. Its clock stands still, and its random numbers repeat. Output on stdout and stderr goes to the plugin's
-// log.
+// variables. Its clock stands still at the time of the attempt, from which its random numbers derive too. Output on
+// stdout and stderr goes to the plugin's log.
 //
 // All other functions of the interface can be imported too, because libraries import them without calling them. They
 // return an error: there is no such file.
@@ -96,23 +97,37 @@ func noSizes(name string) func(*invocation, []uint64) {
 	}
 }
 
-// eventTime returns the event's time in nanoseconds.
-func (c *invocation) eventTime() uint64 {
-	if c.in == nil {
+// wallClock is the id of the clock that shows the date. The other clocks only measure durations.
+const wallClock = 0
+
+// timeOn returns the time on a clock in nanoseconds.
+func (c *invocation) timeOn(clock uint32) int64 {
+	switch {
+	case c.in == nil:
 		return initTime * 1e9
+	case clock == wallClock && c.link.Plugin.AttemptClock:
+		return c.readAttemptAt() * 1e6
 	}
-	return uint64(c.in.CreatedAt) * 1e9
+
+	// Go's runtime reads the monotonic clock by itself. With the attempt's time there, no result could be shared.
+	return c.in.CreatedAt * 1e9
+}
+
+// readAttemptAt returns the time of the attempt in Unix milliseconds, and notes that the result depends on it.
+func (c *invocation) readAttemptAt() int64 {
+	c.usesAttemptAt = true
+	return cmp.Or(c.in.AttemptAt, c.in.CreatedAt*1000)
 }
 
 func clockRes(c *invocation, stack []uint64) {
 	c.charge(0)
-	binary.LittleEndian.PutUint64(c.memoryAt("clock_res_get", stack[1], 8), 1e9)
+	binary.LittleEndian.PutUint64(c.memoryAt("clock_res_get", stack[1], 8), 1e6)
 	stack[0] = wasiOK
 }
 
 func clockTime(c *invocation, stack []uint64) {
 	c.charge(0)
-	binary.LittleEndian.PutUint64(c.memoryAt("clock_time_get", stack[2], 8), c.eventTime())
+	binary.LittleEndian.PutUint64(c.memoryAt("clock_time_get", stack[2], 8), uint64(c.timeOn(uint32(stack[0]))))
 	stack[0] = wasiOK
 }
 
@@ -121,8 +136,7 @@ func randomGet(c *invocation, stack []uint64) {
 	for to := c.memoryAt("random_get", stack[0], stack[1]); len(to) > 0; {
 		n := min(len(to), step)
 		c.charge(2 * n * bytesPerFuel)
-		c.fillRandom(to[:n])
-		c.usesWebhook = true
+		_, _ = c.randomSource().Read(to[:n]) // never fails
 		to = to[n:]
 	}
 	stack[0] = wasiOK

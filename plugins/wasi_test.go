@@ -28,7 +28,7 @@ func TestImportsHandleAnyArguments(t *testing.T) {
 	values := []uint64{0, 1, 2, 3, 8, 65535, 65536, 65537, 131070, 131072, 1 << 24, 1<<31 - 1, 1 << 31, 1<<32 - 1, 1<<32 - 8}
 	for i := range imports {
 		for range 300 {
-			f, stack := &imports[i], make([]uint64, 9)
+			f, stack := &imports[i], make([]uint64, 10)
 			for j := range stack {
 				stack[j] = values[r.IntN(len(values))]
 			}

@@ -20,6 +20,9 @@ type Plugin struct {
 	Engine string `json:"engine,omitempty" since:"6"`
 	// LaterImports is true if the module or its engine imports a function that came with format 8, as for a path.
 	LaterImports bool `json:"later_imports,omitempty" since:"8"`
+	// AttemptClock is true if the plugin's clock and random numbers are those of the attempt. Versions from before
+	// format 12 have those of the event, because their authors may have made idempotency keys from them.
+	AttemptClock bool `json:"attempt_clock,omitempty" since:"12"`
 
 	Exports []string `json:"exports"`
 	Trial   Trial    `json:"trial"`
@@ -161,7 +164,7 @@ type ChainResult struct {
 	ContentType string // of a raw body; "": the body is JSON
 	Method      string // one of Methods; "": the webhook's
 	Path        string // path and query, for JoinPath
-	// UsesAttemptAt is true if a plugin has read ChainInput.AttemptAt.
+	// UsesAttemptAt is true if a plugin has read ChainInput.AttemptAt, or random numbers that derive from it.
 	UsesAttemptAt bool
 	// Reusable is true if no plugin failed or read anything about the webhook or the attempt. Other webhooks with the
 	// same chain then get the same result for this event.

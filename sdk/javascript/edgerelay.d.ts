@@ -41,7 +41,7 @@ interface WebhookContext<Config = any> {
   readonly id: string;
   /** The event type, such as order.created. */
   readonly event: string;
-  /** The time when the event was accepted, such as 2025-01-16T10:30:00Z. Date.now() returns the same time. */
+  /** The time when the event was accepted, such as 2025-01-16T10:30:00Z. It is the same in every attempt. */
   readonly createdAt: string;
   /** The ordering key of the event, or null. */
   readonly orderingKey: string | null;
@@ -49,7 +49,7 @@ interface WebhookContext<Config = any> {
   readonly customer: string | null;
   /** The channels of the event. */
   readonly channels: string[];
-  /** The time of this attempt, such as 2025-01-16T10:30:00.250Z. It is later in every retry. */
+  /** The time of this attempt, such as 2025-01-16T10:30:00.250Z. Date.now() returns the same time. */
   readonly attemptAt: string;
   readonly webhook: { readonly id: string; readonly name: string };
   /** The tenant that owns the webhook. */
@@ -189,25 +189,43 @@ declare class URL {
 
 /** SHA-1, SHA-256, SHA-384 or SHA-512. */
 type HashAlgorithm = string | { name: string };
-type HmacAlgorithm = 'HMAC' | { name: string };
+type SigningName = 'HMAC' | 'RSASSA-PKCS1-v1_5' | 'RSA-PSS' | 'ECDSA' | 'Ed25519' | (string & {});
+
+/**
+ * importKey needs hash for HMAC and RSA, and namedCurve for ECDSA: P-256, P-384 or P-521. sign and verify need hash for
+ * ECDSA, and saltLength for RSA-PSS.
+ */
+type SigningAlgorithm =
+  | SigningName
+  | { name: SigningName; hash?: HashAlgorithm; namedCurve?: string; saltLength?: number };
 
 interface CryptoKey {
-  readonly type: 'secret';
-  readonly algorithm: { name: 'HMAC'; hash: { name: string }; length: number };
+  readonly type: 'secret' | 'private' | 'public';
+  readonly algorithm: {
+    name: string;
+    hash?: { name: string };
+    length?: number;
+    modulusLength?: number;
+    publicExponent?: Uint8Array;
+    namedCurve?: string;
+  };
   readonly extractable: boolean;
   readonly usages: string[];
 }
 
 declare var crypto: {
-  /** Random values can't be predicted. Every attempt of a delivery gets the same ones. */
+  /** Random values can't be predicted. Every attempt of a delivery gets new ones. */
   getRandomValues<T extends ArrayBufferView>(array: T): T;
-  /** The result is the same in every attempt of a delivery. Don't use it as a secret. */
+  /** Every attempt of a delivery gets a new one. For an idempotency key, use ctx.id. */
   randomUUID(): string;
   readonly subtle: {
     digest(algorithm: HashAlgorithm, data: Bytes): Promise<ArrayBuffer>;
-    importKey(format: 'raw', key: Bytes, algorithm: { name: string; hash: HashAlgorithm }, extractable: boolean,
+    importKey(format: 'raw' | 'pkcs8' | 'spki', key: Bytes, algorithm: SigningAlgorithm, extractable: boolean,
       usages: string[]): Promise<CryptoKey>;
-    sign(algorithm: HmacAlgorithm, key: CryptoKey, data: Bytes): Promise<ArrayBuffer>;
-    verify(algorithm: HmacAlgorithm, key: CryptoKey, signature: Bytes, data: Bytes): Promise<boolean>;
+    importKey(format: 'jwk', key: object, algorithm: SigningAlgorithm, extractable: boolean,
+      usages: string[]): Promise<CryptoKey>;
+    /** An ECDSA signature is r and s side by side, as in a JWT, and not DER. */
+    sign(algorithm: SigningAlgorithm, key: CryptoKey, data: Bytes): Promise<ArrayBuffer>;
+    verify(algorithm: SigningAlgorithm, key: CryptoKey, signature: Bytes, data: Bytes): Promise<boolean>;
   };
 };

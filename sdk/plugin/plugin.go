@@ -20,7 +20,7 @@
 //	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -ldflags="-s -w -buildid=" -o plugin.wasm
 //
 // Every call starts from the same state: changes of variables are lost after the call. A plugin has no access to files
-// and the network. Its clock shows the event's created_at, and its random numbers are the same in every attempt.
+// and the network. Its clock stands at the time of the attempt, and crypto/rand gives each attempt new numbers.
 //
 // Prepare regular expressions and templates in init, which runs only once. Decode long lists into structs, because maps
 // can exceed the memory limit.
@@ -190,8 +190,7 @@ func SHA256(data []byte) []byte { return hash(data) }
 // HMACSHA256 returns the HMAC-SHA-256 of data.
 func HMACSHA256(key, data []byte) []byte { return mac(key, data) }
 
-// AttemptAt returns the time of this attempt, to the millisecond. Unlike time.Now, it changes with every retry. Don't
-// call it from init.
+// AttemptAt returns the time of this attempt, to the millisecond, as time.Now does. Don't call it from init.
 func AttemptAt() time.Time { return time.UnixMilli(attemptAt()).UTC() }
 
 // Level is the severity of a log line.

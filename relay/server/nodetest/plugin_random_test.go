@@ -4,30 +4,36 @@ import (
 	"testing"
 
 	"github.com/omnisales/edgerelay/relay/server/servertest"
+	"github.com/omnisales/edgerelay/sdk/client"
 )
 
-func TestRandomValuesOfPluginsChangeOnlyWithTheSecretKey(t *testing.T) {
+func TestLogShowsRandomValuesOfPluginsUntilTheSecretKeyChanges(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		n.Pushed(t, "probe", "probe")
 		rc := servertest.Receive(t, servertest.OK)
 		webhook := n.Subscribe(t, rc.URL, `,"plugins":[{"name":"probe","config":{"do":"world"}}]`)
-		event := n.PublishOrder(t)
-		first := string(rc.Wait(t, 1)[0].Body)
+		n.PublishOrder(t)
+		sent := string(rc.Wait(t, 1)[0].Body)
 
-		resent := func(number int) string {
-			n.Must(t, 200, "POST", "/api/webhooks/"+webhook.ID+"/resend", `{"event_id":"`+event+`"}`)
-			return string(rc.Wait(t, number)[number-1].Body)
+		logged := func() string {
+			var log []client.Attempt
+			servertest.Eventually(t, "the attempt", func() bool {
+				n.Must(t, 200, "GET", "/api/webhooks/"+webhook.ID+"/logs", "").Into(t, &log)
+				return len(log) == 1
+			})
+			return log[0].Request.Body
 		}
 
+		logged() // so that the restart doesn't repeat the attempt
 		n = n.Restart()
-		if again := resent(2); again != first {
-			t.Errorf("the delivery was %s, and is now %s", first, again)
+		if body := logged(); body != sent {
+			t.Errorf("the delivery was %s, and the log shows %s", sent, body)
 		}
 
 		n.Must(t, 200, "POST", "/api/cluster/rotate-secret-key", "")
-		if resent(3) == first {
-			t.Errorf("%s doesn't depend on the secret key", first)
+		if body := logged(); body != "" {
+			t.Errorf("with another secret key, the log shows %s for %s", body, sent)
 		}
 	})
 }

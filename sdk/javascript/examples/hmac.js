@@ -13,8 +13,7 @@ export default async function transform(event, ctx) {
   const { secret } = ctx.config;
   if (typeof secret !== 'string' || !secret) throw new Error('the configuration needs a secret: {"secret": "…"}');
 
-  // Date.now() is the event's time, which a receiver would refuse as too old in a late retry.
-  const timestamp = String(Math.floor(Date.parse(ctx.attemptAt) / 1000));
+  const timestamp = String(Math.floor(Date.now() / 1000));
   const body = JSON.stringify(event);
   const signature = await hmac(secret, `POST\n${timestamp}\n${body}`);
 

@@ -109,7 +109,7 @@ func TestFileRunsAsInTheWebhook(t *testing.T) {
 			received <- body
 		}))
 		file := filepath.Join(t.TempDir(), "facts.js")
-		const script = "export default (e, ctx) => [ctx.webhook.id, ctx.webhook.name, ctx.header('x-shop'), ctx.config, Date.now()]"
+		const script = "export default (e, ctx) => [ctx.webhook.id, ctx.webhook.name, ctx.header('x-shop'), ctx.config, ctx.createdAt]"
 		if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -202,7 +202,8 @@ func openLocalPlugin(ctx context.Context, file string, limits nodeLimits) (*loca
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	l := &localPlugin{plugin: relay.Plugin{Name: f.Name, Version: 1, Size: len(module)}, limits: limits}
+	l := &localPlugin{limits: limits}
+	l.plugin = relay.Plugin{Name: f.Name, Version: 1, Size: len(module), AttemptClock: true}
 	if l.cache, err = openCompiledPlugins(); err != nil {
 		return nil, err
 	}

@@ -181,54 +181,156 @@
     if (/^SHA-(1|256|384|512)$/.test(name)) return name
     throw unsupported(`the hash ${name}`, 'SHA-1, SHA-256, SHA-384 or SHA-512')
   }
-  const needHMAC = algorithm => {
-    if (nameOf(algorithm) !== 'HMAC') throw unsupported(`the algorithm ${nameOf(algorithm)}`, 'HMAC')
+  const hashNumber = name => Number(name.slice('SHA-'.length))
+  const digest = (hash, key, data) => native.digest(hashNumber(hash), key, toBytes(data))
+  const hashOf = (name, algorithm) => {
+    if (!algorithm.hash) throw new TypeError(`the algorithm needs a hash, as in {name: '${name}', hash: 'SHA-256'}`)
+    return hashName(algorithm.hash)
   }
-  const digest = (hash, key, data) => native.digest(Number(hash.slice('SHA-'.length)), key, toBytes(data))
 
-  const keys = new WeakMap() // what a script can't read or change of each CryptoKey
+  const signingNames = ['HMAC', 'RSASSA-PKCS1-v1_5', 'RSA-PSS', 'ECDSA', 'Ed25519']
+  const signingName = algorithm => {
+    const given = nameOf(algorithm)
+    const name = signingNames.find(known => known.toUpperCase() === given)
+    if (!name) throw unsupported(`the algorithm ${given}`, `one of ${signingNames.join(', ')}`)
+    return name
+  }
+
+  // What a script can't read or change of each CryptoKey. material has the imported bytes.
+  const keys = new WeakMap()
   class CryptoKey {
     constructor() { throw new TypeError('make a CryptoKey with crypto.subtle.importKey') }
-    get type() { return 'secret' }
+    get type() { return keys.get(this).type }
     get extractable() { return keys.get(this).extractable }
     get usages() { return [...keys.get(this).usages] }
     get algorithm() {
-      const { hash, secret } = keys.get(this)
-      return { name: 'HMAC', hash: { name: hash }, length: secret.length * 8 }
+      const { name, hash, details } = keys.get(this)
+      return hash ? { name, hash: { name: hash }, ...details } : { name, ...details }
     }
   }
 
-  const hmac = (usage, algorithm, key, data) => {
-    needHMAC(algorithm)
-    if (!keys.has(key)) throw new TypeError('the key must be the result of await crypto.subtle.importKey(…)')
-    const { hash, secret, usages } = keys.get(key)
-    if (!usages.includes(usage)) throw new DOMException(`the key's usages don't include ${usage}`, 'InvalidAccessError')
-    return digest(hash, secret, data)
+  const { stringify } = JSON
+  const noBytes = new Uint8Array()
+
+  // The host does all work with public and private keys. It keeps none, so each request brings its key.
+  const askHost = (request, { name, format, namedCurve, material }, data = noBytes, signature = noBytes) => {
+    const json = stringify({ __proto__: null, ...request, name, format, namedCurve })
+    const answer = native.subtle(json, material, data, signature)
+    if (!answer.error) return answer
+    throw new DOMException(answer.error, request.operation === 'import' ? 'DataError' : 'OperationError')
+  }
+
+  const needJWK = data => {
+    if (typeof data?.kty !== 'string') throw new TypeError('a key in the format jwk must be an object with kty')
+    return data
+  }
+
+  const importSecret = (format, data, algorithm) => {
+    if (format !== 'raw' && format !== 'jwk') throw unsupported(`the key format ${format} for HMAC`, 'raw or jwk')
+    const hash = hashOf('HMAC', algorithm)
+    const material = format === 'raw'
+      ? toBytes(data).slice()
+      : Uint8Array.fromBase64(needJWK(data).k ?? '', { alphabet: 'base64url' })
+
+    const length = material.length * 8
+    if (!length) throw new DOMException('the key is empty', 'DataError')
+    if ((algorithm.length ?? length) !== length) {
+      throw new DOMException("the algorithm's length is not the number of bits in the key", 'DataError')
+    }
+    return { name: 'HMAC', type: 'secret', hash, material, details: { length } }
+  }
+
+  const importAsymmetric = (name, format, data, algorithm) => {
+    if (!['pkcs8', 'spki', 'jwk', 'raw'].includes(format)) {
+      throw unsupported(`the key format ${format}`, 'pkcs8, spki, jwk or raw')
+    }
+    if (typeof data === 'string' && format !== 'jwk') {
+      throw new TypeError('the key must be bytes: pass the text between the BEGIN and END lines of a PEM file to ' +
+        'Uint8Array.fromBase64')
+    }
+    const material = format === 'jwk' ? native.encode(stringify(needJWK(data))) : toBytes(data).slice()
+    const key = { name, format, material }
+
+    const isRSA = name.startsWith('RSA')
+    if (isRSA) key.hash = hashOf(name, algorithm)
+    if (name === 'ECDSA') {
+      key.namedCurve = algorithm.namedCurve
+      if (!key.namedCurve) {
+        throw new TypeError("the algorithm needs a curve, as in {name: 'ECDSA', namedCurve: 'P-256'}")
+      }
+      if (!['P-256', 'P-384', 'P-521'].includes(key.namedCurve)) {
+        throw unsupported(`the curve ${key.namedCurve}`, 'P-256, P-384 or P-521')
+      }
+      key.details = { namedCurve: key.namedCurve }
+    }
+
+    const { type, modulusLength, publicExponent } = askHost({ operation: 'import' }, key)
+    key.type = type
+    if (isRSA) key.details = { modulusLength, publicExponent: Uint8Array.fromBase64(publicExponent) }
+    return key
+  }
+
+  const usagesOfType = { secret: ['sign', 'verify'], private: ['sign'], public: ['verify'] }
+  const checkUsages = (type, usages) => {
+    const allowed = usagesOfType[type]
+    const needsMore = !usages.length && type !== 'public'
+    if (!needsMore && usages.every(usage => allowed.includes(usage))) return
+
+    const choices = type === 'secret' ? "['sign'], ['verify'] or both" : `['${allowed}'], because it is a ${type} key`
+    throw new DOMException(`the usages of the key must be ${choices}`, 'SyntaxError')
+  }
+
+  // Returns the entry of keys for a CryptoKey that allows the operation.
+  const keyFor = (operation, algorithm, cryptoKey) => {
+    const name = signingName(algorithm)
+    const key = keys.get(cryptoKey)
+    if (!key) throw new TypeError('the key must be the result of await crypto.subtle.importKey(…)')
+    if (key.name !== name) throw new DOMException(`the key is for ${key.name}, not ${name}`, 'InvalidAccessError')
+    if (!key.usages.includes(operation)) {
+      throw new DOMException(`the key's usages don't include ${operation}`, 'InvalidAccessError')
+    }
+    return key
+  }
+
+  const requestFor = (operation, algorithm, key) => {
+    const hash = key.name === 'ECDSA' ? hashOf(key.name, algorithm) : key.hash
+    const request = { operation, hash: hash && hashNumber(hash) }
+    if (key.name !== 'RSA-PSS') return request
+
+    const saltLength = Number(algorithm.saltLength)
+    if (!Number.isSafeInteger(saltLength)) {
+      throw new TypeError("the algorithm needs a saltLength in bytes, as in {name: 'RSA-PSS', saltLength: 32}")
+    }
+    return { ...request, saltLength }
   }
 
   class SubtleCrypto {
     async digest(algorithm, data) { return digest(hashName(algorithm), undefined, data).buffer }
     async importKey(format, data, algorithm, extractable, usages) {
-      needHMAC(algorithm)
-      if (format !== 'raw') throw unsupported(`the key format ${format}`, 'raw')
-      if (!algorithm.hash) throw new TypeError("the algorithm needs a hash, as in {name: 'HMAC', hash: 'SHA-256'}")
-      const hash = hashName(algorithm.hash)
-      const secret = toBytes(data).slice()
-      usages = [...new Set(usages)]
-      if (!usages.length || usages.some(usage => usage !== 'sign' && usage !== 'verify')) {
-        throw new DOMException("the usages of the key must be ['sign'], ['verify'] or both", 'SyntaxError')
-      }
-      if (!secret.length) throw new DOMException('the key is empty', 'DataError')
-      if ((algorithm.length ?? secret.length * 8) !== secret.length * 8) {
-        throw new DOMException("the algorithm's length is not the number of bits in the key", 'DataError')
-      }
-      const key = Object.create(CryptoKey.prototype)
-      keys.set(key, { hash, secret, usages, extractable: Boolean(extractable) })
-      return key
+      const name = signingName(algorithm)
+      const key = name === 'HMAC'
+        ? importSecret(format, data, algorithm)
+        : importAsymmetric(name, format, data, algorithm)
+      key.extractable = Boolean(extractable)
+      key.usages = [...new Set(usages)]
+      checkUsages(key.type, key.usages)
+
+      const cryptoKey = Object.create(CryptoKey.prototype)
+      keys.set(cryptoKey, key)
+      return cryptoKey
     }
-    async sign(algorithm, key, data) { return hmac('sign', algorithm, key, data).buffer }
-    async verify(algorithm, key, signature, data) {
-      return hmac('verify', algorithm, key, data).toHex() === toBytes(signature).toHex()
+    async sign(algorithm, cryptoKey, data) {
+      const key = keyFor('sign', algorithm, cryptoKey)
+      if (key.name === 'HMAC') return digest(key.hash, key.material, data).buffer
+
+      const { signature } = askHost(requestFor('sign', algorithm, key), key, toBytes(data))
+      return Uint8Array.fromBase64(signature).buffer
+    }
+    async verify(algorithm, cryptoKey, signature, data) {
+      const key = keyFor('verify', algorithm, cryptoKey)
+      if (key.name === 'HMAC') return digest(key.hash, key.material, data).toHex() === toBytes(signature).toHex()
+
+      return askHost(requestFor('verify', algorithm, key), key, toBytes(data), toBytes(signature)).valid === true
     }
   }
   for (const name of 'encrypt decrypt generateKey exportKey deriveKey deriveBits wrapKey unwrapKey'.split(' ')) {

@@ -1,7 +1,7 @@
-//! The native half of web.js: URLs, forms, UTF-8, hashes and random bytes.
+//! The native half of web.js: URLs, forms, UTF-8, hashes, signatures and random bytes.
 
 use crate::host;
-use rquickjs::{function::Func, Ctx, Object, Result, TypedArray};
+use rquickjs::{function::Func, Ctx, Object, Result, TypedArray, Value};
 use url::{form_urlencoded, quirks, Url};
 
 pub type Bytes<'js> = TypedArray<'js, u8>;
@@ -23,6 +23,7 @@ pub fn functions<'js>(ctx: &Ctx<'js>) -> Result<Object<'js>> {
     functions.set("decode", Func::from(decode))?;
     functions.set("unfinished", Func::from(unfinished))?;
     functions.set("digest", Func::from(digest))?;
+    functions.set("subtle", Func::from(subtle))?;
     functions.set("random", Func::from(random))?;
     Ok(functions)
 }
@@ -81,6 +82,10 @@ fn unfinished(array: Bytes) -> usize {
 
 fn digest<'js>(ctx: Ctx<'js>, algorithm: i32, key: Option<Bytes>, data: Bytes) -> Result<Bytes<'js>> {
     Bytes::new_copy(ctx, host::digest(algorithm, key.as_ref().map(bytes), bytes(&data)))
+}
+
+fn subtle<'js>(ctx: Ctx<'js>, request: String, key: Bytes, data: Bytes, signature: Bytes) -> Result<Value<'js>> {
+    ctx.json_parse(host::subtle(&request, bytes(&key), bytes(&data), bytes(&signature)))
 }
 
 fn random(ctx: Ctx, length: usize) -> Result<Bytes> {

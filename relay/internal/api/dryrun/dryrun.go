@@ -72,7 +72,7 @@ type UploadedModule struct {
 
 // Plugin returns the module as a plugin for PluginHost.DryRun. It has version 0, and is valid until Done is called.
 func (m *UploadedModule) Plugin(tenant uint32, name string) *relay.Plugin {
-	return &relay.Plugin{Tenant: tenant, Name: name, SHA256: m.SHA256}
+	return &relay.Plugin{Tenant: tenant, Name: name, SHA256: m.SHA256, AttemptClock: true}
 }
 
 // PackScript returns the module of a script. field is the one that the script came in.

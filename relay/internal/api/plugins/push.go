@@ -57,6 +57,7 @@ func (h Handler) Push() error {
 		CreatedAt: h.Node.Now().Unix(),
 	}
 	p.LaterImports = uploaded.LaterImports
+	p.AttemptClock = true
 	followers := h.followers(name)
 	if onFailure == "reject" && tried.Decision == relay.DecisionError && len(followers) > 0 {
 		return &relay.Error{

@@ -53,6 +53,28 @@ func TestScriptsReadKeyCustomerAndChannelsInEveryAttempt(t *testing.T) {
 	})
 }
 
+func TestEachAttemptHasItsOwnTimeAndNonceAndTheLogShowsThem(t *testing.T) {
+	for name, value := range map[string]string{"time": "Date.now()", "nonce": "crypto.randomUUID()"} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Run(t, func(t *testing.T) {
+				n := servertest.Start(t)
+				pushScript(t, n, "context", "export default () => ["+value+"]")
+				rc := servertest.Receive(t, func(*http.Request) int { return 500 })
+				path := "/api/webhooks/" + n.Subscribe(t, rc.URL, withContext+`,"max_retries":2`).ID
+
+				n.Must(t, 202, "POST", "/api/events", contextEvent)
+				logged := pastRequests(t, n, path, 2)
+				sent := rc.Wait(t, 2)
+				if string(sent[0].Body) == string(sent[1].Body) {
+					t.Errorf("the retry repeats %s", sent[0].Body)
+				}
+				wantBody(t, "the log of the first attempt", logged[0].Body, string(sent[0].Body))
+				wantBody(t, "the log of the retry", logged[1].Body, string(sent[1].Body))
+			})
+		})
+	}
+}
+
 // The two webhooks share the script's results.
 func TestEachEventOfABatchHasItsOwnContext(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {

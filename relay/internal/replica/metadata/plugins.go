@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/metastate"
 )
 
@@ -20,6 +21,12 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	if err := c.checkDisk(); err != nil {
 		return nil, err
 	}
+	if p.AttemptClock { // the command would be refused too, but only after older nodes have tried to load the module
+		if err := c.group.RequireFormat(ctx, state.Needs{Format: state.Format12}); err != nil {
+			return nil, err
+		}
+	}
+
 	sum := sha256.Sum256(module)
 	named := *p
 	named.SHA256 = hex.EncodeToString(sum[:])
