@@ -45,7 +45,7 @@ func checkShapedRequests(t *testing.T, modules map[string][]byte) {
 				t.Errorf("%+v", r)
 			}
 			for refused, r := range map[string]*relay.ChainResult{
-				"method":       run("GET", "/a", "image/png"),
+				"method":       run("HEAD", "/a", "image/png"),
 				"path":         run("PUT", "/..", "image/png"),
 				"content type": run("PUT", "/a", "png"),
 			} {
