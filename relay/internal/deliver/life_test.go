@@ -392,7 +392,7 @@ func (l *life) end() {
 			},
 		)
 	}
-	for range 60 {
+	for range 150 { // probes can be ten minutes apart
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		if len(l.model.pending()) == 0 {

@@ -112,7 +112,9 @@ func (l *lane) noteUnreadKey(group uint64) {
 	_, repeated := o.distinctUnread[group]
 	switch {
 	case o.distinctUnread == nil || group == 0:
-	case o.latest == nil || l.delays() || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
+	case l.delays(): // its unread events must take no memory
+		o.distinctUnread = nil
+	case o.latest == nil || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
 		o.distinctUnread = nil
 	default:
 		o.distinctUnread[group] = struct{}{}

@@ -15,7 +15,8 @@ func (e *Events) EndDelay(ctx context.Context, w *relay.Webhook, partition int, 
 	byPartition := map[int][]uint64{partition: {event.Sequence}}
 	if w.Ordered && event.OrderingKey != "" {
 		since := min(e.stamp()-w.DelayMS, event.AcceptedAt)
-		results, err := eventsOfKeyQuery.All(ctx, e, eventsOfKeyArgs{w.Ordinal, event.OrderingKey, since, event.AcceptedAt})
+		args := eventsOfKeyArgs{w.Ordinal, event.OrderingKey, since, event.AcceptedAt}
+		results, err := eventsOfKeyQuery.All(ctx, e, args)
 		if err != nil {
 			return err
 		}
