@@ -34,6 +34,11 @@ type Plugin struct {
 	DeletedAt     int64  `json:"ends_at,omitempty"` // unix ms
 }
 
+// RunsLike reports whether two versions behave the same.
+func (p *Plugin) RunsLike(other *Plugin) bool {
+	return p.SHA256 == other.SHA256 && p.AttemptClock == other.AttemptClock
+}
+
 // Ref returns the version's full name, such as "redact@3".
 func (p *Plugin) Ref() string { return fmt.Sprintf("%s@%d", p.Name, p.Version) }
 

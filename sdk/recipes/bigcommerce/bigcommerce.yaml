@@ -27,6 +27,7 @@ event_types:
     references: [body.id, body.customer_id, body.billing_address.email]
     sample: {status: 200, body: {id: 250, status_id: 11}}
   - name: erp.order.saved
+    references: [body.number]
     sample: {status: 200, body: {number: SO-1001}, request: {data: {body: {id: 250}}}}
 
 webhooks:

@@ -2,11 +2,11 @@ package sender
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/canonical"
 	"github.com/omnisales/edgerelay/relay/events/response"
 	"github.com/omnisales/edgerelay/relay/events/schema"
 	"github.com/omnisales/edgerelay/relay/internal/content"
@@ -48,8 +48,11 @@ func (b *Buffers) responseBody(w *Webhook, m *Message, event []byte) ([]byte, er
 	}
 
 	value := masker.Bytes(read.Value())
-	if wasMasked := !bytes.Equal(value, read.Value()); wasMasked && !json.Valid(value) {
-		return nil, errUnmaskable
+	if wasMasked := !bytes.Equal(value, read.Value()); wasMasked {
+		// The secret may have been a number, or two names may be the same now.
+		if _, _, err := canonical.Append(nil, value); err != nil {
+			return nil, errUnmaskable
+		}
 	}
 	return value, nil
 }

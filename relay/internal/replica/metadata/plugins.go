@@ -30,7 +30,7 @@ func (c *Changes) PutPlugin(ctx context.Context, p *relay.Plugin, module []byte)
 	sum := sha256.Sum256(module)
 	named := *p
 	named.SHA256 = hex.EncodeToString(sum[:])
-	if newest := c.group.opt.Registry.Plugin(p.Tenant, p.Name, 0); newest == nil || newest.SHA256 != named.SHA256 {
+	if newest := c.group.opt.Registry.Plugin(p.Tenant, p.Name, 0); newest == nil || !newest.RunsLike(&named) {
 		if err := c.stageModule(ctx, sum, module); err != nil {
 			return nil, err
 		}

@@ -99,7 +99,7 @@ func putPlugin(w state.Batch, index uint64, c *PutPlugin) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := len(versions); n > 0 && versions[n-1].SHA256 == p.SHA256 { // the command was repeated
+	if n := len(versions); n > 0 && versions[n-1].RunsLike(p) { // the command was repeated
 		return &Result{Plugins: versions[n-1:]}, nil
 	}
 	if err := checkNewestVersion(c.IfVersion, versions); err != nil {

@@ -351,3 +351,16 @@ func (b *metaBench) quarantine(id, name string, version int) *Result {
 	b.Helper()
 	return b.apply((&PutQuarantine{1, id, relay.Quarantine{Name: name, Version: version, Reason: "broke"}}).Encode())
 }
+
+func TestUploadingAModuleAgainGivesItTheClockOfTheAttempt(t *testing.T) {
+	b := &metaBench{t, statetest.NewMemory(nil), 0}
+	b.push(1, "a", "module")
+
+	plugin := &relay.Plugin{Tenant: 1, Name: "a", SHA256: digest([]byte("module")), AttemptClock: true}
+	again := &PutPlugin{Plugin: plugin}
+	for range 2 {
+		if got := b.refs(b.apply(again.Encode())); got != "a@2" {
+			t.Errorf("the version is %s", got)
+		}
+	}
+}
