@@ -138,7 +138,7 @@ slow-load:
 	testdata/databases/install
 	testdata/kafka/install
 	testdata/rabbitmq/install
-	$(call suite,slow,Load) -p 1 -timeout 45m
+	$(call suite,slow,Load) -p 1 -timeout 60m
 	$(MAKE) bench BENCHFLAGS='--fanout 1,10 --deliveries 20000'
 
 # These tests mostly wait, so all run at once. -v shows their figures.

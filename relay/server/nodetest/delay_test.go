@@ -191,3 +191,29 @@ func TestDelayIsAtMostHalfOfTheRetention(t *testing.T) {
 		d.api.Must(t, 400, "PATCH", d.path, `{"delay_ms":7200001}`)
 	})
 }
+
+func TestWebhookThatStartsInThePastKeepsItsDelay(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		earlier := &delayed{t: t, api: n.API}
+		earlier.publish("a1")
+		<-time.After(15 * time.Minute)
+		earlier.publish("a2", "b1", "c1")
+		<-time.After(time.Minute)
+
+		d := subscribeDelayed(t, n.API, 10*time.Minute, `,"since":1`)
+		d.publish("a3")
+		d.expectAfter(time.Minute, "a1")
+
+		n.Must(t, 200, "POST", d.path+"/resend", `{"event_id":"c1"}`)
+		d.expectAfter(7*time.Minute, "a1", "c1")
+
+		id := strings.TrimPrefix(d.path, "/api/webhooks/")
+		if state := n.Must(t, 200, "GET", "/api/attention", "").Raw; strings.Contains(state, id) {
+			t.Errorf("the webhook needs attention: %s", state)
+		}
+
+		d.expectAfter(90*time.Second, "a1", "a2", "b1", "c1")
+		d.expectAfter(time.Minute, "a1", "a2", "a3", "b1", "c1")
+	})
+}

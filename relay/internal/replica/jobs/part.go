@@ -244,6 +244,10 @@ func (p *part) stepOf(picks []resend.Pick, row *partitionstate.JobProgressRow) *
 	replaysSettled := j.Dismissed || j.Failures != nil
 
 	c := &partitionstate.JobStep{By: j.StartedBy}
+	if w := webhooks.Webhook(j.Webhook); w != nil && !j.AllWebhooks {
+		c.DelayMS = w.DelayMS
+	}
+
 	c.AdvanceJob = partitionstate.AdvanceJob{
 		Job:          j.Number,
 		Webhook:      j.Webhook,

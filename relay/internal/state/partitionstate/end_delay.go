@@ -30,7 +30,7 @@ func (a *applier) endDelay(c *EndDelay) {
 	for _, sequence := range c.Sequences {
 		w, ok := a.waitingDelivery(DeliveryKey{sequence, c.Webhook})
 		d := Delivery{State: w.row.State, Attempts: w.row.Attempts, Job: w.row.Job}
-		if !ok || !d.untried() || w.row.Failure != 0 {
+		if !ok || !d.untried() {
 			continue
 		}
 
@@ -38,6 +38,7 @@ func (a *applier) endDelay(c *EndDelay) {
 		a.queueAgain(sequence, c.Webhook, DeliveryRow{
 			State:         relay.Replaying,
 			Due:           stamp,
+			Failure:       w.row.Failure,
 			Accepted:      w.event.AcceptedAt,
 			Revision:      w.row.Revision,
 			OrderingGroup: relay.OrderingGroup(w.event.OrderingKey),
@@ -45,9 +46,11 @@ func (a *applier) endDelay(c *EndDelay) {
 	}
 }
 
-// untried reports whether a delivery waits for its first attempt, and is not a resend.
+// untried reports whether a delivery waits for its first attempt, and was not resent by its id.
 func (d *Delivery) untried() bool {
-	return (d.State == relay.Pending || d.State == relay.Backlog) && d.Attempts == 0 && d.Job == 0
+	isNew := (d.State == relay.Pending || d.State == relay.Backlog) && d.Job == 0
+	queuedByJob := d.State == relay.Replaying && d.Job != 0
+	return (isNew || queuedByJob) && d.Attempts == 0
 }
 
 // DelayedUntil returns when a delivery of an event is due, or 0 if the webhook's delay doesn't hold it back at a time.

@@ -152,6 +152,7 @@ type applier struct {
 	erasedCheck    map[uint64]bool // the results of isErased, by sequence
 	job            uint64          // the job that counts the outcomes of the deliveries that this entry queues; 0: none
 	inOrder        bool            // those deliveries join the waiting ones of their ordering key
+	delayMS        int64           // see JobStep.DelayMS
 	idsAreNew      bool            // see PreparedAccept.NewFrom
 	hasPacks       bool            // an event without data is in a pack
 }

@@ -1,6 +1,8 @@
 package partitionstate
 
 import (
+	"encoding/binary"
+
 	"github.com/omnisales/edgerelay/cluster/codec"
 	"github.com/omnisales/edgerelay/relay"
 )
@@ -13,6 +15,7 @@ type JobStep struct {
 	Replaced []Replacement // those of the queued deliveries that are superseded at once
 	Skips    []uint64      // the events whose waiting delivery to Webhook is skipped, ascending
 	By       string        // who skips them
+	DelayMS  int64         // of Webhook; no delivery is due sooner after its event's acceptance
 }
 
 // Replacement names the event that is sent in the place of a delivery.
@@ -34,6 +37,7 @@ func (s *JobStep) Encode() []byte {
 	}
 
 	b = codec.AppendBytes(appendSequences(b, s.Skips), s.By)
+	b = binary.AppendVarint(b, s.DelayMS)
 	return s.encodeAs(kindJobStep, b)
 }
 
@@ -48,12 +52,14 @@ func readJobStep(d *codec.Reader) *JobStep {
 
 	c.Skips = readSequences(d)
 	c.By = d.String()
+	c.DelayMS = d.Sint()
 	c.AdvanceJob = *readAdvanceJob(d)
 	return c
 }
 
 func (a *applier) jobStep(c *JobStep) {
 	a.inOrder = true
+	a.delayMS = c.DelayMS
 	a.advanceJobBy(c)
 }
 

@@ -88,10 +88,15 @@ func (a *applier) resendOne(stamp int64, c *Resend, sequence uint64) {
 	}
 }
 
-// sendAgain queues a delivery, due immediately, whatever its last outcome was. If it ever became a dead letter, it is
+// sendAgain queues a delivery, whatever its last outcome was. If it ever became a dead letter, it is
 // queued as a replay of that failure, so that it keeps the failure's id if it fails again.
 func (a *applier) sendAgain(stamp int64, c *Resend, e *relay.Event) {
-	p := DeliveryRow{State: relay.Replaying, Due: stamp, Accepted: e.AcceptedAt, Job: a.job}
+	due := stamp
+	if a.delayMS > 0 {
+		due = max(stamp, e.AcceptedAt+a.delayMS)
+	}
+
+	p := DeliveryRow{State: relay.Replaying, Due: due, Accepted: e.AcceptedAt, Job: a.job}
 	if e.HasTarget(c.Webhook) {
 		was, err := deliveryTo(a, e, c.Webhook)
 		a.setErr(err)
