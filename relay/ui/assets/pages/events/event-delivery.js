@@ -159,7 +159,9 @@ function Resend({d, e, onChange, children}) {
   };
   return html`<div class="resend">
     ${
-      (!isWaiting(d) || isSent || ['delayed', 'retry', 'retry_after', 'on_hold'].includes(d.waiting?.reason)) &&
+      (!isWaiting(d) ||
+        isSent ||
+        ['delayed', 'retry', 'retry_after', 'on_hold'].includes(d.waiting?.reason)) &&
       html`<${ActionButton} class="mini" action=${resend} success="Sending">
       ${!isWaiting(d) ? 'Resend' : d.waiting?.reason === 'delayed' ? 'Send now' : 'Try now'}</>`
     }
