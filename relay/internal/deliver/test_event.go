@@ -78,7 +78,13 @@ func (e *Engine) Test(
 	for _, header := range sent.Headers {
 		v.RequestHeaders = append(v.RequestHeaders, [2]string{header[0], destination.Mask})
 	}
-	o.Details = encodeDetails(v)
+
+	logged := *v
+	if webhook.ResponseEvent != "" { // it may be a real order, which no erasure would find here
+		logged.ResponseBody = nil
+	}
+	o.Details = encodeDetails(&logged)
+
 	v.TestPath = sent.Path
 	return o, v, nil
 }

@@ -80,6 +80,9 @@ func TestResponseBecomesAnEventThatIsLinkedToItsCause(t *testing.T) {
 
 		n.Must(t, 200, "POST", f.path+"/test", "")
 		<-time.After(time.Minute)
+		if log := n.Must(t, 200, "GET", f.path+"/logs", "").Raw; strings.Contains(log, "820982911946154508") {
+			t.Errorf("the log has a copy of a response: %s", log)
+		}
 		if ids := n.Must(t, 200, "GET", "/api/events?event=fetched", "").IDs(t); len(ids) != 2 {
 			t.Errorf("the events after a test are %v", ids)
 		}

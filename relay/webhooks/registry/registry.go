@@ -324,7 +324,8 @@ func (r *Registry) CountByEventType(tenant uint32, eventType string) (n int) {
 	for before := uint32(0); ; {
 		page := r.List(tenant, before, atOnce)
 		for _, w := range page {
-			if before = w.Ordinal; slices.Contains(w.Events, eventType) {
+			before = w.Ordinal
+			if slices.Contains(w.Events, eventType) || w.ResponseEvent == eventType {
 				n++
 			}
 		}

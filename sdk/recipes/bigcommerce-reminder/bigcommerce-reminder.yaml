@@ -1,5 +1,6 @@
 # Fetches each order again after two hours. If it still has the status Awaiting Payment, your service gets it in
 # data.body of an event, and can remind the shopper.
+# A waiting notice has only the order's id. So to erase a shopper, erase the ids of their orders too.
 # It needs the recipe bigcommerce in the same directory.
 # Tested against a mock.
 #
@@ -7,7 +8,7 @@
 event_types:
   - name: shop.order.checked
     references: [body.id, body.customer_id, body.billing_address.email]
-    sample: {status: 200, body: {id: 250, status_id: 7}}
+    sample: {status: 200, body: {id: 0, status_id: 7}}
 
 webhooks:
   - name: Check payment

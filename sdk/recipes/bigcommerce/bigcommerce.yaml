@@ -14,6 +14,7 @@ inbound:
     secret: ${BIGCOMMERCE_NOTICE_TOKEN}
     token_header: X-Notice-Token
     topic: body.scope
+    event_id: body.hash
     ordering_key: body.data.id
 
 event_types:
@@ -23,12 +24,13 @@ event_types:
   - name: bigcommerce.store.order.statusUpdated
     references: [data.id]
     sample: {scope: store/order/statusUpdated, data: {type: order, id: 250}}
+  # No order has the id 0, so a test changes none.
   - name: shop.order.fetched
     references: [body.id, body.customer_id, body.billing_address.email]
-    sample: {status: 200, body: {id: 250, status_id: 11}}
+    sample: {status: 200, body: {id: 0, status_id: 11}}
   - name: erp.order.saved
     references: [body.number]
-    sample: {status: 200, body: {number: SO-1001}, request: {data: {body: {id: 250}}}}
+    sample: {status: 200, body: {number: SO-1001}, request: {data: {body: {id: 0}}}}
 
 webhooks:
   - name: Fetch order

@@ -80,13 +80,9 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 // Milliseconds is a duration in whole milliseconds.
 type Milliseconds int
 
-// UnmarshalText accepts a duration such as 10s, or a number of milliseconds in any form that kong accepts for an int.
+// UnmarshalText accepts a duration such as 10s. It refuses a bare number except 0, because most people mean seconds.
 func (m *Milliseconds) UnmarshalText(text []byte) error {
-	n, err := strconv.ParseInt(string(text), 0, 0)
-	if err != nil {
-		n, err = countUnits(text, time.Millisecond)
-	}
-
+	n, err := countUnits(text, time.Millisecond)
 	*m = Milliseconds(n)
 	return err
 }

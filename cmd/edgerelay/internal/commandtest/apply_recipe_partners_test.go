@@ -1,6 +1,7 @@
 package commandtest_test
 
 import (
+	"crypto/sha1"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -89,7 +90,8 @@ func (b *bigCommerce) setStatus(id, status int) {
 	b.orders[key]["status_id"] = status
 	b.mu.Unlock()
 
-	notice := fmt.Sprintf(`{"scope":"store/order/%s","store_id":"1","data":{"type":"order","id":%d}}`, scope, id)
+	notice := fmt.Sprintf(`{"scope":"store/order/%s","data":{"type":"order","id":%d},"hash":"%x","created_at":%d}`,
+		scope, id, sha1.Sum([]byte(key)), time.Now().Unix())
 	b.notices.Send(b, 200, notice, "X-Notice-Token: BIGCOMMERCE_NOTICE_TOKEN")
 	<-time.After(10 * time.Second)
 }
@@ -188,6 +190,7 @@ func TestLineItemsRecipeSendsEachItemOnce(t *testing.T) {
 		s.wantInOrder("TEA", "CUP")
 
 		clitest.Run(s, s.node.URL, "webhooks", "resend", "Split orders", "o1").Want(s, 0)
+		clitest.Run(s, s.node.URL, "webhooks", "test", "Split orders").Want(s, 0)
 		<-time.After(time.Minute)
 		s.wantInOrder("TEA", "CUP")
 

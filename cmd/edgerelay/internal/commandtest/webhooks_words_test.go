@@ -36,7 +36,7 @@ func TestListFindsAWebhookByTheStatusThatItPrints(t *testing.T) {
 	})
 }
 
-func TestTimesHaveAUnitOrAreNumbers(t *testing.T) {
+func TestTimesHaveAUnitOrAreSeconds(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)
 		url := servertest.Respond(t, 200, "")
@@ -46,7 +46,7 @@ func TestTimesHaveAUnitOrAreNumbers(t *testing.T) {
 
 		for _, flags := range []string{
 			"--timeout 1m --initial-delay 1.5s --max-delay 1h --batch-wait 250ms",
-			"--timeout 60 --initial-delay 1500 --max-delay 3600000 --batch-wait 250",
+			"--timeout 60 --initial-delay 1500ms --max-delay 60m --batch-wait 0.25s",
 		} {
 			create(flags).Want(t, 0,
 				`"timeout_seconds":60,`, `"initial_delay_ms":1500,`, `"max_delay_ms":3600000,`, `"max_wait_ms":250}`)
@@ -54,6 +54,7 @@ func TestTimesHaveAUnitOrAreNumbers(t *testing.T) {
 
 		create("--timeout 1500ms").Want(t, 2, "--timeout: must be a multiple of 1s")
 		create("--timeout 0s").Want(t, 2, "--timeout: must be at least 1s")
+		create("--delay 120").Want(t, 2, `--delay: "120" is not a duration`)
 		create("--max-delay soon").Want(t, 2, `--max-delay: "soon" is not a duration`)
 	})
 }

@@ -445,8 +445,8 @@ func (h Handler) Delete() error {
 		warnings = append(warnings, relay.Warning{
 			Code:  "type_in_use",
 			Field: "name",
-			Message: fmt.Sprintf("%d webhooks still subscribe to this event type by name; "+
-				"they get no events of it until you create it again", n),
+			Message: fmt.Sprintf("%d webhooks still name this event type; until you create it again, "+
+				"it can't be published, and responses of this type have no schema or references", n),
 		})
 	}
 	return h.Succeed(200, map[string]string{"id": h.name(), "name": h.name()}, warnings...)

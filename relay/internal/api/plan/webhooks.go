@@ -157,6 +157,8 @@ func inherit(old *relay.Webhook, item planItem) *relay.Webhook {
 			w.Events = old.Events
 		case "latest_only":
 			w.LatestOnly = old.LatestOnly
+		case "response_event":
+			w.ResponseEvent = old.ResponseEvent
 		case "headers":
 			w.Headers = old.Headers
 		case "auth":

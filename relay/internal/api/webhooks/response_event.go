@@ -29,8 +29,7 @@ func (in *Input) checkResponseEvent(was string) error {
 		return relay.Invalid(field, "must not start with webhook. or delivery., which are reserved for system events")
 	case !known && name != was:
 		return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; add it first, with "+
-			"PUT /api/event-types/{name} or edgerelay event-types put",
-			decode.Shorten(name), types.Suggest(w.Tenant, name)))
+			"PUT /api/event-types/{name}", decode.Shorten(name), types.Suggest(w.Tenant, name)))
 	case w.Batch != nil:
 		return relay.Invalid(field, "can't be used with batches; set it or batch to null")
 	case slices.ContainsFunc(w.Events, relay.Reserved): // a response that fails would cause the next system event
