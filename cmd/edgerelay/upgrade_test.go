@@ -63,6 +63,9 @@ func TestUpgrade_RollingUpgrade(t *testing.T) {
 		}
 		r.Program = step.program
 		r.again(step.node)
+		if step.node == 0 {
+			wantNewSettingsRefused(t, apiOf(r.at(0)), plain.ID)
+		}
 	}
 	load.waitForProgress()
 	command(t, r.at(0).URL, "cluster", "verify").Want(t, 0, "node-1, node-2, node-3")
@@ -107,6 +110,16 @@ func TestUpgrade_RollingUpgrade(t *testing.T) {
 	r.Program = previous
 	r.again(0)
 	command(t, r.at(0).URL, "cluster", "verify").Want(t, 0, "node-1, node-2, node-3")
+}
+
+// wantNewSettingsRefused checks that a webhook gets no setting that nodes of the previous release would ignore.
+func wantNewSettingsRefused(t *testing.T, upgraded servertest.API, webhook string) {
+	for _, change := range []string{`{"method":"GET"}`, `{"response_event":"customer.updated"}`, `{"delay_ms":1000}`} {
+		r := upgraded.Ask(t, "PATCH", "/api/webhooks/"+webhook, change)
+		if r.Body.Success || !strings.Contains(r.Body.Error.Message, "upgrade") {
+			t.Errorf("%s in a mixed cluster: %s", change, r.Raw)
+		}
+	}
 }
 
 // formatOf returns the format of a node's backups. If all nodes run one program, it is that program's newest format.

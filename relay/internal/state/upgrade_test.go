@@ -42,7 +42,7 @@ func TestLogOfAnEarlierReleaseIsApplied(t *testing.T) {
 		"claim access token", "finish access token", "note silences", "adopt errors", "skip filter",
 		"accept kept", "release kept", "supersede", "accept micros",
 		"accept untimed", "await resend", "newest state", "shed", "expire remains", "job step", "withdraw",
-		"accept prepared", "end delay"} {
+		"response", "accept prepared", "end delay"} {
 		later[name] = all[name]
 		delete(all, name)
 	}

@@ -559,8 +559,9 @@ export class Routes extends Caller {
    * Attempt waiting deliveries now.
    *
    * Ends the webhook's retry delays and a `Retry-After` of its receiver, and lets an open circuit breaker test the
-   * receiver at once. An early retry doesn't use up an attempt. Limits and ordering keys still apply. If the webhook is
-   * paused or switched off, the response has the warning `webhook_held`.
+   * receiver at once. An early retry doesn't use up an attempt. Limits, ordering keys and `delay_ms` still apply. If
+   * the webhook is paused or switched off, the response has the warning `webhook_held`, and with a delay
+   * `delivery_waits`.
    */
   tryNow(id: string, options?: CallOptions): Promise<Tried> {
     return this.one('POST', path`/api/webhooks/${id}/try-now`, {}, options);
