@@ -116,7 +116,7 @@ func TestUpgrade_RollingUpgrade(t *testing.T) {
 func wantNewSettingsRefused(t *testing.T, upgraded servertest.API, webhook string) {
 	for _, change := range []string{`{"method":"GET"}`, `{"response_event":"customer.updated"}`, `{"delay_ms":1000}`} {
 		r := upgraded.Ask(t, "PATCH", "/api/webhooks/"+webhook, change)
-		if r.Body.Success || !strings.Contains(r.Body.Error.Message, "upgrade") {
+		if r.Body.Success || !strings.Contains(r.Body.Error.Message, "until all nodes run this version") {
 			t.Errorf("%s in a mixed cluster: %s", change, r.Raw)
 		}
 	}
