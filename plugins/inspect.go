@@ -66,7 +66,8 @@ func (h *Host) Inspect(ctx context.Context, tenant uint32, module []byte, trial 
 
 // checkSize refuses a module that is too large. A script counts without the module around it, as in its upload.
 func (h *Host) checkSize(module []byte) error {
-	kind, content := "module", module
+	kind := "module"
+	content := module
 	if script, _, ok := javascript.Unpack(module); ok {
 		kind = "script"
 		content = script

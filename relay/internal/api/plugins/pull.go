@@ -24,7 +24,8 @@ func (h Handler) Pull() error {
 	if err != nil {
 		return err
 	}
-	mediaType, extension := web.ModuleType, ".wasm"
+	mediaType := web.ModuleType
+	extension := ".wasm"
 	if script, ok := h.Plugins.Unpack(module); ok {
 		module = script
 		mediaType = "text/javascript"
