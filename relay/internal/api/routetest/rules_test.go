@@ -121,7 +121,7 @@ func TestInvalidMethodAndRulesAreRefused(t *testing.T) {
 		n := servertest.Start(t)
 		path := "/api/webhooks/" + n.Subscribe(t, "https://a.example/", "").ID
 		for _, c := range []struct{ field, value, want string }{
-			{"method", `"GET"`, "must be one of POST, PUT, PATCH, DELETE"},
+			{"method", `"HEAD"`, "must be one of POST, PUT, PATCH, DELETE"},
 			{"method", `"put"`, "must be one of POST, PUT, PATCH, DELETE"},
 			{"success", `"data.ok"`, "use status, headers, text or body"},
 			{"success", `true`, "string"},
