@@ -134,7 +134,8 @@ func (c *Case) Input() (in *relay.ChainInput, config []byte, err error) {
 		}
 		return in, config, nil
 	case c.Data != nil:
-		if e.Data, _, err = relay.ParseObject(c.Data, "data"); err != nil {
+		e.Data, _, err = relay.ParseObject(c.Data, "data")
+		if err != nil {
 			return nil, nil, err
 		}
 	default:

@@ -388,7 +388,10 @@ func (l *life) end() {
 		l.change(
 			ordinal,
 			func(w *relay.Webhook) {
-				w.Active, w.Paused, w.RateLimit, w.DelayMS = true, false, nil, min(w.DelayMS, 20_000)
+				w.Active = true
+				w.Paused = false
+				w.RateLimit = nil
+				w.DelayMS = min(w.DelayMS, 20_000)
 			},
 		)
 	}

@@ -261,14 +261,10 @@ func labelsOf(e *relay.Event) []string {
 // fieldWithValue returns the name of a reference that has the value, or "", and whether the search selects the event.
 // A response also has the references of the events that have led to it.
 func (c *referenceCursor) fieldWithValue(e *relay.Event, data []byte) (field string, selected bool) {
-	if e.Cause == nil {
-		return c.ownFieldWithValue(e, data)
-	}
-
+	step := e
 	for eventType, data := range response.Chain(e, data) {
-		step := &relay.Event{Type: eventType, OrderingKey: e.OrderingKey, Channels: e.Channels}
-		if eventType == e.Type && e.IndexedFields != 0 {
-			step = e
+		if eventType != step.Type { // the hashes in the header may be from the fields of any step
+			step = &relay.Event{Type: eventType}
 		}
 
 		found, ok := c.ownFieldWithValue(step, data)
