@@ -134,3 +134,9 @@ func earlier(a, b time.Time) time.Time {
 	}
 	return b
 }
+
+// GroupBacklog counts the deliveries of one group that wait for their first attempt: see Webhook.FairBy.
+type GroupBacklog struct {
+	Name    string // "": the events for which the expression has no value, and those of groups beyond the limit
+	Waiting int
+}

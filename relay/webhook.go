@@ -84,6 +84,8 @@ type Webhook struct {
 	LatestOnly *LatestOnly `json:"latest_only,omitempty" since:"11"`
 	// DelayMS is how long after its acceptance an event is due.
 	DelayMS int64 `json:"delay_ms,omitempty" since:"12"`
+	// FairBy is a CEL expression that names an event's group. Groups take turns. "" stands for the event's type.
+	FairBy string `json:"fair_by,omitempty" since:"12"`
 	// AutoReplay resends failures when the receiver works again, unless it has blamed their events.
 	AutoReplay  bool       `json:"auto_replay,omitempty" since:"7"`
 	MaxInFlight int        `json:"max_in_flight"`

@@ -54,6 +54,7 @@ type Filter struct {
 	maxCost uint64
 	scope   *scope
 	members memberUse
+	result  *cel.Type
 	doubled [maxDoublings]atomic.Pointer[Filter] // with higher limits, compiled for the first event that needs them
 }
 
@@ -190,8 +191,14 @@ func (s scope) compileAnyLength(source string, check func(*cel.Ast) error) (*Fil
 		return nil, fmt.Errorf("can't be evaluated: %s", oneLine(err.Error()))
 	}
 
-	members := membersOf(ast.NativeRep().Expr())
-	return &Filter{source: source, program: program, maxCost: s.maxCost, scope: &s, members: members}, nil
+	return &Filter{
+		source:  source,
+		program: program,
+		maxCost: s.maxCost,
+		scope:   &s,
+		members: membersOf(ast.NativeRep().Expr()),
+		result:  ast.OutputType(),
+	}, nil
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
