@@ -53,6 +53,12 @@ func (l *lane) setFirstUnread(sequence uint64) {
 		l.ordering.positionMoved()
 	}
 
+	p.passed.RemoveRange(0, sequence)
+	if l.listing != nil {
+		l.listing.unread.RemoveRange(0, sequence)
+		l.listing.inOrder.RemoveRange(0, sequence)
+	}
+
 	if sequence > p.lastUnread {
 		p.firstUnread = 0
 		l.givenUp = nil
@@ -75,7 +81,13 @@ func (l *lane) wantsEvents() bool {
 	if !l.hasDueEvents() || l.rowsComeFirst() {
 		return false
 	}
-	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom() || l.takesDueEvents()
+	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom() || l.readsEarly()
+}
+
+// readsEarly reports whether a lane that reads the log although it has room does so before it runs low. Other lanes get
+// new events at once, and batches, ordering keys and latest_only need them.
+func (l *lane) readsEarly() bool {
+	return (l.delays() || l.needsNames()) && !l.d.crowded() && l.waiting() < l.longQueue()/2
 }
 
 // rowsComeFirst reports whether the lane is working off backlog rows. All that it read now would only get rows too,
@@ -114,7 +126,7 @@ func (d *Dispatcher) readEvents() error {
 		if err != nil {
 			return err
 		}
-		d.takeRead(lanes, newArrivals(events), readThrough)
+		d.takeRead(lanes, newArrivals(events), nameGroups(lanes, events), readThrough)
 	}
 	return nil
 }
@@ -159,22 +171,19 @@ func (d *Dispatcher) nextWanting() *lane {
 }
 
 // takeRead gives lanes the deliveries that were read for them, as far as they have room.
-func (d *Dispatcher) takeRead(lanes map[uint32]*lane, arrivals []arrival, readThrough uint64) {
+func (d *Dispatcher) takeRead(lanes map[uint32]*lane, arrivals []arrival, names groupNames, readThrough uint64) {
 	now := d.engine.opt.Now()
 	d.engine.mu.Lock()
 	defer d.engine.mu.Unlock()
 
 	for _, a := range arrivals {
-		if known := d.window.events[a.event.sequence]; known != nil {
-			a.event = known
-		}
-
+		a.event = d.window.shared(a.event)
 		for _, target := range a.targets {
 			switch l := lanes[target.Webhook]; {
-			case l == nil || !l.position.isUnread(a.event.sequence):
+			case l == nil || !l.position.mustTake(a.event.sequence):
 			case d.ended[deliveryKey{a.event.sequence, l.webhook}]:
 			case l.hasRoom() && !l.stopsAt(a.event):
-				l.admit(a.event, target.Revision, now)
+				l.admit(a.deliveryTo(l, target, names), now)
 			default:
 				l.setFirstUnread(a.event.sequence)
 				delete(lanes, l.webhook)
@@ -195,6 +204,12 @@ func (d *Dispatcher) takeRead(lanes map[uint32]*lane, arrivals []arrival, readTh
 type arrival struct {
 	event   *windowEvent
 	targets []relay.Target
+}
+
+// deliveryTo returns the event's delivery in a lane.
+func (a arrival) deliveryTo(l *lane, target relay.Target, names groupNames) *delivery {
+	ev := a.event
+	return &delivery{windowEvent: ev, revision: target.Revision, groupName: names.of(l, ev.sequence, ev.eventType)}
 }
 
 // newArrivals copies the events, so call it without Engine.mu.

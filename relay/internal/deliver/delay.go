@@ -56,6 +56,7 @@ func (l *lane) setDelay(ms int64) {
 
 	l.delay.logUntil = 0
 	l.delay.rowsUntil = 0
+	l.listAgain()
 	l.requestEvents()
 	if ms > was {
 		l.spillQueued(l.isEarly)
@@ -81,16 +82,18 @@ func (l *lane) stopsAt(ev *windowEvent) bool {
 
 // lastDue returns the latest acceptance of an event that the lane would take now, in unix ms.
 func (l *lane) lastDue() int64 {
-	if !l.delays() || l.position.isUnread(l.delay.rowsThrough) {
+	if l.position.isUnread(l.delay.rowsThrough) {
+		return partitionstate.AnyTime
+	}
+	return l.dueThrough()
+}
+
+// dueThrough returns the latest acceptance of an event that is due, in unix ms.
+func (l *lane) dueThrough() int64 {
+	if !l.delays() {
 		return partitionstate.AnyTime
 	}
 	return l.d.clock.now().UnixMilli() - l.delay.ms.Load()
-}
-
-// takesDueEvents reports whether a delayed lane reads its due events before it runs low. Other lanes get new events at
-// once too, and batches, ordering keys and latest_only need them.
-func (l *lane) takesDueEvents() bool {
-	return l.delays() && !l.d.crowded() && l.waiting() < l.longQueue()/2
 }
 
 // requireRows makes the lane give rows to its deliveries up to an event, even if they are not due.

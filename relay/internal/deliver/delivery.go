@@ -23,6 +23,9 @@ type delivery struct {
 	failed        bool   // it is a listed failure that is resent automatically
 	retried       bool   // its last attempt has failed
 	source        turn.Source
+	groupName     string    // see lane.groupOf
+	group         *group    // nil: not looked up yet, or its source has no groups
+	passes        bool      // it was taken from the log before earlier events
 	waitsSince    int64     // when it or its timer was due, unix ms; see also makeHead
 	jobRate       int32     // deliveries per second of its replay job; 0: no limit
 	parkedBytes   int32     // what lane.park has counted for it
@@ -131,6 +134,9 @@ func (l *lane) newParked(e *relay.Event, row partitionstate.DeliveryRow, s turn.
 		reresolved:    row.Revision != 0,
 	}
 	dl.waitsSince = max(dl.dueAt(), row.Due)
+	if s.HasGroups() {
+		dl.groupName = l.groupName(e)
+	}
 	if dl.job != 0 && !dl.failed {
 		dl.jobRate = int32(l.d.partition.JobRate(e.Tenant, l.webhook, row.Job))
 	}

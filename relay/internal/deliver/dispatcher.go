@@ -39,6 +39,7 @@ type Dispatcher struct {
 	closed    bool // the partition accepts no more published events
 	cursor    cursor
 	catchUp   catchUp
+	listings  listings
 	window    window
 	timers    retryTimers
 	lanes     map[uint32]*lane // by webhook
@@ -95,6 +96,7 @@ func newDispatcher(e *Engine, partition partitionstate.Leader) *Dispatcher {
 		needMaintenance: map[*lane]bool{},
 		window:          window{events: map[uint64]*windowEvent{}},
 		catchUp:         catchUp{byBlock: map[uint64]map[*lane]bool{}},
+		listings:        listings{changed: map[*lane]bool{}, ofLog: map[*lane]bool{}},
 		erasures:        erasures{recent: map[uint64]bool{}},
 		ended:           map[deliveryKey]bool{},
 		past:            map[deliveryKey]*pastAttempts{},
@@ -178,7 +180,7 @@ func (d *Dispatcher) Applied(r *partitionstate.Result) {
 	}
 
 	d.advanceCursor()
-	if d.spilling > 0 || !d.checking && len(d.cursor.holders) > 0 {
+	if d.spilling > 0 || !d.checking && d.needsCheck() {
 		d.wake()
 	}
 }
@@ -191,25 +193,28 @@ func (d *Dispatcher) offer(a arrival, now time.Time) {
 			d.engine.bursts.noteQuiet(now)
 		}
 
-		if d.cursor.restoring || l.position.behind() || l.delays() || !l.hasRoom() {
+		if d.cursor.restoring || l.position.behind() || l.delays() || !l.hasRoom() || l.awaitsNames() {
 			l.noteUnreadKey(a.event.orderingGroup)
 			l.leaveUnread(a.event.sequence, a.event.sequence)
 		} else {
-			l.admit(a.event, target.Revision, now)
+			l.admit(a.deliveryTo(l, target, nil), now)
 		}
 	}
 }
 
 // admit takes a new delivery from the log, into the lane's queue or into its backlog.
-func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
+func (l *lane) admit(dl *delivery, now time.Time) {
 	d := l.d
+	ev := dl.windowEvent
 	erased := d.erasures.includes(ev)
 	d.window.open(ev)
-	l.position.open = append(l.position.open, openDelivery{ev.sequence, ev})
+	l.position.add(ev)
+	l.unlist(dl)
 	l.holdCursor()
 	l.endpoint.newest = newestDelivery{l, ev.sequence}
 
-	dl := &delivery{windowEvent: ev, lane: l, revision: revision, orderingGroup: ev.orderingGroup}
+	dl.lane = l
+	dl.orderingGroup = ev.orderingGroup
 	dl.waitsSince = min(dl.dueAt(), now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
 	if ev.steps > 0 && l.isOrdered(dl.orderingGroup) {
@@ -223,7 +228,7 @@ func (l *lane) admit(ev *windowEvent, revision uint32, now time.Time) {
 		l.spill(dl)
 	case l.isOrdered(dl.orderingGroup):
 		l.ordering.enqueue(dl)
-	case l.backlog.exists && !l.backlog.setAside:
+	case l.backlog.exists && !l.backlog.setAside && !dl.passes:
 		l.spill(dl)
 	default:
 		l.addAt(dl, now)
@@ -262,8 +267,11 @@ func (d *Dispatcher) outcomeCommitted(o *relay.Outcome) {
 		}
 	}
 	if o.State == relay.Backlog && (l == nil || !l.isOrdered(o.OrderingGroup)) {
-		d.lane(o.Webhook).addBacklogRow(o.Sequence)
-	} else if l != nil {
+		l = d.lane(o.Webhook)
+		l.addBacklogRow(o.Sequence)
+	}
+	if l != nil {
+		l.listOutcome(o)
 		l.dropIfDeleted()
 	}
 }
@@ -277,6 +285,7 @@ func (d *Dispatcher) lane(webhook uint32) *lane {
 			d:        d,
 			webhook:  webhook,
 			parked:   map[uint64]*delivery{},
+			groups:   groups{byName: map[string]*group{}},
 			endpoint: d.engine.endpointOf(webhook),
 		}
 		l.endpoint.lanes = append(l.endpoint.lanes, l)

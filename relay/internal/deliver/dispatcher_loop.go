@@ -51,7 +51,10 @@ func (d *Dispatcher) runRound(started *bool) (again time.Duration, err error) {
 	d.lookUpDeleted()
 	d.checkLanes()
 	d.writeSpills()
-	reads := []func() error{d.takeDueTimers, d.readErasedRows, d.takeSteps, d.refillLanes, d.readEvents}
+	reads := []func() error{
+		d.takeDueTimers, d.readErasedRows, d.takeSteps, d.refillLanes, d.readEvents,
+		d.listEvents, d.listRows, d.readPassing,
+	}
 	for _, read := range reads {
 		if err := read(); err != nil {
 			return 0, err
@@ -68,11 +71,12 @@ func (d *Dispatcher) nextRound() time.Duration {
 	if due := d.timers.nextDue; due != math.MaxInt64 {
 		wait = min(wait, time.Duration(due-d.clock.now().UnixMilli())*time.Millisecond)
 	}
-	if d.catchUp.wanting.Len() > 0 || d.spilling > 0 || len(d.erasures.cancels) > 0 || d.steps.Len() > 0 {
+	hasReads := d.catchUp.wanting.Len() > 0 || d.listings.hasWork()
+	if hasReads || d.spilling > 0 || len(d.erasures.cancels) > 0 || d.steps.Len() > 0 {
 		return 0
 	}
 
-	d.checking = len(d.cursor.holders) > 0
+	d.checking = d.needsCheck()
 	if d.checking {
 		wait = min(wait, checkEvery-time.Since(d.checkedAt))
 	}
@@ -89,6 +93,7 @@ func (d *Dispatcher) findBacklogs() error {
 	for _, w := range webhooks {
 		l := d.lane(w)
 		l.backlog.exists = true
+		l.listAgain()
 		l.updateMaintenance()
 	}
 	return nil

@@ -45,7 +45,7 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 		return
 	}
 
-	if l.position.isUnread(sequence) {
+	if l.position.mustTake(sequence) {
 		if l.givenUp == nil {
 			l.givenUp = map[uint64]bool{}
 		}
@@ -62,7 +62,7 @@ func (d *Dispatcher) giveUp(sequence uint64, webhook uint32) {
 
 // hurryTo lets the lane reach an unread event soon, by giving rows to the deliveries before it.
 func (l *lane) hurryTo(sequence uint64) {
-	if l.position.isUnread(sequence) {
+	if l.position.mustTake(sequence) {
 		l.requireRows(sequence)
 	}
 }

@@ -32,6 +32,12 @@ type lane struct {
 	givenUp       map[uint64]bool // unread deliveries that a user has given up, by sequence
 	delay         delay
 
+	groups        groups
+	listing       *listing // nil: nothing is listed
+	listsRows     bool     // it is in listings.ofRows
+	passRequested bool     // it is in listings.passing
+	passing       int      // the part of queuedNew that has passed unread events
+
 	spills []*delivery // they are in no queue and need a backlog row
 
 	queue     turn.Queue[*delivery]
@@ -72,6 +78,7 @@ func (l *lane) refresh() {
 		}
 		l.batching.configure(w)
 		l.setDelay(w.DelayMS)
+		l.setFairBy(w.FairBy)
 	} else {
 		l.batching = batching{open: l.batching.open}
 		l.paused = !l.deleted
@@ -84,6 +91,7 @@ func (l *lane) refresh() {
 		}
 	}
 	l.updateMaintenance()
+	l.requestPassing()
 	l.d.engine.schedule(l)
 	l.dropIfDeleted()
 }
@@ -124,6 +132,7 @@ func (l *lane) drop() {
 	}
 	delete(l.d.lanes, l.webhook)
 	delete(l.d.needMaintenance, l)
+	l.dropListing()
 	l.endpoint.removeLane(l)
 	l.endpoint.dropIfIdle()
 }
@@ -210,7 +219,7 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 	if dl.parked {
 		l.park(dl)
 	}
-	l.queue.Push(dl.source, dl)
+	l.queue.Push(dl.source, l.placeOf(dl), dl)
 	l.countQueued(dl, 1)
 	if l.paused {
 		l.updateMaintenance()
@@ -220,7 +229,7 @@ func (l *lane) addAt(dl *delivery, now time.Time) {
 
 // pushFront makes a delivery the first one of its source.
 func (l *lane) pushFront(dl *delivery) {
-	l.queue.PushFront(dl.source, dl)
+	l.queue.PushFront(dl.source, l.placeOf(dl), dl)
 	l.countQueued(dl, 1)
 	l.updateMaintenance()
 }
@@ -240,7 +249,13 @@ func (l *lane) popFirst() *delivery {
 	l.countQueued(dl, -1)
 
 	l.requestEvents()
-	if l.hasRows(dl.source) && l.queue.LenOf(dl.source) <= min(l.throughput.recent(), l.longQueue()/2)/2 {
+	l.requestPassing()
+	if !l.hasRows(dl.source) {
+		return dl
+	}
+
+	low := l.queue.LenOf(dl.source) <= min(l.throughput.recent(), l.longQueue()/2)/2
+	if low || l.lacksGroups(dl.source) {
 		l.d.wake()
 	}
 	return dl
@@ -248,9 +263,18 @@ func (l *lane) popFirst() *delivery {
 
 // countQueued counts a delivery that begins (1) or ends (-1) to wait in memory.
 func (l *lane) countQueued(dl *delivery, n int) {
-	if l.d.queued += n; !dl.parked {
+	l.d.queued += n
+	if !dl.parked {
 		l.queuedNew += n
 		l.d.queuedNew += n
+	}
+	if dl.passes && !dl.parked {
+		l.passing += n
+	}
+
+	if g := l.groupOf(dl); g != nil {
+		g.inMemory += n
+		l.noteHunger(g)
 	}
 }
 
@@ -299,6 +323,9 @@ func (l *lane) startFirst(now time.Time) {
 	l.d.inFlight++
 	l.inFlight.add(dl)
 	dl.start(now)
+	if dl.group != nil {
+		dl.group.place.Group.Served(now)
+	}
 	l.endpoint.countResend(dl)
 	if q := l.queueHeadedBy(dl); q != nil {
 		q.started = dl.sequence

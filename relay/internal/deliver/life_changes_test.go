@@ -59,10 +59,11 @@ func (l *life) deleteWebhook(ordinal uint32) {
 }
 
 func (l *life) changeOne() {
-	n, ordinal := l.rng.IntN(11), l.one()
+	n, ordinal := l.rng.IntN(12), l.one()
 	limit := []*relay.RateLimit{nil, {PerSecond: 1, Burst: 1}, {PerSecond: 5, Burst: 3}}[l.rng.IntN(3)]
 	some, batch, latest := 1+l.rng.IntN(8), l.drawBatch(), l.drawLatestOnly()
 	delay := l.drawDelay()
+	fairBy := l.drawFairBy()
 	l.change(ordinal, func(w *relay.Webhook) {
 		switch n {
 		case 0, 1:
@@ -81,10 +82,16 @@ func (l *life) changeOne() {
 			w.LatestOnly = latest
 		case 8, 9:
 			w.DelayMS = delay
+		case 10:
+			w.FairBy = fairBy
 		default:
 			w.MaxInFlight, w.MaxRetries, w.URL = some, 1+some/2, fmt.Sprintf("http://127.0.0.1:%d", 1000+some%3)
 		}
 	})
+}
+
+func (l *life) drawFairBy() string {
+	return []string{"", "", "data.shop", "data.missing"}[l.rng.IntN(4)]
 }
 
 // drawDelay returns a delay of up to half of the retention, or 0.

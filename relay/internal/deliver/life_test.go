@@ -182,7 +182,13 @@ func (l *life) run() {
 	for _, ordinal := range l.webhooks {
 		batch, latest := l.drawBatch(), l.drawLatestOnly()
 		delay := l.drawDelay()
-		l.change(ordinal, func(w *relay.Webhook) { w.Batch, w.LatestOnly, w.DelayMS = batch, latest, delay })
+		fairBy := l.drawFairBy()
+		l.change(ordinal, func(w *relay.Webhook) {
+			w.Batch = batch
+			w.LatestOnly = latest
+			w.DelayMS = delay
+			w.FairBy = fairBy
+		})
 	}
 	steps := *lifeSteps
 	if testing.Short() {
@@ -255,7 +261,7 @@ func (l *life) draw() (events []partitionstate.NewEvent) {
 				Type:        []string{"order.created", replaceable[0], replaceable[0], replaceable[1]}[l.rng.IntN(4)],
 				OrderingKey: []string{"", "a", "b"}[l.rng.IntN(3)],
 				CreatedAt:   time.Now().Unix(),
-				Data:        []byte(`{}`),
+				Data:        fmt.Appendf(nil, `{"shop":%d}`, l.rng.IntN(3)),
 			},
 		}
 		binary.BigEndian.PutUint64(e.Digest[:], uint64(l.sent))

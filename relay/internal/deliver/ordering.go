@@ -26,6 +26,7 @@ type orderQueue struct {
 	written     uint64      // rows written since the queue exists; shows whether one was written during a read
 	wantsRows   bool        // it is in one of the lists of orderQueues that wait for a read
 	source      turn.Source // of its first row, as far as that is known: FromKey or FromResentKey
+	readsAs     *group      // in whose turn its rows are read; nil: not known yet
 	preceded    bool        // an event was resent that belongs before those in memory
 	checkedIn   uint64      // the orderQueues.round in which the predecessors were last asked about it
 	// failed is the sequence of the last head that waited for a retry, and failedAt since when: see noteFailed.
@@ -52,7 +53,8 @@ type orderQueues struct {
 	groupOf map[uint64]uint64 // group of each head and each uncommitted delivery, by sequence
 	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
 	// next event the lane may not have taken from the log yet.
-	wantRows, wantResentRows, wantLog queue.Ring[uint64]
+	wantRows, wantResentRows queue.Fair[*group, uint64] // by orderQueue.readsAs
+	wantLog                  queue.Ring[uint64]
 	// rowsSince is when the first event of the last group from wantRows was due, in unix ms.
 	rowsSince int64
 	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
@@ -82,6 +84,7 @@ func (l *lane) isOrdered(group uint64) bool { return l.ordering != nil && group 
 func (l *lane) setOrdered(ordered bool) {
 	switch {
 	case ordered == (l.ordering != nil):
+		return
 	case ordered:
 		l.ordering = &orderQueues{
 			lane:          l,
@@ -104,7 +107,7 @@ func (l *lane) setOrdered(ordered bool) {
 		for _, q := range l.ordering.byGroup {
 			for q.waiting.Len() > 0 {
 				dl := q.waiting.Pop()
-				l.queue.Push(dl.source, dl)
+				l.queue.Push(dl.source, l.placeOf(dl), dl)
 			}
 		}
 		l.ordering = nil
@@ -113,6 +116,7 @@ func (l *lane) setOrdered(ordered bool) {
 		l.backlog.restart = true
 		l.d.wake()
 	}
+	l.listAgain()
 }
 
 // awaitRowsBeingWritten lets keys wait for the deliveries that have left the lane's queue, but whose outcome is not
@@ -393,9 +397,9 @@ func (o *orderQueues) startNext(q *orderQueue) {
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
 	if wanting := o.wanting(q.source); q.keepsTurn() {
-		wanting.PushFront(q.group)
+		wanting.PushFront(q.readsAs, q.group)
 	} else {
-		wanting.Push(q.group)
+		wanting.Push(q.readsAs, q.group)
 	}
 	o.lane.updateMaintenance()
 }

@@ -133,7 +133,7 @@ func (c *combination) step(result *stepResult) *rowRead {
 	if n := q.waiting.Len(); n > 0 {
 		after = q.waiting.At(n - 1).sequence
 	}
-	before := c.queues.firstGap(q)
+	before := q.firstGap()
 
 	var rows []*delivery
 	l.settledDuringRead = map[uint64]bool{}
@@ -182,7 +182,8 @@ func (c *combination) runOf(rows []*delivery, latest *relay.LatestOnly) (run []*
 		}
 	}
 	for _, dl := range slices.DeleteFunc(rows, ended) {
-		if l.parked[dl.sequence] != nil { // it is in flight since before the lane was ordered
+		startedUnordered := l.parked[dl.sequence] != nil
+		if startedUnordered || l.mayFollowUnread(dl.sequence, q.group) {
 			break
 		}
 		run = append(run, dl)

@@ -129,7 +129,7 @@ func (l *lane) hurryToNewest() {
 
 	p := &l.position
 	mayReplace := l.sendsLatestOnly() && l.hasDueEvents() && l.ordering.distinctUnread == nil
-	if mayReplace && !l.takesDueEvents() && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
+	if mayReplace && !l.readsEarly() && p.lastUnread-p.firstUnread > uint64(soon*l.throughput.recent()) {
 		l.rowsThrough = max(l.rowsThrough, p.lastUnread)
 	}
 }

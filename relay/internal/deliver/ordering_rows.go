@@ -18,7 +18,7 @@ func sourceOf(row partitionstate.DeliveryRow) turn.Source {
 }
 
 // wanting returns the groups of a source whose next rows must be read.
-func (o *orderQueues) wanting(s turn.Source) *queue.Ring[uint64] {
+func (o *orderQueues) wanting(s turn.Source) *queue.Fair[*group, uint64] {
 	if s == turn.FromResentKey {
 		return &o.wantResentRows
 	}
@@ -29,7 +29,7 @@ func (o *orderQueues) wanting(s turn.Source) *queue.Ring[uint64] {
 func (o *orderQueues) positionMoved() {
 	for o.wantLog.Len() > 0 {
 		if q := o.byGroup[o.wantLog.Pop()]; q != nil {
-			o.wanting(q.source).Push(q.group)
+			o.wanting(q.source).Push(q.readsAs, q.group)
 		}
 	}
 	o.lane.updateMaintenance()
@@ -116,7 +116,7 @@ type groupRows struct {
 // readNextOfGroup reads the next rows of an ordering group into memory. Then it calls done, with Engine.mu.
 func (l *lane) readNextOfGroup(group uint64, done func(error)) *rowRead {
 	o := l.ordering
-	if o.byGroup[group] == nil {
+	if o.byGroup[group] == nil || !o.byGroup[group].wantsRows {
 		done(nil)
 		return nil
 	}
@@ -172,27 +172,22 @@ func (o *orderQueues) useRows(q *orderQueue, rows groupRows, settled map[uint64]
 	}
 }
 
-// firstGap returns the sequence from which a queue's rows may be incomplete.
-func (o *orderQueues) firstGap(q *orderQueue) uint64 {
-	first := uint64(math.MaxUint64)
-	if len(q.uncommitted) > 0 {
-		first = slices.Min(q.uncommitted)
+// firstGap returns the sequence from which a queue's rows may be incomplete, because some are being written. Events that
+// are still unread may be missing too: see lane.mayFollowUnread.
+func (q *orderQueue) firstGap() uint64 {
+	if len(q.uncommitted) == 0 {
+		return math.MaxUint64
 	}
-
-	// An earlier leader may have written rows for events that are not read yet. A resend doesn't wait for events that
-	// are not due.
-	if o.lane.hasDueEvents() && o.lane.position.isUnread(first) {
-		return o.lane.position.firstUnread
-	}
-	return first
+	return slices.Min(q.uncommitted)
 }
 
 // admitRows adds deliveries that were read from their rows to a queue without an active delivery. settled has those
 // that became final meanwhile.
 func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint64]bool, failed bool) {
 	d := o.lane.d
-	first := o.firstGap(q) // deliveries from here on may not be the next
-	unread := o.lane.hasDueEvents() && o.lane.position.isUnread(first)
+	gap := q.firstGap()
+	mayBeNext := func(sequence uint64) bool { return sequence < gap && !o.lane.mayFollowUnread(sequence, q.group) }
+
 	next := rows.later // the first delivery that is not taken
 	for _, dl := range rows.deliveries {
 		// The latter is in flight since before the lane was ordered.
@@ -207,7 +202,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		}
 
 		mayWait := !d.erasures.includes(dl.windowEvent) && o.lane.hasMemoryFor(dl.source)
-		if dl.sequence >= first || o.lane.paused || q.head != 0 && !mayWait {
+		if !mayBeNext(dl.sequence) || o.lane.paused || q.head != 0 && !mayWait {
 			next = dl.sequence
 			rows.whole = false // the rest is read again
 			break
@@ -219,7 +214,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		}
 		o.admitRow(q, dl)
 	}
-	if q.head == 0 && rows.whole && rows.later != 0 && rows.later < first && !settled[rows.later] {
+	if q.head == 0 && rows.whole && rows.later != 0 && mayBeNext(rows.later) && !settled[rows.later] {
 		o.setHead(q, rows.later)
 		q.noteFailed(o.lane.dueSince(rows.laterAccepted))
 		o.replaceFailedHead(q)
@@ -234,7 +229,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	switch {
 	case q.head == 0 && failed:
 		o.requestRows(q) // the next round reads it again
-	case q.head == 0 && unread && next >= first:
+	case q.head == 0 && len(q.uncommitted) == 0 && o.lane.mayFollowUnread(next, q.group):
 		q.wantsRows = true
 		o.wantLog.Push(q.group)
 	case q.head == 0 && len(q.uncommitted) == 0:

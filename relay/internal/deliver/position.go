@@ -3,6 +3,8 @@ package deliver
 import (
 	"cmp"
 	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2/roaring64"
 )
 
 // position is how far a lane has come in the log. It concerns only new deliveries, which have no row. Guarded by
@@ -14,6 +16,7 @@ type position struct {
 
 	// The lane's deliveries of these events, both included, are only on disk. firstUnread is 0 if the lane keeps up.
 	firstUnread, lastUnread uint64
+	passed                  roaring64.Bitmap // except for these, which it has taken for their groups
 }
 
 // openDelivery is settled when its first outcome is committed.
@@ -27,19 +30,37 @@ func (p *position) behind() bool { return p.firstUnread != 0 }
 
 func (p *position) isUnread(sequence uint64) bool { return p.behind() && sequence >= p.firstUnread }
 
+// mustTake reports whether the lane has yet to take its delivery of an event from the log.
+func (p *position) mustTake(sequence uint64) bool {
+	return p.isUnread(sequence) && !p.passed.Contains(sequence)
+}
+
 // oldest returns the first event that the cursor must not pass, or 0 if there is none.
 func (p *position) oldest() uint64 {
-	if len(p.open) > 0 {
+	if len(p.open) > 0 && !p.isUnread(p.open[0].sequence) {
 		return p.open[0].sequence
 	}
 	return p.firstUnread
 }
 
-// find returns a delivery that is not settled, or nil.
-func (p *position) find(sequence uint64) *openDelivery {
-	i, found := slices.BinarySearchFunc(p.open, sequence, func(o openDelivery, sequence uint64) int {
+// add adds an open delivery.
+func (p *position) add(ev *windowEvent) {
+	at := len(p.open)
+	if at > 0 && p.open[at-1].sequence > ev.sequence {
+		at, _ = p.search(ev.sequence)
+	}
+	p.open = slices.Insert(p.open, at, openDelivery{ev.sequence, ev})
+}
+
+func (p *position) search(sequence uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(p.open, sequence, func(o openDelivery, sequence uint64) int {
 		return cmp.Compare(o.sequence, sequence)
 	})
+}
+
+// find returns a delivery that is not settled, or nil.
+func (p *position) find(sequence uint64) *openDelivery {
+	i, found := p.search(sequence)
 	if !found || p.open[i].event == nil {
 		return nil
 	}

@@ -48,6 +48,7 @@ func (l *lane) noteBody(dl *delivery) {
 func (l *lane) park(dl *delivery) {
 	l.unpark(dl.sequence)
 	l.parked[dl.sequence] = dl
+	l.unlist(dl)
 	dl.parkedBytes = int32(len(dl.body) + deliveryOverhead)
 	l.parkedBytes += int64(dl.parkedBytes)
 	l.d.parkedBytes += int64(dl.parkedBytes)
@@ -114,8 +115,11 @@ func (l *lane) wantsRows(s turn.Source) bool {
 	if !l.hasRows(s) || l.paused {
 		return false
 	}
-	low := l.queue.LenOf(s) <= l.readAhead()/2 || l.queue.Len() < l.eventsPerBatch()
-	return low && l.hasMemoryFor(s)
+	return (l.runsLow(s) || l.lacksGroups(s)) && l.hasMemoryFor(s)
+}
+
+func (l *lane) runsLow(s turn.Source) bool {
+	return l.queue.LenOf(s) <= l.readAhead()/2 || l.queue.Len() < l.eventsPerBatch()
 }
 
 func (l *lane) wantsAnyRows() bool { return slices.ContainsFunc(sourcesOfRows, l.wantsRows) }
@@ -169,6 +173,9 @@ func (l *lane) refillFrom(s turn.Source) error {
 	l.d.engine.mu.Lock()
 	wanted := l.wantsRows(s)
 	n := l.readAhead()
+	if wanted && !l.runsLow(s) {
+		n = min(l.ordering.wantRows.Tenants(), rowsPerLoad) // one key for each group; see lacksGroups
+	}
 	hasLateRows := l.backlog.late.Len() > 0
 	l.d.engine.mu.Unlock()
 

@@ -217,10 +217,10 @@ func (s *sim) explain(e *Engine) {
 				continue
 			}
 			s.t.Logf(
-				"predecessors were clear in round %d, unconfirmed groups %x, groups to read %x",
+				"predecessors were clear in round %d, unconfirmed groups %x, %d groups to read",
 				l.ordering.clearIn,
 				l.ordering.unconfirmed,
-				l.ordering.wantRows,
+				l.ordering.wantRows.Len(),
 			)
 			for id, q := range l.ordering.byGroup {
 				s.t.Logf(

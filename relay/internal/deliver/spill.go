@@ -21,7 +21,11 @@ const (
 	spillsPerRound = 1024
 )
 
-// checkLanes gives rows to the deliveries that have held the cursor for too long, and stores the lanes' positions.
+// needsCheck reports whether checkLanes has anything to do.
+func (d *Dispatcher) needsCheck() bool { return len(d.cursor.holders)+len(d.listings.changed) > 0 }
+
+// checkLanes gives rows to the deliveries that have held the cursor for too long, stores the lanes' positions, and
+// updates their listings.
 func (d *Dispatcher) checkLanes() {
 	e := d.engine
 	e.mu.Lock()
@@ -48,8 +52,12 @@ func (d *Dispatcher) checkLanes() {
 		inFlight = append(inFlight, l.slowAttempts(now)...)
 	}
 	d.savePositions()
+	unread := d.checkListings()
 	e.mu.Unlock()
 
+	if unread != nil {
+		d.listings.keys.sweep(unread.Contains)
+	}
 	for _, dl := range inFlight {
 		d.spillInFlight(dl, dl.backlogOutcome())
 	}
@@ -67,6 +75,16 @@ func (l *lane) heldTooLong(dl *delivery, now time.Time) bool {
 	return held >= holdLimit || held > spillAfter && l.overdue()
 }
 
+// holdsTooLong reports whether a new delivery in the queue needs a row.
+func (l *lane) holdsTooLong(now time.Time) bool {
+	for dl := range l.queue.FirstOfEach(turn.FromLog) {
+		if l.heldTooLong(dl, now) {
+			return true
+		}
+	}
+	return false
+}
+
 // spillLongWaiting gives rows to the queues whose first delivery has waited for too long.
 func (l *lane) spillLongWaiting(now time.Time) {
 	switch {
@@ -75,7 +93,7 @@ func (l *lane) spillLongWaiting(now time.Time) {
 	case l.queue.LenOf(turn.FromLog) == 0:
 	case l.waitsFor == relay.WaitBatch:
 		l.d.engine.schedule(l) // an overdue lane waits less for a full batch
-	case l.heldTooLong(l.queue.FirstOf(turn.FromLog), now):
+	case l.holdsTooLong(now):
 		l.spillQueued(func(dl *delivery) bool { return !dl.parked })
 	}
 
@@ -159,6 +177,7 @@ func (d *Dispatcher) takeSpills() (deliveries []*delivery) {
 
 		d.spilling -= n
 		l.requestEvents()
+		l.requestPassing()
 	}
 
 	d.spillers = slices.DeleteFunc(d.spillers, func(l *lane) bool { return len(l.spills) == 0 })

@@ -95,14 +95,21 @@ func (ep *endpoint) rank() (best turn.Rank) {
 		return best
 	}
 
-	order := turn.OrderAt(ep.engine.opt.Now())
+	order := turn.OrderAt(ep.engine.opt.Now(), turn.SeveralGroups)
+	var groups turn.GroupID
 	for _, l := range ep.lanes {
 		if l.requestsWanted() == 0 || !l.d.partition.HasLease() {
 			continue
 		}
+
+		groups = groups.And(l.queue.GroupID())
 		if rank, _ := l.queue.Next(&order, l.rankOf); order.Compare(rank, best) < 0 {
 			best = rank
 		}
+	}
+
+	if best.Category == turn.First {
+		best.Groups = groups
 	}
 	return best
 }

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"github.com/omnisales/edgerelay/relay"
@@ -64,6 +65,11 @@ func newWindowEvent(e *relay.Event) *windowEvent {
 	return ev
 }
 
+// shared returns the copy of an event that the window has, or else the event itself.
+func (w *window) shared(ev *windowEvent) *windowEvent {
+	return cmp.Or(w.events[ev.sequence], ev)
+}
+
 // open counts a new delivery of an event.
 func (w *window) open(ev *windowEvent) {
 	ev.remaining++
@@ -106,13 +112,16 @@ func (d *Dispatcher) filled(part int) bool {
 		(d.queuedNew+d.spilling)*part >= b.deliveries
 }
 
-// waiting counts the lane's deliveries that use the window until they start or get a row.
-func (l *lane) waiting() int { return l.queuedNew + len(l.spills) }
+// waiting counts the lane's deliveries that use the window until they start or get a row. It leaves out those that
+// have passed unread events, or these could stay unread permanently.
+func (l *lane) waiting() int { return l.queuedNew - l.passing + len(l.spills) }
 
 // hasRoom reports whether the lane may take another delivery from the log. A lane always has room for the deliveries
 // that it is about to attempt, so a full window stops none.
-func (l *lane) hasRoom() bool {
-	switch waiting := l.waiting(); {
+func (l *lane) hasRoom() bool { return l.hasRoomBeside(l.waiting()) }
+
+func (l *lane) hasRoomBeside(waiting int) bool {
+	switch {
 	case !l.d.crowded():
 		return true
 	case !l.d.full() && waiting < l.longQueue():

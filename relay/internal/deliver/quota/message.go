@@ -96,7 +96,7 @@ func (r *usageReport) visit(f *fields) {
 	f.int((*int)(&o.Probed))
 	f.bool(&o.FailingRaised)
 	f.receiver(&r.receiver)
-	f.unused()
+	f.groups(&r.claim.rank)
 	f.past(&r.claim.rank.Since)
 	f.int(&r.claim.permits)
 	f.duration(&r.claim.delay)
@@ -125,6 +125,7 @@ func (g *grant) visit(f *fields) {
 	f.duration(&p.late)
 	f.bool(&g.clear)
 	f.receiver(&g.receiver)
+	f.unused()
 	f.pace(&g.receiver)
 }
 
@@ -143,7 +144,16 @@ func (f *fields) receiver(r *health.Receiver) {
 	f.past(&s.Last)
 	f.bool(&s.Raised)
 	f.thousandths(&r.Pace.Slots)
-	f.unused()
+}
+
+// groups uses two fields that release 0.6.0 ignores. It sends 0 or 1 in the second one.
+func (f *fields) groups(r *turn.Rank) {
+	f.past(&r.GroupServed)
+	r.Groups = turn.GroupID(f.next(int64(r.Groups)))
+	if r.Groups < turn.SeveralGroups {
+		r.Groups = 0
+		r.GroupServed = time.Time{}
+	}
 }
 
 func (f *fields) pace(r *health.Receiver) {

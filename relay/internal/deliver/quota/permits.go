@@ -55,10 +55,21 @@ func (l *Limits) ownClaim(now time.Time) claim {
 	return l.claim(l.localSlots(now), &l.lent.ownPermits, now)
 }
 
+// order returns the order of the nodes' claims.
+func (l *Limits) order(now time.Time) turn.Order {
+	groups := l.demand.Rank.Groups
+	for _, loan := range l.lent.loans {
+		if loan.wantedSlots(now) > 0 {
+			groups = groups.And(loan.claim.rank.Groups)
+		}
+	}
+	return turn.OrderAt(now, groups)
+}
+
 // claimedByOthers returns how many permits the other nodes claim: those that come before a rank, and all.
 // self is nil for the owner.
 func (l *Limits) claimedByOthers(self *loan, rank turn.Rank, now time.Time) (older, all int) {
-	order := turn.OrderAt(now)
+	order := l.order(now)
 	count := func(c claim, madeAt time.Time) {
 		all += c.permits
 
@@ -112,7 +123,7 @@ func (l *Limits) issuePermits(to *loan, c claim, wants int, now time.Time) (r pe
 	if to != nil {
 		slots = &to.slotDemand
 	}
-	if n <= 0 || l.lent.turnIsOver(slots, c.rank, now) {
+	if n <= 0 || l.turnIsOver(slots, c.rank, now) {
 		return permitRun{}, permitLead / 6
 	}
 

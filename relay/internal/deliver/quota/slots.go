@@ -59,7 +59,7 @@ func (d *slotDemand) set(has int, now time.Time) {
 // splitSlots divides slots evenly, up to what each node wants. If there are fewer slots than nodes that want one, the
 // nodes take turns. Slots that nobody wants are divided too, for deliveries to come. The first claim is that of the
 // owner. No node gets more than most.
-func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
+func splitSlots(size, most int, claims []slotDemand, order turn.Order, now time.Time) []int {
 	gets := make([]int, len(claims))
 	var wanting []int
 	for i, c := range claims {
@@ -68,7 +68,7 @@ func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 		}
 	}
 	if len(wanting) > size {
-		slices.SortStableFunc(wanting, func(a, b int) int { return claims[a].compareTurn(&claims[b], now) })
+		slices.SortStableFunc(wanting, func(a, b int) int { return claims[a].compareTurn(&claims[b], &order, now) })
 		for _, i := range wanting[:size] {
 			gets[i] = 1
 		}
@@ -95,8 +95,7 @@ func splitSlots(size, most int, claims []slotDemand, now time.Time) []int {
 
 // compareTurn orders two nodes that want the same slot. A node that has the slot keeps it for its turn, and until its
 // permits are due, which are useless without it. Then the node with the first rank gets it.
-func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
-	order := turn.OrderAt(now)
+func (d *slotDemand) compareTurn(other *slotDemand, order *turn.Order, now time.Time) int {
 	mustYield := func(d *slotDemand) int {
 		if d.has > 0 && (now.Sub(d.since) < slotTurn || now.Before(d.permitsUntil)) {
 			return 0
@@ -111,17 +110,17 @@ func (d *slotDemand) compareTurn(other *slotDemand, now time.Time) int {
 }
 
 // turnIsOver reports whether a node must give up its slot, because a node without a slot comes before it.
-func (lent *lentQuota) turnIsOver(d *slotDemand, rank turn.Rank, now time.Time) bool {
+func (l *Limits) turnIsOver(d *slotDemand, rank turn.Rank, now time.Time) bool {
 	if now.Sub(d.since) < slotTurn {
 		return false
 	}
 
-	order := turn.OrderAt(now)
-	if own := &lent.ownSlots; own.wants > 0 && own.has == 0 && order.Compare(own.rank, rank) < 0 {
+	order := l.order(now)
+	if own := &l.lent.ownSlots; own.wants > 0 && own.has == 0 && order.Compare(own.rank, rank) < 0 {
 		return true
 	}
-	return slices.ContainsFunc(lent.loans, func(l *loan) bool {
-		return l.wantedSlots(now) > 0 && l.target == 0 && order.Compare(l.claim.rank, rank) < 0
+	return slices.ContainsFunc(l.lent.loans, func(other *loan) bool {
+		return other.wantedSlots(now) > 0 && other.target == 0 && order.Compare(other.claim.rank, rank) < 0
 	})
 }
 
@@ -180,7 +179,7 @@ func (l *Limits) planSlots(asks *loan, now time.Time) {
 		claims = append(claims, c)
 		wanted += c.wants
 	}
-	gets := splitSlots(size, l.maxPerNode(l.m.mayFail), claims, now)
+	gets := splitSlots(size, l.maxPerNode(l.m.mayFail), claims, l.order(now), now)
 	spare := size - l.inFlight - lentSlots
 	need := max(0, min(gets[0], claims[0].wants)-l.inFlight)
 	for i, c := range claims[1:] {

@@ -38,7 +38,8 @@ func TestSplitSlots(t *testing.T) {
 		},
 		"one slot, nobody else wants": {1, []slotDemand{{}, {wants: 9, has: 1, since: ago(time.Hour)}}, []int{0, 1}},
 	} {
-		if got := splitSlots(c.size, c.size-c.size/8, c.claims, now); !slices.Equal(got, c.want) {
+		got := splitSlots(c.size, c.size-c.size/8, c.claims, turn.OrderAt(now, 0), now)
+		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

@@ -1,6 +1,6 @@
 package turn
 
-import "github.com/omnisales/edgerelay/relay/internal/queue"
+import "iter"
 
 // Source is where a delivery has waited before it came into a Queue.
 type Source uint8
@@ -18,7 +18,12 @@ const (
 	FromResendRetry               // it is the retry of a replay or a resend
 	FromFailure                   // it is a failure that is resent automatically
 	sources
+
+	groupedSources = FromKey + 1
 )
+
+// HasGroups reports whether a source's deliveries belong to groups.
+func (s Source) HasGroups() bool { return s < groupedSources }
 
 // Category returns the category of a source's deliveries.
 func (s Source) Category() Category {
@@ -32,10 +37,10 @@ func (s Source) Category() Category {
 func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetry || s == FromFailure }
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
-// its own, so that it can be refilled alone. Sources of the same category take turns. A batch starts with the source
-// that has the turn, and fills up from the following ones.
+// its own, so that it can be refilled alone. Sources of the same category take turns, and so do the groups of a source.
+// A batch starts with the source and the group that have the turn, and fills up from the following ones.
 type Queue[T any] struct {
-	bySource [sources]queue.Ring[T]
+	bySource [sources]round[T]
 	held     [sources]bool
 	servedAt [sources]uint64 // as in Order
 	requests uint64
@@ -50,17 +55,46 @@ func (q *Queue[T]) Len() int { return q.n }
 func (q *Queue[T]) Ready() int { return q.ready }
 
 // LenOf returns the number of deliveries from a source.
-func (q *Queue[T]) LenOf(s Source) int { return q.bySource[s].Len() }
+func (q *Queue[T]) LenOf(s Source) int { return q.bySource[s].n }
 
-// LastOf returns the newest delivery from a source, which must have one.
-func (q *Queue[T]) LastOf(s Source) T { return q.bySource[s].At(q.LenOf(s) - 1) }
+// Groups returns the number of groups that have deliveries from a source.
+func (q *Queue[T]) Groups(s Source) int { return q.bySource[s].lists.Len() }
+
+// GroupID returns which groups have deliveries.
+func (q *Queue[T]) GroupID() (id GroupID) {
+	for s := range groupedSources {
+		switch r := &q.bySource[s]; r.lists.Len() {
+		case 0:
+		case 1:
+			id = id.And(r.first().group.id)
+		default:
+			return SeveralGroups
+		}
+	}
+	return id
+}
+
+// LastOf returns the newest delivery of the next group from a source, which must have one.
+func (q *Queue[T]) LastOf(s Source) T {
+	l := q.bySource[s].first()
+	return l.At(l.Len() - 1)
+}
 
 // FirstOf returns the next delivery from a source, which must have one.
-func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].At(0) }
+func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].first().At(0) }
 
-// Prefer moves the first delivery of a source that matches to its front, and reports whether there was one.
+// FirstOfEach returns the next delivery of each group from a source.
+func (q *Queue[T]) FirstOfEach(s Source) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		lists := &q.bySource[s].lists
+		for i := 0; i < lists.Len() && yield(lists.At(i).At(0)); i++ {
+		}
+	}
+}
+
+// Prefer moves the first match in the next group of a source to its front, and reports whether there was one.
 func (q *Queue[T]) Prefer(s Source, match func(T) bool) bool {
-	list := &q.bySource[s]
+	list := q.bySource[s].first()
 	if match(list.At(0)) {
 		return true
 	}
@@ -80,23 +114,32 @@ func (q *Queue[T]) Prefer(s Source, match func(T) bool) bool {
 // Has reports whether a delivery of a source matches.
 func (q *Queue[T]) Has(s Source, match func(T) bool) bool {
 	for i := range q.LenOf(s) {
-		if match(q.bySource[s].At(i)) {
+		if match(q.bySource[s].at(i)) {
 			return true
 		}
 	}
 	return false
 }
 
-// Push adds a delivery behind the others of its source.
-func (q *Queue[T]) Push(s Source, item T) {
-	q.bySource[s].Push(item)
+// Push adds a delivery behind the others of its source and group. p is nil unless the source has groups.
+func (q *Queue[T]) Push(s Source, p *Place[T], item T) {
+	q.bySource[s].push(q.listOf(s, p), item)
 	q.count(s, 1)
 }
 
-// PushFront adds a delivery before the others of its source.
-func (q *Queue[T]) PushFront(s Source, item T) {
-	q.bySource[s].PushFront(item)
+// PushFront is like Push, but adds the delivery before all others of its source.
+func (q *Queue[T]) PushFront(s Source, p *Place[T], item T) {
+	q.bySource[s].pushFront(q.listOf(s, p), item)
 	q.count(s, 1)
+}
+
+func (q *Queue[T]) listOf(s Source, p *Place[T]) *list[T] {
+	if !s.HasGroups() {
+		return &q.bySource[s].ungrouped
+	}
+	l := &p.bySource[s]
+	l.group = p.Group
+	return l
 }
 
 // At returns the delivery that Pop returns after i others. i must be less than Ready.
@@ -106,12 +149,12 @@ func (q *Queue[T]) At(i int) T {
 		i -= q.readyOf(s)
 		s = (s + 1) % sources
 	}
-	return q.bySource[s].At(i)
+	return q.bySource[s].at(i)
 }
 
 // Pop removes and returns the next delivery. At least one must be ready.
 func (q *Queue[T]) Pop() T {
-	item := q.bySource[q.turn].Pop()
+	item := q.bySource[q.turn].pop()
 	q.count(q.turn, -1)
 	return item
 }
@@ -119,7 +162,7 @@ func (q *Queue[T]) Pop() T {
 // Remove takes out the deliveries that match, and returns them.
 func (q *Queue[T]) Remove(match func(T) bool) (removed []T) {
 	for s := range sources {
-		matching := q.bySource[s].Remove(match)
+		matching := q.bySource[s].remove(match)
 		q.count(s, -len(matching))
 		removed = append(removed, matching...)
 	}
@@ -143,9 +186,13 @@ func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) 
 		}
 
 		rank := rankOf(q.FirstOf(s))
+		if g := q.nextGroup(s); g != nil {
+			rank.GroupServed = g.servedAt
+		}
+
 		before := o.Compare(rank, best) < 0
-		sameCategory := !best.Since.IsZero() && rank.Category == best.Category
-		if sameCategory && q.servedAt[s] < q.servedAt[next] || !sameCategory && before {
+		alternate := !best.Since.IsZero() && rank.Category == best.Category && !q.haveOtherGroups(s, next)
+		if alternate && q.servedAt[s] < q.servedAt[next] || !alternate && before {
 			next = s
 		}
 		if before {
@@ -155,8 +202,18 @@ func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) 
 	return best, next
 }
 
-// Arrange gives the turn to the source that Next returns.
+func (q *Queue[T]) nextGroup(s Source) *Group { return q.bySource[s].first().group }
+
+// haveOtherGroups reports whether the next deliveries of two sources belong to different groups.
+func (q *Queue[T]) haveOtherGroups(a, b Source) bool {
+	return a.HasGroups() && b.HasGroups() && q.nextGroup(a) != q.nextGroup(b)
+}
+
+// Arrange gives the turn to the next group of each source, and to the source that Next returns.
 func (q *Queue[T]) Arrange(o *Order, rankOf func(T) Rank) {
+	for s := range groupedSources {
+		q.bySource[s].rotate()
+	}
 	if q.readyOf(q.turn) < q.ready { // usually only one source has deliveries
 		_, q.turn = q.Next(o, rankOf)
 	}

@@ -1,5 +1,6 @@
 // Package turn decides which of a webhook's deliveries goes next. The rule is the same within a partition, between
-// partitions and between nodes: categories take turns, and within a category the longest wait is first.
+// partitions and between nodes: categories take turns, so do the groups of first attempts, and otherwise the longest
+// wait is first.
 //
 // Its types have no locks, and time is an argument.
 package turn
@@ -29,12 +30,25 @@ const (
 type Rank struct {
 	Category Category
 	Since    time.Time // when the wait began
+	// GroupServed is when the node last started a delivery of the same group; zero: never, or it has no group.
+	GroupServed time.Time
+	// Groups says which groups wait at the node. It is set only between nodes.
+	Groups GroupID
+}
+
+// turnSince returns since when the delivery's group has waited for its turn.
+func (r *Rank) turnSince() time.Time {
+	if r.GroupServed.After(r.Since) {
+		return r.GroupServed
+	}
+	return r.Since
 }
 
 // Order says which categories come before others at the moment. The zero value is the order of the constants.
 type Order struct {
 	servedAt [categories]uint64 // the number of the last request of each category
 	requests uint64
+	oneGroup bool // all ranks that are compared have the same group
 }
 
 // Served moves a category to the end, because it has started a request.
@@ -45,7 +59,11 @@ func (o *Order) Served(c Category) {
 
 // OrderAt returns the order between nodes. It changes with the seconds of the clock, so nodes agree on it without
 // messages. The pattern is irregular, because a rate limit could otherwise always meet the same order.
-func OrderAt(now time.Time) (o Order) {
+//
+// groups are those of all ranks that are compared. A node doesn't know when others have served a group, so the parts of
+// a lone group would take equal turns, and that of a busy node would fall behind. They are sent by age instead.
+func OrderAt(now time.Time, groups GroupID) (o Order) {
+	o.oneGroup = groups != SeveralGroups
 	second := uint64(now.Unix())
 
 	const goldenRatio = 0x9e3779b97f4a7c15 // its multiples spread evenly, whichever of them are picked
@@ -67,8 +85,10 @@ func (o *Order) Compare(a, b Rank) int {
 		return b.Since.Compare(a.Since)
 	case a.Category != b.Category:
 		return cmp.Or(cmp.Compare(o.servedAt[a.Category], o.servedAt[b.Category]), cmp.Compare(a.Category, b.Category))
+	case o.oneGroup:
+		return a.Since.Compare(b.Since)
 	}
-	return a.Since.Compare(b.Since)
+	return cmp.Or(a.turnSince().Compare(b.turnSince()), a.Since.Compare(b.Since))
 }
 
 // Known reports whether this release has the category.

@@ -12,20 +12,34 @@ var start = time.Unix(1_700_000_000, 0)
 type item struct {
 	source Source
 	since  int // seconds after start
+	group  string
 }
 
 func (i item) rank() Rank {
-	return Rank{i.source.Category(), start.Add(time.Duration(i.since) * time.Second)}
+	return Rank{Category: i.source.Category(), Since: start.Add(time.Duration(i.since) * time.Second)}
 }
 
 // node is the model of a node with two partitions.
 type node struct {
-	order Order
-	lanes [2]Queue[item]
+	order  Order
+	lanes  [2]Queue[item]
+	places map[string]*[2]Place[item] // by group
+}
+
+func (n *node) placesOf(group string) *[2]Place[item] {
+	if n.places == nil {
+		n.places = map[string]*[2]Place[item]{}
+	}
+	if n.places[group] == nil {
+		g := NewGroup(group)
+		n.places[group] = &[2]Place[item]{{Group: g}, {Group: g}}
+	}
+	return n.places[group]
 }
 
 func (n *node) next(o *Order) (best Rank, lane *Queue[item]) {
 	for i := range n.lanes {
+		n.lanes[i].Arrange(&n.order, item.rank)
 		if rank, _ := n.lanes[i].Next(o, item.rank); o.Compare(rank, best) < 0 {
 			best = rank
 			lane = &n.lanes[i]
@@ -39,11 +53,19 @@ type cluster [3]node
 
 const places = 2 * len(cluster{})
 
-func (c *cluster) push(place int, i item) { c[place/2].lanes[place%2].Push(i.source, i) }
+func (c *cluster) push(place int, i item) {
+	n := &c[place/2]
+	n.lanes[place%2].Push(i.source, &n.placesOf(i.group)[place%2], i)
+}
 
 // send returns the delivery that starts at a time. One must be ready.
 func (c *cluster) send(now time.Time) item {
-	between := OrderAt(now)
+	var groups GroupID
+	for i := range c {
+		groups = groups.And(c[i].lanes[0].GroupID()).And(c[i].lanes[1].GroupID())
+	}
+
+	between := OrderAt(now, groups)
 	var best Rank
 	var winner *node
 	for i := range c {
@@ -54,10 +76,12 @@ func (c *cluster) send(now time.Time) item {
 	}
 
 	rank, lane := winner.next(&winner.order)
-	lane.Arrange(&winner.order, item.rank)
 	sent := lane.Pop()
 	lane.Served(sent.source)
 	winner.order.Served(rank.Category)
+	if sent.source.HasGroups() {
+		winner.placesOf(sent.group)[0].Group.Served(now)
+	}
 	return sent
 }
 
@@ -79,7 +103,7 @@ func TestOneClassIsSentByAgeWhereverItWaits(t *testing.T) {
 		placements(4, places, func(at []int) {
 			var c cluster
 			for i, place := range at {
-				c.push(place, item{s, i})
+				c.push(place, item{source: s, since: i})
 			}
 
 			for i := range at {
@@ -95,7 +119,7 @@ func TestOneClassIsSentByAgeWhereverItWaits(t *testing.T) {
 // Each source is much older than the one before it.
 func longestWaits(busy []Source, at []int, interval time.Duration) (longest [sources]int) {
 	var c cluster
-	refill := func(i int) { c.push(at[i], item{busy[i], -1000 * i}) }
+	refill := func(i int) { c.push(at[i], item{source: busy[i], since: -1000 * i}) }
 	for i := range busy {
 		refill(i)
 	}
@@ -158,14 +182,14 @@ func TestNewEventsWaitAtMostTwoSecondsForTheOtherNodes(t *testing.T) {
 
 func TestHeldSourceHasNoTurnAndJoinsNoBatch(t *testing.T) {
 	var q Queue[item]
-	q.Push(FromRetry, item{FromRetry, 0})
+	q.Push(FromRetry, nil, item{source: FromRetry, since: 0})
 	q.Hold(FromRetry, true)
 	if rank, _ := q.Next(&Order{}, item.rank); rank != (Rank{}) {
 		t.Errorf("a held delivery has the rank %v", rank)
 	}
 
-	q.Push(FromLog, item{FromLog, 1})
-	q.Push(FromResend, item{FromResend, 2})
+	q.Push(FromLog, &Place[item]{Group: NewGroup("")}, item{source: FromLog, since: 1})
+	q.Push(FromResend, nil, item{source: FromResend, since: 2})
 	if q.Len() != 3 || q.Ready() != 2 || q.At(1).since != 2 || q.Pop().since != 1 || q.Pop().since != 2 {
 		t.Fatal("the other deliveries don't follow each other")
 	}
@@ -174,4 +198,27 @@ func TestHeldSourceHasNoTurnAndJoinsNoBatch(t *testing.T) {
 	if q.Ready() != 1 || q.Pop().since != 0 {
 		t.Error("the delivery is not ready after the hold")
 	}
+}
+
+func TestGroupWaitsForOneRequestOfEachNodeWhereverAnImportWaits(t *testing.T) {
+	placements(4, places, func(at []int) {
+		var c cluster
+		for i := range 300 {
+			c.push(at[i%3], item{source: Source(i % 2), since: i - 1000, group: "import"})
+		}
+
+		second := 0
+		for range 5 {
+			c.push(at[3], item{source: FromLog, since: second, group: "orders"})
+			for waited := 0; ; waited++ {
+				second++
+				if c.send(start.Add(time.Duration(second)*time.Second)).group == "orders" {
+					break
+				}
+				if waited > len(c) {
+					t.Fatalf("with the import in the places %v, an order in %d keeps waiting", at[:3], at[3])
+				}
+			}
+		}
+	})
 }

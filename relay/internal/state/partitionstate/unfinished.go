@@ -20,7 +20,8 @@ type Unfinished struct {
 	After, Through uint64   // After < sequence <= Through
 	Limit          int      // of events
 	// AcceptedBy ends a read with the first event of the webhooks that was accepted after it, in unix ms.
-	AcceptedBy int64
+	AcceptedBy  int64
+	WithoutData bool
 }
 
 // Read returns the first events that have such deliveries, with their data and only these targets. It reads at most
@@ -37,15 +38,31 @@ func (u Unfinished) Read(r state.Reader) (events []*relay.Event, readThrough uin
 	}
 
 	events, err = onlyPending(r, events)
-	if err != nil {
-		return nil, 0, err
+	if err != nil || u.WithoutData {
+		return events, readThrough, err
 	}
+	return withFirstData(r, events, readThrough)
+}
 
-	loaded, err := loadFirstData(r, events)
-	if loaded < len(events) {
-		readThrough = events[loaded].Sequence - 1
+// Selected selects the deliveries of a webhook by their events.
+type Selected struct {
+	Webhook     uint32
+	Sequences   []uint64 // ascending
+	WithoutRows bool     // only the pending deliveries that have no row
+	WithoutData bool
+}
+
+// Read returns the first events that have such deliveries, with only this target. It has not looked at the sequences
+// after readThrough.
+func (s Selected) Read(r state.Reader) (events []*relay.Event, readThrough uint64, err error) {
+	events, err = LoadHeaders(r, s.Sequences, s.Webhook)
+	if err == nil && s.WithoutRows && len(events) > 0 {
+		events, err = onlyPending(r, events)
 	}
-	return events[:loaded], readThrough, err
+	if err != nil || s.WithoutData {
+		return events, allEvents, err
+	}
+	return withFirstData(r, events, allEvents)
 }
 
 // firstCandidate skips the blocks in which none of the webhooks has an event.
@@ -114,17 +131,19 @@ func onlyPending(r state.Reader, events []*relay.Event) (left []*relay.Event, er
 	return left, nil
 }
 
-// loadFirstData loads the data of events until it has maxDataPerRead bytes. It returns how many events are complete.
-func loadFirstData(r state.Reader, events []*relay.Event) (loaded int, err error) {
+// withFirstData loads the data of events until it has maxDataPerRead bytes. It returns these events, and lowers
+// readThrough if it leaves some out.
+func withFirstData(r state.Reader, events []*relay.Event, readThrough uint64) ([]*relay.Event, uint64, error) {
 	const atOnce = 32
 
+	loaded := 0
 	size := 0
 	for part := range slices.Chunk(events, atOnce) {
 		if size >= maxDataPerRead {
-			break
+			return events[:loaded], part[0].Sequence - 1, nil
 		}
 		if err := loadData(r, part); err != nil {
-			return 0, err
+			return nil, 0, err
 		}
 
 		loaded += len(part)
@@ -132,7 +151,7 @@ func loadFirstData(r state.Reader, events []*relay.Event) (loaded int, err error
 			size += len(e.Data)
 		}
 	}
-	return loaded, nil
+	return events, readThrough, nil
 }
 
 // TargetsAfter returns the webhooks of the next events after a sequence, each with the first of its events. The next

@@ -1,0 +1,396 @@
+package deliver
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2/roaring64"
+
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// This file lists the first attempts that wait on disk, by group. A listed delivery may have ended meanwhile, and one
+// that is not listed is still read in the order of the log. Callers hold Engine.mu, except for the methods that read.
+
+// listings has the lanes for which Dispatcher.run lists or loads deliveries. Engine.mu guards it.
+type listings struct {
+	changed map[*lane]bool            // they have new rows or outcomes, which the next check applies
+	ofLog   map[*lane]bool            // they have unread events that are not listed
+	ofRows  queue.Fair[uint32, *lane] // they have rows that are not listed; by tenant
+	passing queue.Fair[uint32, *lane] // they have hungry groups; by tenant
+	keys    keyIndex
+}
+
+func (s *listings) hasWork() bool { return len(s.ofLog)+s.ofRows.Len()+s.passing.Len() > 0 }
+
+// listing is what a lane knows about its deliveries on disk. It is replaced when the webhook's settings outdate it.
+type listing struct {
+	through uint64           // the lane's unread events are listed up to this one
+	unread  roaring64.Bitmap // those that it has not taken since
+	// inOrder has the events that have passed unread ones, none of which had their ordering key.
+	inOrder roaring64.Bitmap
+	blocked []blockedEvent
+	hungry  queue.Ring[*group]
+
+	newRows   roaring64.Bitmap // backlog rows that are not listed yet
+	scansRows bool             // so are all rows after scannedTo
+	scannedTo uint64
+	// ended has the deliveries with an outcome since the last check. Their groups are not known.
+	ended roaring64.Bitmap
+}
+
+// startListing returns the lane's listing, and creates it if needed.
+func (l *lane) startListing() *listing {
+	if l.listing == nil {
+		l.listing = &listing{}
+	}
+	return l.listing
+}
+
+// listAgain discards the lane's listing. The next check begins a new one.
+func (l *lane) listAgain() {
+	l.dropListing()
+	if l.backlog.exists || l.ordering != nil && len(l.ordering.byGroup) > 0 {
+		l.startListing().scansRows = true
+		l.d.listings.changed[l] = true
+	}
+}
+
+func (l *lane) dropListing() {
+	if l.listing == nil {
+		return
+	}
+
+	l.listing = nil
+	for _, g := range l.groups.byName {
+		g.loadable.Clear()
+		g.behindKeys.Clear()
+		g.blocked = 0
+		g.hungry = false
+	}
+	if l.ordering != nil {
+		for _, q := range l.ordering.byGroup {
+			q.readsAs = nil
+		}
+	}
+}
+
+// unlist records that a delivery has come into memory.
+func (l *lane) unlist(dl *delivery) {
+	if l.listing == nil {
+		return
+	}
+
+	l.listing.unread.Remove(dl.sequence)
+	l.listing.newRows.Remove(dl.sequence)
+	if g := l.groupOf(dl); g != nil {
+		g.loadable.Remove(dl.sequence)
+		g.behindKeys.Remove(dl.sequence)
+	}
+}
+
+// listOutcome lets the next check apply a committed outcome to the listing.
+func (l *lane) listOutcome(o *relay.Outcome) {
+	switch {
+	case o.State == relay.Backlog && l.parked[o.Sequence] == nil:
+		l.startListing().newRows.Add(o.Sequence)
+		l.listing.ended.Remove(o.Sequence)
+	case l.listing != nil:
+		l.listing.ended.Add(o.Sequence)
+	default:
+		return
+	}
+	l.d.listings.changed[l] = true
+}
+
+// checkListings brings the listings up to date, and has new deliveries listed. It returns the unread events of all
+// lanes if the index of keys needs a sweep, or else nil.
+func (d *Dispatcher) checkListings() (unread *roaring64.Bitmap) {
+	s := &d.listings
+	for _, l := range d.cursor.holders {
+		if l.hasUnlistedEvents() {
+			l.startListing()
+			s.ofLog[l] = true
+		}
+		if l.listing != nil {
+			s.changed[l] = true
+		}
+	}
+
+	for l := range s.changed {
+		l.checkListing()
+	}
+	clear(s.changed)
+
+	hasUnread := func(l *lane) bool { return l.listing != nil && !l.listing.unread.IsEmpty() }
+	if !slices.ContainsFunc(d.cursor.holders, hasUnread) {
+		s.keys = keyIndex{}
+	}
+	if !s.keys.hasDoubled() {
+		return nil
+	}
+
+	unread = roaring64.New()
+	for _, l := range d.cursor.holders {
+		if hasUnread(l) {
+			unread.Or(&l.listing.unread)
+		}
+	}
+	return unread
+}
+
+func (l *lane) checkListing() {
+	listed := l.listing
+	if listed == nil {
+		return
+	}
+
+	listed.unread.AndNot(&listed.ended)
+	listed.newRows.AndNot(&listed.ended)
+	l.releaseBlocked()
+
+	onDisk := 0
+	for _, g := range l.groups.byName {
+		g.loadable.AndNot(&listed.ended)
+		g.behindKeys.AndNot(&listed.ended)
+		onDisk += g.onDisk()
+		l.noteHunger(g)
+	}
+	listed.ended.Clear()
+
+	switch {
+	case listed.scansRows || !listed.newRows.IsEmpty():
+		l.requestRowListing()
+	case onDisk == 0 && !l.position.behind():
+		l.dropListing()
+	}
+	l.requestPassing()
+}
+
+// hasUnlistedEvents reports whether the lane has unread events that are worth listing. Those of a paused lane are about
+// to get rows.
+func (l *lane) hasUnlistedEvents() bool {
+	return l.hasDueEvents() && !l.paused && l.firstUnlisted() <= l.position.lastUnread
+}
+
+func (l *lane) firstUnlisted() uint64 {
+	if l.listing == nil {
+		return l.position.firstUnread
+	}
+	return max(l.position.firstUnread, l.listing.through+1)
+}
+
+// listEvents lists some unread events.
+func (d *Dispatcher) listEvents() error {
+	for i := range readsPerRound {
+		// The oldest come first, so that lanes meet and share their reads. But a lane that lacks only the last events
+		// must not wait until another has listed millions.
+		read := d.nextListing(i%2 == 0)
+		if read == nil {
+			return nil
+		}
+
+		read.Webhooks = slices.Sorted(maps.Keys(read.lanes))
+		read.WithoutData = !slices.ContainsFunc(slices.Collect(maps.Values(read.lanes)), (*lane).needsData)
+		events, readThrough, err := read.Read(d.partition.Reader())
+		if err != nil {
+			return err
+		}
+		d.takeListing(read, events, nameGroups(read.lanes, events), readThrough)
+	}
+	return nil
+}
+
+// listingRead is one read of unread events for some lanes.
+type listingRead struct {
+	partitionstate.Unfinished
+	lanes    map[uint32]*lane  // by webhook
+	listings map[*listing]bool // that they had before the read
+}
+
+// nextListing returns the read for the lanes in the oldest or the newest block, or nil.
+func (d *Dispatcher) nextListing(oldest bool) *listingRead {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	maps.DeleteFunc(d.listings.ofLog, func(l *lane, _ bool) bool { return l.listing == nil || !l.hasUnlistedEvents() })
+	all := slices.Collect(maps.Keys(d.listings.ofLog))
+	if len(all) == 0 {
+		return nil
+	}
+
+	byPosition := func(a, b *lane) int { return cmp.Compare(a.firstUnlisted(), b.firstUnlisted()) }
+	first := slices.MaxFunc(all, byPosition)
+	if oldest {
+		first = slices.MinFunc(all, byPosition)
+	}
+
+	read := &listingRead{
+		Unfinished: partitionstate.Unfinished{After: d.newest, Through: d.newest, Limit: eventsPerRead},
+		lanes:      map[uint32]*lane{},
+		listings:   map[*listing]bool{},
+	}
+	for _, l := range all {
+		if partitionstate.BlockOf(l.firstUnlisted()) == partitionstate.BlockOf(first.firstUnlisted()) {
+			read.lanes[l.webhook] = l
+			read.listings[l.listing] = true
+			read.After = min(read.After, l.firstUnlisted()-1)
+			read.AcceptedBy = max(read.AcceptedBy, l.dueThrough())
+		}
+	}
+	return read
+}
+
+// takeListing lists the events that were read.
+func (d *Dispatcher) takeListing(read *listingRead, events []*relay.Event, names groupNames, readThrough uint64) {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	lanes := read.lanes
+	maps.DeleteFunc(lanes, func(_ uint32, l *lane) bool { return !read.listings[l.listing] })
+	for _, e := range events {
+		ordered := false
+		for _, target := range e.Targets {
+			switch l := lanes[target.Webhook]; {
+			case l == nil || e.Sequence < l.firstUnlisted() || !l.position.mustTake(e.Sequence):
+			case d.ended[deliveryKey{e.Sequence, l.webhook}]:
+			case e.AcceptedAt > l.dueThrough():
+				l.listing.through = e.Sequence - 1
+				l.pauseListing()
+				delete(lanes, l.webhook)
+			default:
+				ordered = ordered || l.ordering != nil
+				l.listing.unread.Add(e.Sequence)
+				l.list(l.group(names.of(l, e.Sequence, e.Type)), e.Sequence)
+			}
+		}
+
+		if ordered && e.OrderingKey != "" {
+			d.listings.keys.add(e.Sequence, relay.OrderingGroup(e.OrderingKey))
+		}
+	}
+
+	for _, l := range lanes {
+		l.listing.through = max(l.listing.through, readThrough)
+		if readThrough >= min(read.Through, l.position.lastUnread) {
+			l.pauseListing()
+		}
+	}
+}
+
+func (l *lane) list(g *group, sequence uint64) {
+	g.loadable.Add(sequence)
+	l.noteHunger(g)
+}
+
+// pauseListing leaves further events to the next check, so that they share a read.
+func (l *lane) pauseListing() {
+	delete(l.d.listings.ofLog, l)
+	if l.ordering != nil {
+		l.ordering.positionMoved() // rows may have waited to learn whether their keys have unread events
+	}
+}
+
+// requestRowListing has the lane's next rows listed.
+func (l *lane) requestRowListing() {
+	if !l.listsRows {
+		l.listsRows = true
+		l.d.listings.ofRows.Push(l.endpoint.owner.Tenant, l)
+	}
+}
+
+// listRows lists some backlog rows.
+func (d *Dispatcher) listRows() (err error) {
+	for i := 0; i < readsPerRound && err == nil; i++ {
+		d.engine.withReads(func() *rowRead {
+			if d.listings.ofRows.Len() == 0 {
+				return nil
+			}
+			return d.listings.ofRows.Pop().listNextRows(&err)
+		})
+	}
+	return err
+}
+
+func (l *lane) listNextRows(err *error) *rowRead {
+	l.listsRows = false
+	listed := l.listing
+	switch {
+	case listed == nil || !listed.scansRows && listed.newRows.IsEmpty():
+		return nil
+	case l.ordering != nil && l.ordering.rowsUnknown: // the rows must find the queues of their keys
+		l.d.listings.changed[l] = true
+		return nil
+	}
+
+	l.requestRowListing()
+	if listed.newRows.IsEmpty() {
+		return l.scanRows(listed, err)
+	}
+
+	sequences := firstOf(&listed.newRows, eventsPerRead)
+	var events []*relay.Event
+	var readThrough uint64
+	var names groupNames
+	return &rowRead{
+		load: func() {
+			read := partitionstate.Selected{Webhook: l.webhook, Sequences: sequences, WithoutData: !l.needsData()}
+			events, readThrough, *err = read.Read(l.d.partition.Reader())
+			names = nameGroups(map[uint32]*lane{l.webhook: l}, events)
+		},
+		resume: func() *rowRead {
+			if *err != nil || l.listing != listed {
+				return nil
+			}
+
+			for _, e := range events {
+				l.listRow(e, l.group(names.of(l, e.Sequence, e.Type)))
+			}
+			for _, sequence := range sequences {
+				if sequence <= readThrough {
+					listed.newRows.Remove(sequence)
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// scanRows adds the next backlog rows to listing.newRows.
+func (l *lane) scanRows(listed *listing, err *error) *rowRead {
+	const atOnce = 4 * eventsPerRead
+
+	after := listed.scannedTo
+	var rows []partitionstate.BacklogEntry
+	return &rowRead{
+		load: func() { rows, *err = partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, after, atOnce) },
+		resume: func() *rowRead {
+			for _, row := range rows {
+				listed.newRows.Add(row.Sequence)
+				listed.scannedTo = row.Sequence
+			}
+			listed.scansRows = *err != nil || len(rows) == atOnce
+			return nil
+		},
+	}
+}
+
+func (l *lane) listRow(e *relay.Event, g *group) {
+	switch orderingGroup := relay.OrderingGroup(e.OrderingKey); {
+	case l.parked[e.Sequence] != nil || e.AcceptedAt > l.dueThrough():
+	case l.isOrdered(orderingGroup):
+		g.behindKeys.Add(e.Sequence)
+		l.ordering.joinGroup(orderingGroup, g)
+	default:
+		l.list(g, e.Sequence)
+	}
+}
+
+// firstOf returns the lowest numbers of a set, at most n.
+func firstOf(set *roaring64.Bitmap, n int) []uint64 {
+	first := make([]uint64, n)
+	return first[:set.ManyIterator().NextMany(first)]
+}

@@ -1,0 +1,267 @@
+package deliver
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+// This file lets the listed deliveries of a group pass the others on disk, when the group is about to miss its turn.
+// Callers hold Engine.mu, unless a function says otherwise.
+
+const (
+	// maxBehindKeys is how many deliveries a group loads in addition to its supply while they wait behind their keys.
+	maxBehindKeys = 8
+	// maxBlocked is how many events of a group may wait for unread events of their keys. Then the group waits too,
+	// because it probably repeats the keys of another burst.
+	maxBlocked = 256
+)
+
+// blockedEvent is an unread event that can't pass, because an earlier one with its ordering key is unread.
+type blockedEvent struct {
+	sequence, behind uint64
+	group            *group
+}
+
+// lacks returns how many deliveries to load for a group. It is 0 while the group has half of its supply.
+func (l *lane) lacks(g *group) int {
+	if g.loadable.IsEmpty() || g.blocked >= maxBlocked {
+		return 0
+	}
+
+	supply := max(2, l.supply()/max(l.queue.Groups(turn.FromLog), l.queue.Groups(turn.FromBacklog), 1))
+	if g.place.Len() > supply/2 {
+		return 0
+	}
+	return max(0, min(supply-g.place.Len(), supply+maxBehindKeys-g.inMemory))
+}
+
+// noteHunger has deliveries loaded for a group if it lacks some.
+func (l *lane) noteHunger(g *group) {
+	if g.hungry || l.lacks(g) == 0 {
+		return
+	}
+	g.hungry = true
+	l.listing.hungry.Push(g)
+	l.requestPassing()
+}
+
+// wantsToPass reports whether the lane has hungry groups, and room for their deliveries.
+func (l *lane) wantsToPass() bool {
+	if l.listing == nil || l.listing.hungry.Len() == 0 || l.paused {
+		return false
+	}
+	return l.hasRoomBeside(l.passing) && len(l.spills) < l.longQueue() && l.hasMemoryFor(turn.FromBacklog)
+}
+
+// requestPassing asks for a read if the lane needs one.
+func (l *lane) requestPassing() {
+	if l.passRequested || !l.wantsToPass() {
+		return
+	}
+	l.passRequested = true
+	l.d.listings.passing.Push(l.endpoint.owner.Tenant, l)
+	l.d.wake()
+}
+
+// readPassing makes some of the reads that hungry groups have asked for. It takes Engine.mu.
+func (d *Dispatcher) readPassing() error {
+	for range readsPerRound {
+		p := d.nextPass()
+		if p == nil {
+			return nil
+		}
+
+		if err := p.load(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pass is one read for the hungry groups of a lane.
+type pass struct {
+	lane    *lane
+	listing *listing
+	// The deliveries without a row and those with one, by sequence.
+	events, rows map[uint64]*group
+}
+
+// nextPass returns the read of the next lane that has asked, or nil. It takes Engine.mu.
+func (d *Dispatcher) nextPass() *pass {
+	d.engine.mu.Lock()
+	defer d.engine.mu.Unlock()
+
+	for d.listings.passing.Len() > 0 {
+		l := d.listings.passing.Pop()
+		l.passRequested = false
+		if !l.wantsToPass() {
+			continue
+		}
+
+		p := &pass{lane: l, listing: l.listing, events: map[uint64]*group{}, rows: map[uint64]*group{}}
+		for limit := l.supply(); l.listing.hungry.Len() > 0 && len(p.events)+len(p.rows) < limit; {
+			p.add(l.listing.hungry.Pop())
+		}
+		return p
+	}
+	return nil
+}
+
+// add adds the next deliveries of a hungry group.
+func (p *pass) add(g *group) {
+	l := p.lane
+	g.hungry = false
+
+	for _, sequence := range firstOf(&g.loadable, l.lacks(g)) {
+		isUnread := p.listing.unread.Contains(sequence)
+		switch {
+		case isUnread && l.readRequested && sequence < l.position.firstUnread+eventsPerRead:
+			return // the next read in the order of the log gets it, and other lanes can share that read
+		case isUnread:
+			p.events[sequence] = g
+		case l.backlog.exists:
+			p.rows[sequence] = g
+		default:
+			g.loadable.Remove(sequence)
+			l.noteHunger(g)
+		}
+	}
+}
+
+// load brings the deliveries into memory. The caller doesn't hold Engine.mu.
+func (p *pass) load() error {
+	l := p.lane
+	rows := slices.Sorted(maps.Keys(p.rows))
+	taken, err := l.queueRows(rows, turn.FromBacklog)
+	if err != nil {
+		return err
+	}
+
+	read := partitionstate.Selected{Webhook: l.webhook, Sequences: slices.Sorted(maps.Keys(p.events)), WithoutRows: true}
+	events, readThrough, err := read.Read(l.d.partition.Reader())
+	if err != nil {
+		return err
+	}
+	arrivals := newArrivals(events)
+
+	l.d.engine.mu.Lock()
+	defer l.d.engine.mu.Unlock()
+	if l.listing == p.listing {
+		p.finish(rows[:taken], arrivals, readThrough)
+	}
+	return nil
+}
+
+// finish admits the events that were read, and takes them and the rows off the lists.
+func (p *pass) finish(rows []uint64, arrivals []arrival, readThrough uint64) {
+	l := p.lane
+	for _, a := range arrivals {
+		l.admitPassing(a, p.events[a.event.sequence])
+		p.events[a.event.sequence].loadable.Remove(a.event.sequence)
+	}
+
+	for _, sequence := range rows {
+		p.rows[sequence].loadable.Remove(sequence)
+	}
+	for sequence, g := range p.events {
+		if sequence <= readThrough && g.loadable.CheckedRemove(sequence) { // it has ended, or has got a row
+			p.listing.unread.Remove(sequence)
+		}
+	}
+
+	l.releaseBlocked()
+	for _, groups := range []map[uint64]*group{p.events, p.rows} {
+		for _, g := range groups {
+			l.noteHunger(g)
+		}
+	}
+	if l.ordering != nil && len(arrivals) > 0 {
+		l.ordering.positionMoved()
+	}
+	l.requestPassing()
+}
+
+// admitPassing takes an event from the log before earlier ones, unless one of them has its ordering key.
+func (l *lane) admitPassing(a arrival, g *group) {
+	ev := l.d.window.shared(a.event)
+	if l.d.ended[deliveryKey{ev.sequence, l.webhook}] {
+		return
+	}
+
+	if l.isOrdered(ev.orderingGroup) {
+		if earlier := l.unreadBefore(ev.sequence, ev.orderingGroup); earlier != 0 {
+			l.listing.blocked = append(l.listing.blocked, blockedEvent{ev.sequence, earlier, g})
+			g.blocked++
+			return
+		}
+		l.listing.inOrder.Add(ev.sequence)
+	}
+
+	l.position.passed.Add(ev.sequence)
+	l.admit(&delivery{windowEvent: ev, revision: a.targets[0].Revision, group: g, passes: true}, l.d.engine.opt.Now())
+}
+
+// unreadBefore returns the last listed event of an ordering group that the lane has not taken before another one, or 0.
+// Only Dispatcher.run calls it.
+func (l *lane) unreadBefore(sequence, orderingGroup uint64) uint64 {
+	for earlier := range l.d.listings.keys.between(orderingGroup, l.position.firstUnread, sequence) {
+		if l.listing.unread.Contains(earlier) {
+			return earlier
+		}
+		if l.listing.inOrder.Contains(earlier) {
+			break
+		}
+	}
+	return 0
+}
+
+// mayFollowUnread reports whether the row of an ordering group must wait for the lane to take events from the log. A
+// resend doesn't wait for events that are not due. Only Dispatcher.run calls it.
+func (l *lane) mayFollowUnread(sequence, orderingGroup uint64) bool {
+	if !l.hasDueEvents() || !l.position.isUnread(sequence) {
+		return false
+	}
+
+	isListed := l.listing != nil && l.listing.through >= min(sequence, l.position.lastUnread)
+	return !isListed || l.unreadBefore(sequence, orderingGroup) != 0
+}
+
+// releaseBlocked lists the blocked events again whose earlier ones have been taken.
+func (l *lane) releaseBlocked() {
+	listed := l.listing
+	listed.blocked = slices.DeleteFunc(listed.blocked, func(b blockedEvent) bool {
+		if listed.unread.Contains(b.behind) {
+			return false
+		}
+
+		b.group.blocked--
+		if listed.unread.Contains(b.sequence) {
+			l.list(b.group, b.sequence)
+		}
+		return true
+	})
+}
+
+// joinGroup records that an ordering key has a row of a group. A key is read in the turn of its shortest group, because
+// the key's earlier rows hold that group up.
+func (o *orderQueues) joinGroup(orderingGroup uint64, g *group) {
+	q := o.byGroup[orderingGroup]
+	if q == nil || q.readsAs != nil && q.readsAs.onDisk() <= g.onDisk() {
+		return
+	}
+
+	q.readsAs = g
+	if q.wantsRows {
+		o.wanting(q.source).Push(g, orderingGroup) // the earlier request is skipped
+		o.lane.updateMaintenance()
+		o.lane.d.wake()
+	}
+}
+
+// lacksGroups reports whether more groups wait for the rows of their keys than the lane's queue has.
+func (l *lane) lacksGroups(s turn.Source) bool {
+	return s == turn.FromKey && l.ordering.wantRows.Tenants() > l.queue.Groups(s) && l.queue.LenOf(s) < l.longQueue()
+}

@@ -1,0 +1,430 @@
+package deliver
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/omnisales/edgerelay/cluster/testseed"
+	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+)
+
+var groupRuns = flag.Int("groups.runs", 4, "seeds of TestGroupsKeepTheOrderOfEachKey")
+
+// erp is a webhook that takes 20 requests a second, with its node and its receiver.
+type erp struct {
+	*testNode
+	webhook *relay.Webhook
+
+	mu       sync.Mutex
+	received []string // ids, in order
+}
+
+// sale describes an event.
+type sale struct{ eventType, shop, key string }
+
+// withERP runs a test in virtual time. The node has room for few events in memory.
+func withERP(t *testing.T, change func(*relay.Webhook), test func(t *testing.T, e *erp)) {
+	synctest.Test(t, func(t *testing.T) {
+		e := &erp{testNode: closedNode(t, vfs.NewMem())}
+		e.client = e
+		e.bounds = &bounds{events: 256, deliveries: 256, bytes: 1 << 20, laneParked: 64, idleLanes: 8}
+		e.open()
+		defer e.Close(t)
+
+		e.webhook = e.subscribe("http://127.0.0.1:1000", func(w *relay.Webhook) {
+			w.Ordered = true
+			w.RateLimit = &relay.RateLimit{PerSecond: 20, Burst: 1}
+			if change != nil {
+				change(w)
+			}
+		})
+		test(t, e)
+	})
+}
+
+func (e *erp) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
+	var got []struct{ ID string }
+	body := string(req.Body)
+	if !strings.HasPrefix(body, "[") {
+		body = "[" + body + "]"
+	}
+	if err := json.Unmarshal([]byte(body), &got); err != nil {
+		e.t.Error(err)
+	}
+
+	e.mu.Lock()
+	for _, event := range got {
+		e.received = append(e.received, event.ID)
+	}
+	e.mu.Unlock()
+
+	time.Sleep(10 * time.Millisecond)
+	*resp = wire.Response{Status: 200}
+	return nil
+}
+
+func (e *erp) arrived() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Clone(e.received)
+}
+
+// sell publishes n events, and returns their ids.
+func (e *erp) sell(n int, describe func(i int) sale) (ids []string) {
+	var events []partitionstate.NewEvent
+	for i := range n {
+		s := describe(i)
+		event := simEvent(fmt.Sprint("evt_", e.published.Add(1)), 0)
+		event.Event.Type = s.eventType
+		event.Event.OrderingKey = s.key
+		event.Event.Data = fmt.Appendf(nil, `{"shop":%q}`, s.shop)
+		event.Event.Targets = []relay.Target{{Webhook: e.webhook.Ordinal}}
+
+		events = append(events, event)
+		ids = append(ids, event.Event.ID)
+	}
+
+	for batch := range slices.Chunk(events, 500) {
+		e.accept(batch)
+	}
+	return ids
+}
+
+func (e *erp) sellOne(s sale) string { return e.sell(1, func(int) sale { return s })[0] }
+
+func (e *erp) update(change func(*relay.Webhook)) {
+	w := *e.Registry.Webhook(e.webhook.Ordinal)
+	change(&w)
+	e.webhook = e.put(&w)
+}
+
+func (e *erp) setPaused(paused bool) { e.update(func(w *relay.Webhook) { w.Paused = paused }) }
+
+func (e *erp) wantSoon(ids ...string) {
+	e.t.Helper()
+	time.Sleep(2 * time.Second)
+	for _, id := range ids {
+		if !slices.Contains(e.arrived(), id) {
+			e.t.Errorf("%s has not arrived after two seconds", id)
+		}
+	}
+}
+
+func (e *erp) backlogs() map[string]int {
+	all := map[string]int{}
+	for _, g := range e.engine.GroupBacklogs(e.webhook.Ordinal) {
+		all[g.Name] = g.Waiting
+	}
+	return all
+}
+
+const importSize = 4000
+
+func product(int) sale { return sale{eventType: "product.updated", shop: "large"} }
+
+func keyedProduct(i int) sale { return sale{"product.updated", "large", fmt.Sprint("product-", i)} }
+
+var order = sale{eventType: "order.created", shop: "small"}
+
+func TestOrderPassesAnImport(t *testing.T) {
+	t.Parallel()
+	// Each one publishes the import, and then the order.
+	situations := map[string]func(e *erp, publishImport, publishOrder func()){
+		"at once": func(_ *erp, publishImport, publishOrder func()) {
+			publishImport()
+			publishOrder()
+		},
+		"after the first products have got rows": func(_ *erp, publishImport, publishOrder func()) {
+			publishImport()
+			time.Sleep(holdLimit + 5*time.Second)
+			publishOrder()
+		},
+		"after a restart": func(e *erp, publishImport, publishOrder func()) {
+			publishImport()
+			e.restart()
+			publishOrder()
+		},
+		"after a pause": func(e *erp, publishImport, publishOrder func()) {
+			e.setPaused(true)
+			publishImport()
+			time.Sleep(time.Second)
+			e.setPaused(false)
+			publishOrder()
+		},
+		"published during a pause": func(e *erp, publishImport, publishOrder func()) {
+			e.setPaused(true)
+			publishImport()
+			publishOrder()
+			time.Sleep(time.Second)
+			e.setPaused(false)
+		},
+		"published during a pause and before a restart": func(e *erp, publishImport, publishOrder func()) {
+			e.setPaused(true)
+			publishImport()
+			publishOrder()
+			time.Sleep(time.Second)
+			e.restart()
+			e.setPaused(false)
+		},
+	}
+
+	for name, situation := range situations {
+		for _, keys := range []bool{false, true} {
+			for _, fairBy := range []string{"", "data.shop"} {
+				t.Run(fmt.Sprintf("%s, keys %t, by %q", name, keys, fairBy), func(t *testing.T) {
+					products := product
+					sold := order
+					if keys {
+						products = keyedProduct
+						sold.key = "order-1"
+					}
+					if fairBy != "" {
+						sold.eventType = "product.updated"
+					}
+
+					withERP(t, func(w *relay.Webhook) { w.FairBy = fairBy }, func(_ *testing.T, e *erp) {
+						var id string
+						situation(e, func() { e.sell(importSize, products) }, func() { id = e.sellOne(sold) })
+						e.wantSoon(id)
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestGroupsShareTheRateEquallyAndALoneOneGetsAll(t *testing.T) {
+	t.Parallel()
+	withERP(t, nil, func(t *testing.T, e *erp) {
+		e.sell(importSize, keyedProduct)
+		orders := e.sell(300, func(int) sale { return order })
+		ordersArrived := func() int {
+			return len(slices.DeleteFunc(e.arrived(), func(id string) bool { return !slices.Contains(orders, id) }))
+		}
+
+		time.Sleep(20 * time.Second)
+		if n, all := ordersArrived(), len(e.arrived()); n < 190 || n > 200 || all < 395 {
+			t.Errorf("after 20 seconds, %d of %d events are orders, want 200 of 400", n, all)
+		}
+
+		time.Sleep(30 * time.Second)
+		if n, all := ordersArrived(), len(e.arrived()); n != 300 || all < 995 {
+			t.Errorf("after 50 seconds, %d of %d events are orders, want 300 of 1000", n, all)
+		}
+	})
+}
+
+func TestEventWaitsOnlyForTheUnreadEventsOfItsOwnKey(t *testing.T) {
+	t.Parallel()
+	withERP(t, nil, func(t *testing.T, e *erp) {
+		products := e.sell(importSize, keyedProduct)
+		time.Sleep(time.Second)
+
+		waiting := e.sellOne(sale{eventType: "product.deleted", key: "product-600"})
+		e.wantSoon(
+			e.sellOne(sale{eventType: "product.deleted", key: "product-3"}),
+			e.sellOne(sale{eventType: "order.paid", key: "order-1"}),
+			e.sellOne(sale{eventType: "order.shipped", key: "order-1"}),
+			e.sellOne(sale{eventType: "product.deleted", key: "order-1"}),
+		)
+
+		time.Sleep(30 * time.Second)
+		arrived := e.arrived()
+		if distance := slices.Index(arrived, waiting) - slices.Index(arrived, products[600]); distance < 1 || distance > 5 {
+			t.Errorf("the deletion has arrived %d events after the update of its product", distance)
+		}
+	})
+}
+
+func TestSmallShopsPassALargeOne(t *testing.T) {
+	t.Parallel()
+	withERP(t, func(w *relay.Webhook) { w.FairBy = "data.shop" }, func(_ *testing.T, e *erp) {
+		e.sell(importSize, keyedProduct)
+		for round := range 40 {
+			e.wantSoon(e.sell(18, func(i int) sale {
+				shop := fmt.Sprint("shop-", (round*18+i)%500)
+				return sale{"product.updated", shop, shop}
+			})...)
+		}
+	})
+}
+
+func TestNewExpressionAppliesToWaitingEvents(t *testing.T) {
+	t.Parallel()
+	withERP(t, nil, func(_ *testing.T, e *erp) {
+		small := sale{eventType: "product.updated", shop: "small"}
+		e.sell(100, product)
+		inMemory := e.sellOne(small)
+		e.sell(importSize, product)
+		inTheLog := e.sellOne(small)
+		time.Sleep(time.Second)
+
+		e.update(func(w *relay.Webhook) { w.FairBy = "data.shop" })
+		e.wantSoon(inMemory, inTheLog)
+	})
+}
+
+func TestOrderJoinsOneOfTheNextBatches(t *testing.T) {
+	t.Parallel()
+	inBatches := func(w *relay.Webhook) {
+		w.RateLimit.PerSecond = 2
+		w.Batch = &relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
+	}
+	withERP(t, inBatches, func(t *testing.T, e *erp) {
+		e.sell(importSize, keyedProduct)
+		time.Sleep(10 * time.Second)
+
+		before := len(e.arrived())
+		e.wantSoon(e.sellOne(order))
+		if sent := len(e.arrived()) - before; sent != 40 {
+			t.Errorf("four batches had %d events, want 40", sent)
+		}
+	})
+}
+
+func TestBacklogsAreCountedByGroupWhereverTheyWait(t *testing.T) {
+	t.Parallel()
+	withERP(t, func(w *relay.Webhook) { w.RateLimit.PerSecond = 0.001 }, func(t *testing.T, e *erp) {
+		e.sell(1001, keyedProduct)
+		e.sell(30, func(int) sale { return order })
+
+		want := func(when string) {
+			time.Sleep(2 * time.Second)
+			if got := e.backlogs(); len(got) != 2 || got["product.updated"] != 1000 || got["order.created"] != 30 {
+				t.Errorf("%s, the backlogs are %v", when, got)
+			}
+		}
+		want("in the log")
+
+		e.setPaused(true)
+		want("with rows")
+
+		e.restart()
+		want("after a restart")
+
+		e.update(func(w *relay.Webhook) {
+			w.Paused = false
+			w.RateLimit = nil
+		})
+		time.Sleep(time.Minute)
+		if got := e.backlogs(); len(got) > 0 {
+			t.Errorf("in the end, the backlogs are %v", got)
+		}
+	})
+}
+
+func TestGroupsBeyondTheLimitShareOne(t *testing.T) {
+	t.Parallel()
+	paused := func(w *relay.Webhook) {
+		w.Paused = true
+		w.FairBy = "data.shop"
+	}
+	withERP(t, paused, func(t *testing.T, e *erp) {
+		e.sell(maxGroups+500, func(i int) sale { return sale{eventType: "order.created", shop: fmt.Sprint(i)} })
+		time.Sleep(2 * time.Second)
+		if got := e.backlogs(); len(got) > maxGroups+1 || got[""] < 500 {
+			t.Errorf("there are %d groups, and %d events in the one without a name", len(got), got[""])
+		}
+	})
+}
+
+// Bursts of several groups share keys, while the webhook and its node are disturbed.
+func TestGroupsKeepTheOrderOfEachKey(t *testing.T) {
+	t.Parallel()
+	for _, seed := range testseed.Several(t, *groupRuns) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			withERP(t, nil, func(t *testing.T, e *erp) {
+				rng := rand.New(rand.NewPCG(seed, 0))
+				byKey := map[string][]string{}
+				for range 20 {
+					e.sellBurst(rng, byKey)
+					e.disturb(rng)
+					time.Sleep(time.Duration(rng.Int64N(int64(time.Second) << rng.IntN(7))))
+				}
+
+				e.update(func(w *relay.Webhook) {
+					w.Paused = false
+					w.RateLimit = nil
+				})
+				time.Sleep(2 * time.Minute)
+				e.wantEachOnceInOrder(byKey)
+
+				if st := e.engine.Stats(); st.Queued+st.WindowEvents+st.Backlog > 0 || len(e.backlogs()) > 0 {
+					t.Errorf("the engine still has %+v and the groups %v", st, e.backlogs())
+				}
+			})
+		})
+	}
+}
+
+// sellBurst publishes events of which most have one type and shop, and adds their ids to byKey.
+func (e *erp) sellBurst(rng *rand.Rand, byKey map[string][]string) {
+	keys := []int{0, 3, 50, 2000}[rng.IntN(4)]
+	usual := rng.IntN(4)
+	sales := make([]sale, 1+rng.IntN(600))
+	for i := range sales {
+		kind := usual
+		if rng.IntN(10) == 0 {
+			kind = rng.IntN(30)
+		}
+
+		sales[i] = sale{eventType: fmt.Sprint("type.t", kind%4), shop: fmt.Sprint("shop-", kind)}
+		if keys > 0 {
+			sales[i].key = fmt.Sprint(rng.IntN(keys))
+		}
+	}
+
+	for i, id := range e.sell(len(sales), func(i int) sale { return sales[i] }) {
+		byKey[sales[i].key] = append(byKey[sales[i].key], id)
+	}
+}
+
+func (e *erp) disturb(rng *rand.Rand) {
+	switch rng.IntN(12) {
+	case 0:
+		e.restart()
+	case 1:
+		e.setPaused(true)
+	case 2, 3, 4:
+		e.setPaused(false)
+	case 5:
+		e.update(func(w *relay.Webhook) { w.FairBy = []string{"", "data.shop", "data.missing"}[rng.IntN(3)] })
+	case 6:
+		e.update(func(w *relay.Webhook) { w.DelayMS = rng.Int64N(2) * 10_000 })
+	case 7:
+		e.Service.Partitions.At(0).WantCursor(rng.Uint64N(uint64(e.published.Load())))
+	}
+}
+
+func (e *erp) wantEachOnceInOrder(byKey map[string][]string) {
+	arrivedAt := map[string]int{}
+	for i, id := range e.arrived() {
+		if arrivedAt[id] != 0 {
+			e.t.Errorf("%s has arrived twice", id)
+		}
+		arrivedAt[id] = 1 + i
+	}
+
+	for key, ids := range byKey {
+		for i, id := range ids {
+			if arrivedAt[id] == 0 {
+				e.t.Fatalf("%s has not arrived", id)
+			}
+			if key != "" && i > 0 && arrivedAt[id] < arrivedAt[ids[i-1]] {
+				e.t.Errorf("%s has passed %s with the key %s", id, ids[i-1], key)
+			}
+		}
+	}
+}

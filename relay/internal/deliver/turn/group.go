@@ -1,0 +1,139 @@
+package turn
+
+import (
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/omnisales/edgerelay/relay/internal/queue"
+)
+
+// GroupID identifies a group between nodes. The zero value stands for none.
+type GroupID uint32
+
+// SeveralGroups is the GroupID of deliveries that don't all have the same group. No smaller number is a GroupID.
+const SeveralGroups GroupID = 2
+
+// And returns the GroupID of the deliveries of both.
+func (id GroupID) And(other GroupID) GroupID {
+	if id == 0 || other == 0 || id == other {
+		return max(id, other)
+	}
+	return SeveralGroups
+}
+
+// Group is a part of a webhook's first attempts that must not wait for the other parts. The queues of a node share it.
+type Group struct {
+	id       GroupID
+	started  uint64 // counts its deliveries that have started
+	servedAt time.Time
+}
+
+// NewGroup returns a group that has not been served yet.
+func NewGroup(name string) *Group {
+	return &Group{id: max(GroupID(xxhash.Sum64String(name)), SeveralGroups+1)}
+}
+
+// Served moves the group behind the others, because one of its deliveries has started.
+func (g *Group) Served(now time.Time) {
+	g.started++
+	g.servedAt = now
+}
+
+// Place has the deliveries of one group in one Queue.
+type Place[T any] struct {
+	Group    *Group
+	bySource [groupedSources]list[T]
+}
+
+// Len returns the number of deliveries.
+func (p *Place[T]) Len() (n int) {
+	for s := range p.bySource {
+		n += p.bySource[s].Len()
+	}
+	return n
+}
+
+// list has the deliveries of one source and one group.
+type list[T any] struct {
+	queue.Ring[T]
+	group *Group // nil: they belong to none
+	seen  uint64 // Group.started when the list last went to the end of its round
+}
+
+// round has the deliveries of one source. Its lists take turns.
+type round[T any] struct {
+	lists     queue.Ring[*list[T]] // those that are not empty, the next one first
+	ungrouped list[T]
+	n         int
+}
+
+func (r *round[T]) first() *list[T] { return r.lists.At(0) }
+
+func (r *round[T]) push(l *list[T], item T) {
+	if l.Len() == 0 {
+		l.markSeen()
+		r.lists.Push(l)
+	}
+	l.Push(item)
+	r.n++
+}
+
+// pushFront gives the turn to a list, and makes a delivery its first.
+func (r *round[T]) pushFront(l *list[T], item T) {
+	switch {
+	case l.Len() == 0:
+		r.lists.PushFront(l)
+	case l != r.first():
+		r.lists.Remove(func(other *list[T]) bool { return other == l })
+		r.lists.PushFront(l)
+	}
+	l.markSeen()
+	l.PushFront(item)
+	r.n++
+}
+
+// at returns the delivery that pop returns after i others.
+func (r *round[T]) at(i int) T {
+	next := 0
+	for i >= r.lists.At(next).Len() {
+		i -= r.lists.At(next).Len()
+		next++
+	}
+	return r.lists.At(next).At(i)
+}
+
+// pop doesn't pass the turn on, so a batch fills up from the group that it begins with.
+func (r *round[T]) pop() T {
+	item := r.first().Pop()
+	if r.first().Len() == 0 {
+		r.lists.Pop()
+	}
+	r.n--
+	return item
+}
+
+func (r *round[T]) remove(match func(T) bool) (removed []T) {
+	r.lists.Remove(func(l *list[T]) bool {
+		removed = append(removed, l.Remove(match)...)
+		return l.Len() == 0
+	})
+	r.n -= len(removed)
+	return removed
+}
+
+// rotate passes the turn on while the first group has been served since it took its place, from whichever queue.
+func (r *round[T]) rotate() {
+	for r.lists.Len() > 1 && r.first().markSeen() {
+		r.lists.Push(r.lists.Pop())
+	}
+}
+
+// markSeen reports whether the list's group has been served since the last call.
+func (l *list[T]) markSeen() bool {
+	if l.group == nil || l.seen == l.group.started {
+		return false
+	}
+	l.seen = l.group.started
+	return true
+}
