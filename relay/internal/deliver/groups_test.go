@@ -232,9 +232,10 @@ func TestEventWaitsOnlyForTheUnreadEventsOfItsOwnKey(t *testing.T) {
 		products := e.sell(importSize, keyedProduct)
 		time.Sleep(time.Second)
 
+		delivered := keyedProduct(slices.Index(products, e.arrived()[0]))
 		waiting := e.sellOne(sale{eventType: "product.deleted", key: "product-600"})
 		e.wantSoon(
-			e.sellOne(sale{eventType: "product.deleted", key: "product-3"}),
+			e.sellOne(sale{eventType: "product.deleted", key: delivered.key}),
 			e.sellOne(sale{eventType: "order.paid", key: "order-1"}),
 			e.sellOne(sale{eventType: "order.shipped", key: "order-1"}),
 			e.sellOne(sale{eventType: "product.deleted", key: "order-1"}),

@@ -30,6 +30,7 @@ func TestDay(t *testing.T) {
 			}
 			usage = append(usage, l.footprint())
 			l.replaySome()
+			synctest.Wait() // the retention deletes events at the full hour too
 			l.model.compare(replicatest.Readers(l.Service.Partitions)[0])
 		}
 		early, late := most(usage[3:9]), most(usage[len(usage)-6:])

@@ -62,6 +62,7 @@ func (leasedPartition) Skips(uint32) bool                       { return false }
 
 func (e *Engine) leadPartition() *Dispatcher {
 	return &Dispatcher{
+		listings:        listings{changed: map[*lane]bool{}},
 		engine:          e,
 		partition:       leasedPartition{},
 		lanes:           map[uint32]*lane{},

@@ -1,7 +1,7 @@
 //go:build e2e
 
 // Package arrivaltest checks one rule on whole nodes in virtual time: if its receiver would accept an event, the event
-// arrives within a bound that follows from the webhook's limits and from the work that was waiting before it.
+// arrives within a bound that follows from the webhook's limits and from the work that waited before it in its group.
 //
 // A seed draws many scenarios, which run side by side with a webhook each. Traffic goes on until the end, so that an
 // event can't arrive only because everything else has. The tests use nothing but the API and the receivers.

@@ -340,7 +340,8 @@ func (v *verdict) checkWait(n int, wait period, isRetry bool) {
 
 	// An automatic replay queues behind the resent events that wait already.
 	older := func(r *request, e *event) bool {
-		return e.at <= wait.from && (isRetry && v.AutoReplay || !v.isResend(r, e))
+		takesTurns := !isRetry && v.groupOf(e) != v.groupOf(v.events[n])
+		return e.at <= wait.from && !takesTurns && (isRetry && v.AutoReplay || !v.isResend(r, e))
 	}
 	if bound := v.bound(wait, isRetry, older); wait.to-wait.from > bound {
 		v.fail("event %d waited %v, which is more than %v", n, wait, bound)
@@ -365,6 +366,10 @@ func (v *verdict) bound(wait period, isRetry bool, older func(*request, *event) 
 		if overlap(r.period) > 0 && slices.ContainsFunc(r.events, func(e *event) bool { return older(r, e) }) {
 			work += v.cost(r.to - r.from)
 		}
+	}
+
+	if !isRetry {
+		work *= time.Duration(v.countGroups())
 	}
 
 	bound := slack + v.shares()*work

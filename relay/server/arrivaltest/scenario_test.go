@@ -43,6 +43,7 @@ type settings struct {
 	Attempts    int
 	RetryDelay  time.Duration // 0: the schedule 3d
 	Grant       string        // "": no login
+	FairBy      string
 }
 
 // troubles are what happens to a webhook. A zero value means that it doesn't.
@@ -79,6 +80,7 @@ type scenario struct {
 type event struct {
 	at        time.Duration // when it is published
 	kind, key string
+	shop      int
 	bad       bool
 	requests  []*request
 }
@@ -103,7 +105,37 @@ func drawScenario(rng *rand.Rand, number int) *scenario {
 		s.leaveOnlyAResend(rng)
 	}
 	s.drawEvents(rng)
+	s.drawGroups(rng)
 	return s
+}
+
+// The values of settings.FairBy.
+const (
+	byType   = "event"
+	byShop   = "data.shop"
+	oneGroup = "data.missing"
+)
+
+// drawGroups gives most events to one shop.
+func (s *scenario) drawGroups(rng *rand.Rand) {
+	s.FairBy = pick(rng, byType, byType, byShop, oneGroup)
+	for _, e := range s.events {
+		if oneIn(rng, 8) {
+			e.shop = 1 + rng.IntN(2)
+		}
+	}
+}
+
+func (s *scenario) groupOf(e *event) string {
+	return map[string]string{byType: e.kind, byShop: fmt.Sprint(e.shop)}[s.FairBy]
+}
+
+func (s *scenario) countGroups() int {
+	groups := map[string]bool{}
+	for _, e := range s.events {
+		groups[s.groupOf(e)] = true
+	}
+	return len(groups)
 }
 
 func drawSettings(rng *rand.Rand) settings {

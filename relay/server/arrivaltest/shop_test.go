@@ -84,6 +84,7 @@ func (s *shop) webhook(url string) object {
 		"events":          []string{"order.*", "product.*"},
 		"channels":        []string{s.name()},
 		"ordered":         s.Ordered,
+		"fair_by":         s.FairBy,
 		"auto_replay":     s.AutoReplay,
 		"max_in_flight":   s.MaxInFlight,
 		"max_retries":     s.Attempts,
@@ -134,7 +135,7 @@ func (s *shop) takeDueEvents() (events []string) {
 		e.at = s.now()
 
 		o := object{"event": e.kind, "id": s.eventID(s.published), "channels": []string{s.name()}}
-		o["data"] = object{"n": s.published}
+		o["data"] = object{"n": s.published, "shop": e.shop}
 		if e.key != "" {
 			o["ordering_key"] = e.key
 		}
