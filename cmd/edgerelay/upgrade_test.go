@@ -114,7 +114,10 @@ func TestUpgrade_RollingUpgrade(t *testing.T) {
 
 // wantNewSettingsRefused checks that a webhook gets no setting that nodes of the previous release would ignore.
 func wantNewSettingsRefused(t *testing.T, upgraded servertest.API, webhook string) {
-	for _, change := range []string{`{"method":"GET"}`, `{"response_event":"customer.updated"}`, `{"delay_ms":1000}`} {
+	changes := []string{
+		`{"method":"GET"}`, `{"response_event":"customer.updated"}`, `{"delay_ms":1000}`, `{"fair_by":"customer"}`,
+	}
+	for _, change := range changes {
 		r := upgraded.Ask(t, "PATCH", "/api/webhooks/"+webhook, change)
 		if r.Body.Success || !strings.Contains(r.Body.Error.Message, "until all nodes run this version") {
 			t.Errorf("%s in a mixed cluster: %s", change, r.Raw)

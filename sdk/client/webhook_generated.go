@@ -85,6 +85,8 @@ type Webhook struct {
 	LatestOnly *LatestOnly `json:"latest_only"`
 	// How long after its acceptance the webhook gets each event, at most half of the retention.
 	DelayMS int64 `json:"delay_ms"`
+	// A CEL expression that names an event's group.
+	FairBy string `json:"fair_by"`
 	// If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
 	// 400 or 422, or give_up has ended them.
 	AutoReplay bool `json:"auto_replay"`
@@ -150,6 +152,7 @@ type WebhookFields struct {
 	Ordered             *bool             `json:"ordered,omitzero"`
 	LatestOnly          *LatestOnly       `json:"latest_only,omitzero"`
 	DelayMS             *int64            `json:"delay_ms,omitzero"`
+	FairBy              *string           `json:"fair_by,omitzero"`
 	AutoReplay          *bool             `json:"auto_replay,omitzero"`
 	Plugins             []PluginUse       `json:"plugins,omitzero"`
 	Secret              string            `json:"secret,omitzero"` // only when creating a webhook

@@ -36,6 +36,7 @@ var All = []Setting{
 	{Name: "ordered", Customers: AccessChange, Plain: true, Clearable: true},
 	{Name: "latest_only", Customers: AccessChange, Clearable: true, FlagsKeepParts: true},
 	{Name: "delay_ms", Customers: AccessNone, Plain: true},
+	{Name: "fair_by", Customers: AccessNone, Clearable: true},
 	{Name: "auto_replay", Customers: AccessChange, Plain: true},
 	{Name: "plugins", Customers: AccessNone, Clearable: true},
 }
@@ -136,6 +137,7 @@ var Fields = map[string]Field{
 	"latest_only.wait_ms":       {Default: `0`, Max: 30000},
 	"latest_only.by":            {Default: `"created_at"`, Zero: "arrival", Values: []string{"arrival", "created_at"}},
 	"delay_ms":                  {Default: `0`, Max: 31536000000},
+	"fair_by":                   {Default: `"event"`, Nullable: true, Max: 4096},
 	"auto_replay":               {Default: `true`},
 	"plugins":                   {Nullable: true, Max: 10},
 	"plugins.*":                 {},

@@ -125,6 +125,7 @@ func (s *Session) PrintWebhook(w *client.Webhook) error {
 		pairs = append(pairs, plainSettings(w, shown...)...)
 		pairs = append(pairs,
 			"delay", Unless(w.DelayMS == 0, (time.Duration(w.DelayMS)*time.Millisecond).String()),
+			"fair by", Unless(w.FairBy == "event", w.FairBy),
 			"latest only", latestText(w.LatestOnly),
 			"plugins", PluginUses(w.Plugins),
 			"stopped plugins", quarantines(w),

@@ -53,6 +53,7 @@ webhooks:
     signature: {headers: {«X-Sign≈x-sign»: '«a≠b»{signature}'}, secret: «a≠b», content: "{body}«≠\n»"«≈, encoding: hex»}
     timeout_seconds: «5≠6»
     delay_ms: «7200000≠0»
+    fair_by: "data.«a≠b»«≈\n»"
     max_retries: «5≠6»
     retry: {initial_delay_ms: «2000≈2e3», max_delay_ms: «5000≠6000», multiplier: «2≠3», jitter: «0.5≠0.6»}
     success: status == «200≠201»

@@ -44,5 +44,6 @@ type settingFlags struct {
 	LatestOnlyWaitMS    *cli.Milliseconds `setting:"latest_only.wait_ms" name:"latest-wait" placeholder:"DURATION" help:"How long such an event waits for newer ones (${latest_only_wait_ms})."`
 	LatestOnlyBy        *string           `setting:"latest_only.by" name:"latest-by" placeholder:"WHAT" help:"What makes an event the newest: created_at (the default) or arrival."`
 	DelayMS             *cli.Milliseconds `setting:"delay_ms" name:"delay" placeholder:"DURATION" help:"Send each event this long after it was accepted, such as 2h. 0 ends the delay."`
+	FairBy              *string           `setting:"fair_by" name:"fair-by" placeholder:"CEL" help:"Groups of waiting events that take turns, such as data.shop_domain. Default: event."`
 	AutoReplay          *bool             `setting:"auto_replay" name:"auto-replay" negatable:"" help:"After an outage of the receiver, resend the deliveries that failed in it (the default)."`
 }

@@ -300,6 +300,17 @@ components:
           x-generate:
             go: {server: int64, client: int64, fields: '*int64'}
             flag: {help: "Send each event this long after it was accepted, such as 2h. 0 ends the delay."}
+        fair_by:
+          type: [string, 'null']
+          maxLength: 4096
+          default: event
+          description: "A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is written like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type. Events for which it fails or is empty form one more group. A change also applies to the events that wait."
+          examples: [data.shop_domain, customer]
+          x-customers: none
+          x-generate:
+            reader: readFairBy
+            response: {type: string, minLength: 1, maxLength: 4096}
+            flag: {placeholder: CEL, help: "Groups of waiting events that take turns, such as data.shop_domain. Default: event."}
         auto_replay:
           type: boolean
           default: true

@@ -33,7 +33,7 @@ func comparedValue(path, value string) string {
 	case "token_header", "auth.token_header", "header_prefix", "portal.color":
 		return strings.ToLower(value)
 	case "description", "filter", "success", "give_up", "back_off", "batch.item_success", "batch.item_give_up",
-		"topic", "event_id", "ordering_key", "event_time":
+		"topic", "event_id", "ordering_key", "event_time", "fair_by":
 		return asLines(value)
 	}
 

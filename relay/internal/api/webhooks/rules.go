@@ -1,6 +1,8 @@
 package webhooks
 
 import (
+	"strings"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/events/filter"
 )
@@ -17,6 +19,18 @@ func readRule[T any](raw []byte, field string, to *string, compile func(string) 
 	}
 	if _, err := compile(*to); err != nil {
 		return relay.Invalid(field, err.Error())
+	}
+	return nil
+}
+
+// readFairBy stores the default as "", however it is written. So nodes of the previous release accept it.
+func readFairBy(raw []byte, path string, to *string) error {
+	if err := readRule(raw, path, to, filter.CompileGrouper); err != nil {
+		return err
+	}
+
+	if strings.TrimSpace(*to) == "event" {
+		*to = ""
 	}
 	return nil
 }

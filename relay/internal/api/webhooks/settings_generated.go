@@ -45,6 +45,7 @@ type settingsJSON struct {
 	Ordered             bool              `json:"ordered"`
 	LatestOnly          json.RawMessage   `json:"latest_only"`
 	DelayMS             int64             `json:"delay_ms"`
+	FairBy              string            `json:"fair_by"`
 	AutoReplay          bool              `json:"auto_replay"`
 	Plugins             []chainEntryJSON  `json:"plugins"`
 }
@@ -116,6 +117,8 @@ func (in *Input) readSetting(key string, raw []byte) error {
 		return in.readLatestOnly(raw)
 	case "delay_ms":
 		return readPlain(raw, key, &in.Webhook.DelayMS, readInt)
+	case "fair_by":
+		return readFairBy(raw, key, &in.Webhook.FairBy)
 	case "auto_replay":
 		return readPlain(raw, key, &in.Webhook.AutoReplay, decode.Bool)
 	case "plugins":
@@ -153,6 +156,7 @@ func (s *settingsJSON) showPlain(w *relay.Webhook) {
 	s.Ordered = w.Ordered
 	s.LatestOnly = showObject("latest_only", w.LatestOnly)
 	s.DelayMS = w.DelayMS
+	s.FairBy = cmp.Or(w.FairBy, "event")
 	s.AutoReplay = w.AutoReplay
 }
 
@@ -166,6 +170,7 @@ func (s *settingsJSON) hideFromCustomer() {
 	s.BackOff = nil
 	s.ResponseEvent = nil
 	s.DelayMS = 0
+	s.FairBy = "event"
 	s.Plugins = []chainEntryJSON{}
 }
 

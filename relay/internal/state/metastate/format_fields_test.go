@@ -154,6 +154,17 @@ func TestDelayWaitsForFormat12(t *testing.T) {
 	}
 }
 
+// An older node would drop the expression when it changes the webhook.
+func TestFairByWaitsForFormat12(t *testing.T) {
+	b, err := (&PutWebhook{Webhook: &relay.Webhook{FairBy: "customer"}}).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, needs, err := Check(b, state.Format11); needs.Format != state.Format12 || err != nil {
+		t.Errorf("the webhook needs %+v: %v", needs, err)
+	}
+}
+
 // Every value that the gateway accepts must pass the check.
 func TestAcceptedValuesAreListed(t *testing.T) {
 	for _, role := range relay.Roles {

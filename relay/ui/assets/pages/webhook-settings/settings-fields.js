@@ -360,6 +360,12 @@ export const Limits = ({w, form}) => html`<${Panel} id="limits" title="Limits"><
       html`<${DurationField} form=${form} path="delay_ms" label="Delay"
         hint="Each event is sent this long after it was accepted. A change also applies to waiting events."/>`
     }
+    ${
+      !session.portal &&
+      html`<${Setting} form=${form} name="fair_by" label="Take turns by"
+        hint="Groups of waiting events take turns. Enter event (the type, and the default), customer, or a CEL
+          expression such as data.shop_domain."/>`
+    }
   </div>
   <${LatestOnly} w=${w} form=${form}/>
 </div></>`;

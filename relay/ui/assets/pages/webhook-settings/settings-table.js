@@ -31,6 +31,7 @@ export const simpleSettings = {
   max_in_flight: {input: 'number'},
   ordered: {input: 'checkbox', checked: true},
   delay_ms: {input: 'number'},
+  fair_by: {input: 'text'},
   auto_replay: {input: 'checkbox', checked: true},
 };
 
