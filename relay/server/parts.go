@@ -367,6 +367,7 @@ func (n *Node) startReplicas(context.Context) error {
 		OnApplied:  n.streams.Notify,
 
 		PluginCrashes: n.engine.PluginCrashes,
+		GroupBacklogs: n.engine.GroupBacklogs,
 	})
 	if err != nil {
 		return err
@@ -423,6 +424,7 @@ func (n *Node) newAPI() (*api.Server, error) {
 		Partitions:       replicas.Events,
 		Jobs:             replicas.Jobs,
 		Backups:          replicas,
+		Backlogs:         replicas,
 		Judge:            n.judge,
 		Health:           replicas.Cluster,
 		Cluster:          replicas.Cluster,

@@ -127,6 +127,7 @@ type Stats struct {
 	P95                   *float64              `json:"p95"`
 	P99                   *float64              `json:"p99"`
 	Backlog               Backlog               `json:"backlog"`
+	Groups                []GroupBacklog        `json:"groups"` // the five longest, the longest first
 	ByEvent               map[string]EventStats `json:"by_event"`
 	ByStatusCode          map[string]int64      `json:"by_status_code"`
 	Series                []Point               `json:"series"`
@@ -165,6 +166,12 @@ type Point struct {
 type Backlog struct {
 	Pending int64      `json:"pending"`
 	Since   *time.Time `json:"since"` // when the oldest one's event was accepted; nil if there is none
+}
+
+// GroupBacklog counts the deliveries of one group that wait for their first attempt: see Webhook.FairBy.
+type GroupBacklog struct {
+	Name    string `json:"name"` // "" for events without a group of their own
+	Waiting int64  `json:"waiting"`
 }
 
 // GetStats returns a webhook's statistics. window is 1h, 24h or 7d; "" means 24h.

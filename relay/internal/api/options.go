@@ -27,6 +27,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/publishing"
 	"github.com/omnisales/edgerelay/relay/internal/api/sessions"
 	"github.com/omnisales/edgerelay/relay/internal/api/settings"
+	"github.com/omnisales/edgerelay/relay/internal/api/stats"
 	"github.com/omnisales/edgerelay/relay/internal/api/tenants"
 	"github.com/omnisales/edgerelay/relay/internal/api/waits"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
@@ -50,6 +51,7 @@ type Options struct {
 	KeyRotation      cluster.KeyRotation
 	Comparer         cluster.Comparer
 	Backups          cluster.Backups
+	Backlogs         stats.Backlogs
 	Tester           webhooks.Tester
 	Plugins          dryrun.PluginHost
 	Judge            *attention.Judge

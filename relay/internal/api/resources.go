@@ -124,7 +124,7 @@ func newResources(opt *Options) *resources {
 	s.attempts = &attempts.Service{Chains: dryRuns}
 	s.failures = &failures.Service{Partitions: opt.Partitions, Jobs: s.jobs}
 	s.live = &live.Service{Streams: opt.Streams, Health: opt.Health, Authenticator: opt.Authenticator}
-	s.stats = &stats.Service{Judge: opt.Judge}
+	s.stats = &stats.Service{Judge: opt.Judge, Backlogs: opt.Backlogs}
 
 	// The configuration of a tenant.
 	s.webhooks = &webhooks.Service{

@@ -80,6 +80,8 @@ type Consumers struct {
 	OnApplied func() // called whenever a partition's state has grown; must not block
 	// PluginCrashes answers Service.CrashesElsewhere of other nodes; nil: no plugin runs.
 	PluginCrashes func(webhook uint32) []relay.PluginCrashes
+	// GroupBacklogs returns the groups of a webhook that wait on this node; nil: none do.
+	GroupBacklogs func(webhook uint32) []relay.GroupBacklog
 }
 
 // Deliveries delivers the events of the partitions that this node leads. deliver.Engine implements it.
@@ -221,6 +223,7 @@ func (s *Service) Start(c Consumers) error {
 	s.Comparer.Serve()
 	s.Health.serve(s.Metadata.Peers, c)
 	s.servePluginCrashes(c)
+	s.serveGroupBacklogs()
 	s.Quotas.serve(c.Quotas)
 	s.KeyRotation.Serve()
 	s.Outages.Refused.Serve()

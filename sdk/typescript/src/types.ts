@@ -1707,6 +1707,13 @@ export interface NewWebhook {
    */
   delay_ms?: number;
   /**
+   * A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is written
+   * like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type. Events
+   * for which it fails or is empty form one more group. A change also applies to the events that wait. The key of a
+   * portal link can't set this, and doesn't see it.
+   */
+  fair_by?: string | null;
+  /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
    * `ordering_key` wait for them.
@@ -2849,6 +2856,12 @@ export interface Stats {
   p99: number | null;
   /** All waiting deliveries, including those of events from before this time range. */
   backlog: StatsBacklog;
+  /**
+   * The groups of `fair_by` with the most deliveries that are due and wait for their first attempt, the longest first.
+   * The time range doesn't apply. The numbers can lag, and leave out nodes that don't answer. A customer gets only
+   * event types that are in `by_event`, and only if `fair_by` is the default.
+   */
+  groups: StatsGroup[];
   by_event: Record<string, StatsByEvent>;
   /** The number of attempts by response status code. */
   by_status_code: Record<string, number>;
@@ -2871,6 +2884,15 @@ export interface StatsByEvent {
   failed: number;
   filtered: number;
   superseded: number;
+}
+
+export interface StatsGroup {
+  /**
+   * The value of `fair_by`, cut at 256 bytes. It is empty for events without a value, for groups beyond the limit, and
+   * for events that were queued before the backlog began.
+   */
+  name: string;
+  waiting: number;
 }
 
 export interface StatsSeries {
@@ -3452,6 +3474,13 @@ export interface Webhook {
    */
   delay_ms: number;
   /**
+   * A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is written
+   * like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type. Events
+   * for which it fails or is empty form one more group. A change also applies to the events that wait. The key of a
+   * portal link can't set this, and doesn't see it.
+   */
+  fair_by: string;
+  /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
    * `ordering_key` wait for them.
@@ -3649,6 +3678,13 @@ export interface WebhookChange {
    * see it.
    */
   delay_ms?: number;
+  /**
+   * A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is written
+   * like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type. Events
+   * for which it fails or is empty form one more group. A change also applies to the events that wait. The key of a
+   * portal link can't set this, and doesn't see it.
+   */
+  fair_by?: string | null;
   /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same
@@ -3849,6 +3885,13 @@ export interface WebhookWithSecret {
    * see it.
    */
   delay_ms: number;
+  /**
+   * A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is written
+   * like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type. Events
+   * for which it fails or is empty form one more group. A change also applies to the events that wait. The key of a
+   * portal link can't set this, and doesn't see it.
+   */
+  fair_by: string;
   /**
    * If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with 400
    * or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the same

@@ -223,7 +223,23 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 			fmt.Fprintf(w, "%s: deliveries %d, delivered %d, failed %d%s\n",
 				event, e.Deliveries, e.Succeeded, e.Failed, replaced)
 		}
+		printBacklogs(w, n.Groups)
 	})
+}
+
+// printBacklogs prints the groups with the most waiting deliveries, unless all of them are short.
+func printBacklogs(w io.Writer, groups []client.GroupBacklog) {
+	const worthNaming = 10 // a busy webhook always has a few waiting deliveries
+	if len(groups) == 0 || groups[0].Waiting < worthNaming {
+		return
+	}
+
+	fmt.Fprintln(w, "\nLongest backlogs:")
+	table := cli.NewTable(w, "WAITING", "GROUP")
+	for _, group := range groups {
+		table.Row(fmt.Sprint(group.Waiting), cmp.Or(group.Name, "(no group)"))
+	}
+	table.Flush() // w is a buffer
 }
 
 func number(v *float64, times float64, unit string) string {

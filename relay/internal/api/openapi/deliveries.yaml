@@ -889,7 +889,7 @@ components:
               items: {type: object, required: [store, webhooks, failed_deliveries], additionalProperties: false, properties: {store: {type: string}, webhooks: {type: integer}, failed_deliveries: {type: integer}, refused_events: {type: integer}, customer_webhooks: {type: integer}, silent_flows: {type: integer}, unsent_events: {type: integer}, missed_while_off: {type: integer}, late_webhooks: {type: integer}, late_since: {type: [string, 'null'], format: date-time}}}
     Stats:
       type: object
-      required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, superseded, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, by_event, by_status_code, series, status, next_attempt_at]
+      required: [window, since, until, step_seconds, deliveries, succeeded, failed, pending, filtered, cancelled, superseded, filter_errors, attempts, failed_attempts, success_rate, average_response_time_ms, p50, p95, p99, backlog, groups, by_event, by_status_code, series, status, next_attempt_at]
       additionalProperties: false
       properties:
         window: {enum: [1h, 24h, 7d, null], description: "Null if the request has `since` or `until`."}
@@ -921,6 +921,17 @@ components:
           properties:
             pending: {type: integer, minimum: 0}
             since: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}], description: "When the oldest waiting event was published, plus `delay_ms`. Null if none is due."}
+        groups:
+          type: array
+          maxItems: 5
+          description: "The groups of `fair_by` with the most deliveries that are due and wait for their first attempt, the longest first. The time range doesn't apply. The numbers can lag, and leave out nodes that don't answer. A customer gets only event types that are in `by_event`, and only if `fair_by` is the default."
+          items:
+            type: object
+            required: [name, waiting]
+            additionalProperties: false
+            properties:
+              name: {type: string, description: "The value of `fair_by`, cut at 256 bytes. It is empty for events without a value, for groups beyond the limit, and for events that were queued before the backlog began."}
+              waiting: {type: integer, minimum: 0}
         by_event:
           type: object
           additionalProperties:

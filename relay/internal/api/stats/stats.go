@@ -13,7 +13,8 @@ import (
 
 // Service has what the handlers need besides the request.
 type Service struct {
-	Judge *attention.Judge
+	Judge    *attention.Judge
+	Backlogs Backlogs
 }
 
 // Handler serves the statistics of webhooks and of tenants.
@@ -35,6 +36,7 @@ type statsJSON struct {
 	FilterErrors int64                 `json:"filter_errors"` // events for which the filter failed
 	SuccessRate  *float64              `json:"success_rate"`  // of the finished deliveries; null if there are none
 	Backlog      backlogJSON           `json:"backlog"`
+	Groups       []groupJSON           `json:"groups"`
 	ByEvent      map[string]*typeStats `json:"by_event"`
 	ByStatusCode map[string]int64      `json:"by_status_code"`
 	Series       []point               `json:"series"`
@@ -119,6 +121,7 @@ func (h Handler) Get(webhook *relay.Webhook) error {
 	s.Until = web.TimeOfMS(w.until)
 	s.StepSeconds = w.step / 1000
 	s.Backlog = backlogJSON{wait.Pending, web.TimeOfMS(wait.DueSince(webhook, h.Node.Now().UnixMilli()))}
+	s.Groups = h.longestBacklogs(webhook, s)
 	trouble := attention.WebhookHealth(h.Judge.Receivers, webhook)
 	s.Status, s.Next = trouble.Status, web.TimeOfMS(trouble.NextAt)
 	for step := w.since - w.since%w.step; step <= w.last; step += w.step {

@@ -46,6 +46,7 @@ const (
 	MethodStoreRefused  uint8 = 55 // add the node's counts of refused events to the metadata now
 	MethodPluginCrashes uint8 = 56 // webhook -> []relay.PluginCrashes
 	MethodFindIDs       uint8 = 57 // closed partition, Accept with only ids and digests -> as MethodAccept
+	MethodGroupBacklogs uint8 = 58 // webhook -> the longest []relay.GroupBacklog
 
 	// MethodQuota carries the quota protocol between two nodes: one owns the quota of webhooks, the other borrows from
 	// it. relay/internal/deliver/quota defines its messages.

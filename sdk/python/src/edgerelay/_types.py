@@ -30,12 +30,13 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
 "SchemaPreviewReason", "SecretKeys", "SetLeaderZonesRequest", "SetReplicasRequest", "Signature",
-"SkipDeliveriesRequest", "Skipped", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsSeries",
-"Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest", "TestFilterRequest",
-"TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention", "TotalsAttentionStore",
-"TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried", "UnsentEvents", "Utilization",
-"Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup", "VerifyClusterRequest", "Waiting", "Warning",
-"Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState", "WebhookWithSecret"]
+"SkipDeliveriesRequest", "Skipped", "StateName", "StateSummary", "Stats", "StatsBacklog", "StatsByEvent", "StatsGroup",
+"StatsSeries", "Store", "StoreSettings", "StoreSettingsCustomers", "StoreSettingsPortal", "TestCodeRequest",
+"TestFilterRequest", "TestPluginRequest", "TestWebhookRequest", "Tls", "TlsInput", "Totals", "TotalsAttention",
+"TotalsAttentionStore", "TotalsBacklog", "TotalsByEvent", "TotalsSeries", "TransferPartitionRequest", "Tried",
+"UnsentEvents", "Utilization", "Verification", "VerificationStatus", "VerifiedDisk", "VerifiedGroup",
+"VerifyClusterRequest", "Waiting", "Warning", "Webhook", "WebhookChange", "WebhookQuarantined", "WebhookState",
+"WebhookWithSecret"]
 
 PluginDecision = Literal["unchanged", "output", "drop", "error", "skipped"]
 """`unchanged`: the body is delivered as it was. `output`: the plugin returned another body. `drop`: the event is not
@@ -1675,6 +1676,12 @@ class NewWebhook(TypedDict):
     to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
     doesn't see it.
     """
+    fair_by: NotRequired[str | None]
+    """A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is
+    written like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type.
+    Events for which it fails or is empty form one more group. A change also applies to the events that wait. The key of
+    a portal link can't set this, and doesn't see it.
+    """
     auto_replay: NotRequired[bool]
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
     400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
@@ -2758,6 +2765,11 @@ class Stats(TypedDict):
     p99: float | None
     backlog: StatsBacklog
     """All waiting deliveries, including those of events from before this time range."""
+    groups: list[StatsGroup]
+    """The groups of `fair_by` with the most deliveries that are due and wait for their first attempt, the longest
+    first. The time range doesn't apply. The numbers can lag, and leave out nodes that don't answer. A customer gets
+    only event types that are in `by_event`, and only if `fair_by` is the default.
+    """
     by_event: dict[str, StatsByEvent]
     by_status_code: dict[str, int]
     """The number of attempts by response status code."""
@@ -2779,6 +2791,14 @@ class StatsByEvent(TypedDict):
     failed: int
     filtered: int
     superseded: int
+
+
+class StatsGroup(TypedDict):
+    name: str
+    """The value of `fair_by`, cut at 256 bytes. It is empty for events without a value, for groups beyond the limit,
+    and for events that were queued before the backlog began.
+    """
+    waiting: int
 
 
 class StatsSeries(TypedDict):
@@ -3311,6 +3331,12 @@ class Webhook(TypedDict):
     to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
     doesn't see it.
     """
+    fair_by: str
+    """A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is
+    written like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type.
+    Events for which it fails or is empty form one more group. A change also applies to the events that wait. The key of
+    a portal link can't set this, and doesn't see it.
+    """
     auto_replay: bool
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
     400 or 422, or `give_up` has ended them. They have `will_resend` until then. With `ordered`, later events with the
@@ -3481,6 +3507,12 @@ class WebhookChange(TypedDict):
     """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
     to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
     doesn't see it.
+    """
+    fair_by: NotRequired[str | None]
+    """A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is
+    written like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type.
+    Events for which it fails or is empty form one more group. A change also applies to the events that wait. The key of
+    a portal link can't set this, and doesn't see it.
     """
     auto_replay: NotRequired[bool]
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with
@@ -3655,6 +3687,12 @@ class WebhookWithSecret(TypedDict):
     """How long after its acceptance the webhook gets each event, at most half of the retention. A change also applies
     to the events that wait. Resends and test events are not delayed. The key of a portal link can't set this, and
     doesn't see it.
+    """
+    fair_by: str
+    """A CEL expression that names an event's group. Groups of waiting events take turns, one request each. It is
+    written like a filter, and can use `event`, `customer` and `data`. Empty or null means `event`, the event's type.
+    Events for which it fails or is empty form one more group. A change also applies to the events that wait. The key of
+    a portal link can't set this, and doesn't see it.
     """
     auto_replay: bool
     """If true, failed deliveries are resent when the receiver works again, unless it has blamed their event, as with

@@ -33,6 +33,7 @@ export function Overview({w}) {
     <div class="filters"><${TimeRange} ...${control} onChange=${setParams} forCharts/></div>
     <${Loaded} of=${stats}>${s => html`<div class=${'stack' + (stats.isOld ? ' stale' : '')}>
       <${Numbers} s=${s} w=${w}/>
+      <${Backlogs} groups=${s.groups ?? []}/>
       ${
         s.attempts === 0 && s.deliveries === 0
           ? html`<${Panel}><${Empty} title="No deliveries in this period">
@@ -68,6 +69,22 @@ function Numbers({s, w}) {
     [duration(s.p95 || null), 'p95'],
     ...(showsSaved ? [] : [[duration(s.p99 || null), 'p99']]), // a row has seven cards, and the chart has p99
   ]}/>`;
+}
+
+// A busy webhook always has a few waiting deliveries.
+const backlogWorthNaming = 10;
+
+/** @param {{groups: {name: string, waiting: number}[]}} props The longest backlog is first. */
+function Backlogs({groups}) {
+  if (groups.length === 0 || groups[0].waiting < backlogWorthNaming) return null;
+
+  const label = name =>
+    name ? html`<code><${Text}>${name}</></code>` : html`<span class="soft">No group</span>`;
+  const row = ({name, waiting}) => html`<tr key=${name}>
+    <td class="rest clip">${label(name)}</td><td class="num">${count(waiting)}</td></tr>`;
+  return html`<${Panel} title="Longest backlogs" flush><table>
+    <thead><tr><th>Group</th><th class="num">Waiting</th></tr></thead>
+    <tbody>${groups.map(row)}</tbody></table></>`;
 }
 
 function Charts({id, s, onSelect}) {
