@@ -1,9 +1,8 @@
 package turn
 
 import (
+	"hash/crc32"
 	"time"
-
-	"github.com/cespare/xxhash/v2"
 
 	"github.com/omnisales/edgerelay/relay/internal/queue"
 )
@@ -31,7 +30,7 @@ type Group struct {
 
 // NewGroup returns a group that has not been served yet.
 func NewGroup(name string) *Group {
-	return &Group{id: max(GroupID(xxhash.Sum64String(name)), SeveralGroups+1)}
+	return &Group{id: max(GroupID(crc32.ChecksumIEEE([]byte(name))), SeveralGroups+1)}
 }
 
 // Served moves the group behind the others, because one of its deliveries has started.
