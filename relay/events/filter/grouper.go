@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxGrouperCost is 0.1 ms. It is far below that of a filter, because the webhooks of a partition wait for each
-	// other's evaluations.
+	// maxGrouperCost is 0.1 ms, without decoding the data. It is far below that of a filter, because the webhooks of a
+	// partition wait for each other's evaluations.
 	maxGrouperCost = 1000
 	// maxGroupName is the length in bytes at which the name of a group is cut.
 	maxGroupName = 256
@@ -59,15 +59,12 @@ func (g *Grouper) ReadsData() bool {
 }
 
 // Name returns the group of an event. It is "" if the evaluation fails, or returns null, a list or an object.
-func (g *Grouper) Name(eventType, customer string, data []byte) string {
-	e := groupedEvent{customer: customer}
-	e.eventType = eventType
-	e.data.text = canonical.Text{Bytes: data}
-	if g.ReadsData() && (len(data) == 0 || e.data.decode(g.compiled.members) != nil) {
+func (g *Grouper) Name(e *GroupedEvent) string {
+	if g.ReadsData() && (len(e.data.text.Bytes) == 0 || e.data.decode(g.compiled.members) != nil) {
 		return ""
 	}
 
-	v, _, err := g.compiled.evaluate(&e)
+	v, _, err := g.compiled.evaluate(e)
 	if err != nil {
 		return ""
 	}
@@ -79,14 +76,19 @@ func (g *Grouper) Name(eventType, customer string, data []byte) string {
 	return strings.Clone(strings.ToValidUTF8(name[:min(len(name), maxGroupName)], "")) // it must not keep the data alive
 }
 
-// groupedEvent has the variables of a Grouper.
-type groupedEvent struct {
+// GroupedEvent is an event to which groupers are applied, one at a time. They share the decoded parts of its data.
+type GroupedEvent struct {
 	Event
 	customer string
 }
 
+// NewGroupedEvent returns an event with the given data, which is a canonical JSON object or nil.
+func NewGroupedEvent(eventType, customer string, data []byte) *GroupedEvent {
+	return &GroupedEvent{Event{eventType: eventType, data: members{text: canonical.Text{Bytes: data}}}, customer}
+}
+
 // ResolveName returns the value of a variable. It implements cel.Activation.
-func (e *groupedEvent) ResolveName(name string) (any, bool) {
+func (e *GroupedEvent) ResolveName(name string) (any, bool) {
 	if name == "customer" {
 		return e.customer, true
 	}

@@ -27,10 +27,10 @@ func TestGrouperNamesTheGroupOfAnEvent(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}
-		if got := g.Name("order.created", "cus_1", []byte(data)); got != want {
+		if got := g.Name(NewGroupedEvent("order.created", "cus_1", []byte(data))); got != want {
 			t.Errorf("%s is %q, want %q", source, got, want)
 		}
-		if got := g.Name("order.created", "cus_1", nil); g.ReadsData() && got != "" {
+		if got := g.Name(NewGroupedEvent("order.created", "cus_1", nil)); g.ReadsData() && got != "" {
 			t.Errorf("%s is %q for an event whose data was erased", source, got)
 		}
 	}

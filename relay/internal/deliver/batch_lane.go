@@ -137,7 +137,7 @@ func (l *lane) batchDue() time.Time {
 	if !l.isOrdered(first.orderingGroup) {
 		return first.since.Add(wait)
 	}
-	if l.ordering.byGroup[first.orderingGroup].hasWon(first) { // its batch was due when its turn began
+	if l.ordering.byKey[first.orderingGroup].hasWon(first) { // its batch was due when its turn began
 		return first.since
 	}
 

@@ -69,7 +69,7 @@ func TestOrderedBacklogFillsBatchesAndIsReadAFewRowsAtATime(t *testing.T) {
 		n.keyed(n.webhook, 0, 30, keys...)
 		n.resume()
 		for range 30 {
-			if n.after(10 * time.Second); n.rowsInMemory() > len(keys)*(groupRowsAtOnce+2) {
+			if n.after(10 * time.Second); n.rowsInMemory() > len(keys)*(keyRowsAtOnce+2) {
 				t.Fatalf("%d deliveries were read", n.rowsInMemory())
 			}
 		}

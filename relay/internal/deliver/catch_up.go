@@ -1,8 +1,10 @@
 package deliver
 
 import (
+	"iter"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/turn"
@@ -18,12 +20,20 @@ type catchUp struct {
 	wanting queue.Fair[uint32, *lane] // those that have asked for a read, by tenant
 }
 
-const (
-	// eventsPerRead limits one read.
-	eventsPerRead = 256
-	// readsPerRound lets retries and backlogs continue while many lanes are behind.
-	readsPerRound = 8
-)
+// eventsPerRead limits one read.
+const eventsPerRead = 256
+
+// readsOfRound numbers the reads of one kind that a round may make. Its limits let retries and backlogs continue while
+// many lanes are behind, or while expressions decode large events.
+func readsOfRound() iter.Seq[int] {
+	const maxReads, maxTime = 8, 20 * time.Millisecond
+
+	began := time.Now()
+	return func(yield func(int) bool) {
+		for i := 0; yield(i) && i+1 < maxReads && time.Since(began) < maxTime; i++ {
+		}
+	}
+}
 
 // leaveUnread records that the lane has not taken its deliveries of a range of events.
 func (l *lane) leaveUnread(first, last uint64) {
@@ -84,8 +94,8 @@ func (l *lane) wantsEvents() bool {
 	return l.waiting() < l.supply() || l.lacksKeys() && l.hasRoom() || l.readsEarly()
 }
 
-// readsEarly reports whether a lane that reads the log although it has room does so before it runs low. Other lanes get
-// new events at once, and batches, ordering keys and latest_only need them.
+// readsEarly reports whether a lane with a delay or an expression reads on before it runs low. Such a lane doesn't get
+// new events as they are committed, but batches, ordering keys and latest_only need them in memory.
 func (l *lane) readsEarly() bool {
 	return (l.delays() || l.needsNames()) && !l.d.crowded() && l.waiting() < l.longQueue()/2
 }
@@ -94,7 +104,7 @@ func (l *lane) readsEarly() bool {
 // except the deliveries of ordering keys.
 func (l *lane) rowsComeFirst() bool {
 	unreadNeedRows := l.position.isUnread(l.rowsThrough)
-	hasKeys := l.ordering != nil && len(l.ordering.byGroup) > 0
+	hasKeys := l.ordering != nil && len(l.ordering.byKey) > 0
 	return l.hasDueBacklog() && !hasKeys && !unreadNeedRows && !l.backlog.setAside && !l.blocked()
 }
 
@@ -115,7 +125,7 @@ func (l *lane) requestEvents() {
 
 // readEvents makes some of the reads that lanes have asked for. After an error, checkLanes asks again.
 func (d *Dispatcher) readEvents() error {
-	for range readsPerRound {
+	for range readsOfRound() {
 		read, lanes := d.nextRead()
 		if len(lanes) == 0 {
 			return nil

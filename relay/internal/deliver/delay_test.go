@@ -18,7 +18,7 @@ func (l *life) keysInMemory() (n int) {
 		for _, lane := range d.lanes {
 			n += len(lane.position.open) + len(lane.parked)
 			if lane.ordering != nil {
-				n += len(lane.ordering.byGroup)
+				n += len(lane.ordering.byKey)
 			}
 		}
 	}

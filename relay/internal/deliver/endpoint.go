@@ -144,7 +144,7 @@ func (ep *endpoint) waitingInOrder() (n int) {
 		if l.paused || l.ordering == nil {
 			continue
 		}
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			if q.head == headGathering {
 				continue
 			}

@@ -122,7 +122,7 @@ func (l *lane) removeWaiting(match func(*delivery) bool) (deliveries []*delivery
 
 	queued := l.queue.Remove(match)
 	if l.ordering != nil {
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			queued = append(queued, q.waiting.Remove(match)...)
 		}
 	}

@@ -44,8 +44,9 @@ type group struct {
 
 	// The sequences of its listed deliveries. Those in behindKeys are rows that the queues of their ordering keys read.
 	loadable, behindKeys roaring64.Bitmap
-	blocked              int  // how many are in listing.blocked instead
-	hungry               bool // it is in listing.hungry
+	blockedKeys          map[uint64]*blockedKey // has further ones, by ordering group
+	blocked              int                    // their number
+	hungry               bool                   // it is in listing.hungry
 }
 
 func (g *group) onDisk() int {
@@ -96,7 +97,7 @@ func (l *lane) grouper() *filter.Grouper {
 // groupName returns the name of an event's group. The caller doesn't hold Engine.mu.
 func (l *lane) groupName(e *relay.Event) string {
 	if g := l.grouper(); g != nil {
-		return g.Name(e.Type, e.Customer, e.Data)
+		return g.Name(filter.NewGroupedEvent(e.Type, e.Customer, e.Data))
 	}
 	return e.Type
 }
@@ -104,15 +105,22 @@ func (l *lane) groupName(e *relay.Event) string {
 // groupNames has the results of the expressions of some lanes.
 type groupNames map[deliveryKey]string
 
-// nameGroups runs the expressions of lanes, by webhook, for the events that were read for them. The caller doesn't hold
+// nameGroups runs the expressions of lanes, by webhook, for events that have no other targets. The caller doesn't hold
 // Engine.mu.
 func nameGroups(lanes map[uint32]*lane, events []*relay.Event) groupNames {
 	names := groupNames{}
 	for _, e := range events {
+		var input *filter.GroupedEvent
 		for _, target := range e.Targets {
-			if l := lanes[target.Webhook]; l != nil && l.needsNames() {
-				names[deliveryKey{e.Sequence, l.webhook}] = l.groupName(e)
+			g := lanes[target.Webhook].grouper()
+			if g == nil {
+				continue
 			}
+
+			if input == nil {
+				input = filter.NewGroupedEvent(e.Type, e.Customer, e.Data)
+			}
+			names[deliveryKey{e.Sequence, target.Webhook}] = g.Name(input)
 		}
 	}
 	return names

@@ -32,12 +32,13 @@ type listing struct {
 	unread  roaring64.Bitmap // those that it has not taken since
 	// inOrder has the events that have passed unread ones, none of which had their ordering key.
 	inOrder roaring64.Bitmap
-	blocked []blockedEvent
+	blocked []*blockedKey
 	hungry  queue.Ring[*group]
 
-	newRows   roaring64.Bitmap // backlog rows that are not listed yet
-	scansRows bool             // so are all rows after scannedTo
-	scannedTo uint64
+	newRows      roaring64.Bitmap // backlog rows that are not listed yet
+	scansRows    bool             // so are all rows after scannedTo
+	scannedTo    uint64
+	nextAccepted int64 // when the event of the first of newRows was accepted, if that is known; unix ms
 	// ended has the deliveries with an outcome since the last check. Their groups are not known.
 	ended roaring64.Bitmap
 }
@@ -53,7 +54,7 @@ func (l *lane) startListing() *listing {
 // listAgain discards the lane's listing. The next check begins a new one.
 func (l *lane) listAgain() {
 	l.dropListing()
-	if l.backlog.exists || l.ordering != nil && len(l.ordering.byGroup) > 0 {
+	if l.backlog.exists || l.ordering != nil && len(l.ordering.byKey) > 0 {
 		l.startListing().scansRows = true
 		l.d.listings.changed[l] = true
 	}
@@ -68,11 +69,12 @@ func (l *lane) dropListing() {
 	for _, g := range l.groups.byName {
 		g.loadable.Clear()
 		g.behindKeys.Clear()
+		g.blockedKeys = nil
 		g.blocked = 0
 		g.hungry = false
 	}
 	if l.ordering != nil {
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			q.readsAs = nil
 		}
 	}
@@ -98,6 +100,7 @@ func (l *lane) listOutcome(o *relay.Outcome) {
 	case o.State == relay.Backlog && l.parked[o.Sequence] == nil:
 		l.startListing().newRows.Add(o.Sequence)
 		l.listing.ended.Remove(o.Sequence)
+		l.listing.nextAccepted = 0
 	case l.listing != nil:
 		l.listing.ended.Add(o.Sequence)
 	default:
@@ -120,10 +123,11 @@ func (d *Dispatcher) checkListings() (unread *roaring64.Bitmap) {
 		}
 	}
 
-	for l := range s.changed {
+	changed := s.changed
+	s.changed = map[*lane]bool{}
+	for l := range changed {
 		l.checkListing()
 	}
-	clear(s.changed)
 
 	hasUnread := func(l *lane) bool { return l.listing != nil && !l.listing.unread.IsEmpty() }
 	if !slices.ContainsFunc(d.cursor.holders, hasUnread) {
@@ -148,18 +152,16 @@ func (l *lane) checkListing() {
 		return
 	}
 
-	listed.unread.AndNot(&listed.ended)
-	listed.newRows.AndNot(&listed.ended)
+	if !listed.ended.IsEmpty() {
+		l.unlistEnded()
+	}
 	l.releaseBlocked()
 
 	onDisk := 0
 	for _, g := range l.groups.byName {
-		g.loadable.AndNot(&listed.ended)
-		g.behindKeys.AndNot(&listed.ended)
 		onDisk += g.onDisk()
 		l.noteHunger(g)
 	}
-	listed.ended.Clear()
 
 	switch {
 	case listed.scansRows || !listed.newRows.IsEmpty():
@@ -168,6 +170,17 @@ func (l *lane) checkListing() {
 		l.dropListing()
 	}
 	l.requestPassing()
+}
+
+func (l *lane) unlistEnded() {
+	ended := &l.listing.ended
+	l.listing.unread.AndNot(ended)
+	l.listing.newRows.AndNot(ended)
+	for _, g := range l.groups.byName {
+		g.loadable.AndNot(ended)
+		g.behindKeys.AndNot(ended)
+	}
+	ended.Clear()
 }
 
 // hasUnlistedEvents reports whether the lane has unread events that are worth listing. Those of a paused lane are about
@@ -185,7 +198,7 @@ func (l *lane) firstUnlisted() uint64 {
 
 // listEvents lists some unread events.
 func (d *Dispatcher) listEvents() error {
-	for i := range readsPerRound {
+	for i := range readsOfRound() {
 		// The oldest come first, so that lanes meet and share their reads. But a lane that lacks only the last events
 		// must not wait until another has listed millions.
 		read := d.nextListing(i%2 == 0)
@@ -259,7 +272,7 @@ func (d *Dispatcher) takeListing(read *listingRead, events []*relay.Event, names
 			case d.ended[deliveryKey{e.Sequence, l.webhook}]:
 			case e.AcceptedAt > l.dueThrough():
 				l.listing.through = e.Sequence - 1
-				l.pauseListing()
+				l.endListingRound()
 				delete(lanes, l.webhook)
 			default:
 				ordered = ordered || l.ordering != nil
@@ -276,7 +289,7 @@ func (d *Dispatcher) takeListing(read *listingRead, events []*relay.Event, names
 	for _, l := range lanes {
 		l.listing.through = max(l.listing.through, readThrough)
 		if readThrough >= min(read.Through, l.position.lastUnread) {
-			l.pauseListing()
+			l.endListingRound()
 		}
 	}
 }
@@ -286,106 +299,11 @@ func (l *lane) list(g *group, sequence uint64) {
 	l.noteHunger(g)
 }
 
-// pauseListing leaves further events to the next check, so that they share a read.
-func (l *lane) pauseListing() {
+// endListingRound leaves further events to the next check, so that they share a read.
+func (l *lane) endListingRound() {
 	delete(l.d.listings.ofLog, l)
 	if l.ordering != nil {
 		l.ordering.positionMoved() // rows may have waited to learn whether their keys have unread events
-	}
-}
-
-// requestRowListing has the lane's next rows listed.
-func (l *lane) requestRowListing() {
-	if !l.listsRows {
-		l.listsRows = true
-		l.d.listings.ofRows.Push(l.endpoint.owner.Tenant, l)
-	}
-}
-
-// listRows lists some backlog rows.
-func (d *Dispatcher) listRows() (err error) {
-	for i := 0; i < readsPerRound && err == nil; i++ {
-		d.engine.withReads(func() *rowRead {
-			if d.listings.ofRows.Len() == 0 {
-				return nil
-			}
-			return d.listings.ofRows.Pop().listNextRows(&err)
-		})
-	}
-	return err
-}
-
-func (l *lane) listNextRows(err *error) *rowRead {
-	l.listsRows = false
-	listed := l.listing
-	switch {
-	case listed == nil || !listed.scansRows && listed.newRows.IsEmpty():
-		return nil
-	case l.ordering != nil && l.ordering.rowsUnknown: // the rows must find the queues of their keys
-		l.d.listings.changed[l] = true
-		return nil
-	}
-
-	l.requestRowListing()
-	if listed.newRows.IsEmpty() {
-		return l.scanRows(listed, err)
-	}
-
-	sequences := firstOf(&listed.newRows, eventsPerRead)
-	var events []*relay.Event
-	var readThrough uint64
-	var names groupNames
-	return &rowRead{
-		load: func() {
-			read := partitionstate.Selected{Webhook: l.webhook, Sequences: sequences, WithoutData: !l.needsData()}
-			events, readThrough, *err = read.Read(l.d.partition.Reader())
-			names = nameGroups(map[uint32]*lane{l.webhook: l}, events)
-		},
-		resume: func() *rowRead {
-			if *err != nil || l.listing != listed {
-				return nil
-			}
-
-			for _, e := range events {
-				l.listRow(e, l.group(names.of(l, e.Sequence, e.Type)))
-			}
-			for _, sequence := range sequences {
-				if sequence <= readThrough {
-					listed.newRows.Remove(sequence)
-				}
-			}
-			return nil
-		},
-	}
-}
-
-// scanRows adds the next backlog rows to listing.newRows.
-func (l *lane) scanRows(listed *listing, err *error) *rowRead {
-	const atOnce = 4 * eventsPerRead
-
-	after := listed.scannedTo
-	var rows []partitionstate.BacklogEntry
-	return &rowRead{
-		load: func() { rows, *err = partitionstate.ReadBacklog(l.d.partition.Reader(), l.webhook, after, atOnce) },
-		resume: func() *rowRead {
-			for _, row := range rows {
-				listed.newRows.Add(row.Sequence)
-				listed.scannedTo = row.Sequence
-			}
-			listed.scansRows = *err != nil || len(rows) == atOnce
-			return nil
-		},
-	}
-}
-
-func (l *lane) listRow(e *relay.Event, g *group) {
-	switch orderingGroup := relay.OrderingGroup(e.OrderingKey); {
-	case l.parked[e.Sequence] != nil || e.AcceptedAt > l.dueThrough():
-	case l.isOrdered(orderingGroup):
-		g.behindKeys.Add(e.Sequence)
-		l.ordering.joinGroup(orderingGroup, g)
-	default:
-		l.list(g, e.Sequence)
 	}
 }
 

@@ -11,31 +11,31 @@ import (
 // This file lets the listed deliveries of a group pass the others on disk, when the group is about to miss its turn.
 // Callers hold Engine.mu, unless a function says otherwise.
 
-const (
-	// maxBehindKeys is how many deliveries a group loads in addition to its supply while they wait behind their keys.
-	maxBehindKeys = 8
-	// maxBlocked is how many events of a group may wait for unread events of their keys. Then the group waits too,
-	// because it probably repeats the keys of another burst.
-	maxBlocked = 256
-)
+// maxBehindKeys is how many deliveries a group loads in addition to its supply while they wait behind their keys.
+const maxBehindKeys = 8
 
-// blockedEvent is an unread event that can't pass, because an earlier one with its ordering key is unread.
-type blockedEvent struct {
-	sequence, behind uint64
-	group            *group
+// supplyOfGroup returns how many deliveries each group needs in the lane's queue.
+func (l *lane) supplyOfGroup() int {
+	return max(2, l.supply()/max(l.queue.Groups(turn.FromLog), l.queue.Groups(turn.FromBacklog), 1))
 }
 
 // lacks returns how many deliveries to load for a group. It is 0 while the group has half of its supply.
 func (l *lane) lacks(g *group) int {
-	if g.loadable.IsEmpty() || g.blocked >= maxBlocked {
+	if g.loadable.IsEmpty() || l.hasTooManyBlockedKeys(g) {
 		return 0
 	}
 
-	supply := max(2, l.supply()/max(l.queue.Groups(turn.FromLog), l.queue.Groups(turn.FromBacklog), 1))
+	supply := l.supplyOfGroup()
 	if g.place.Len() > supply/2 {
 		return 0
 	}
 	return max(0, min(supply-g.place.Len(), supply+maxBehindKeys-g.inMemory))
+}
+
+// isHeldUpByKeys reports whether a group misses its turns, because deliveries behind their keys take its room. g may be
+// nil.
+func (l *lane) isHeldUpByKeys(g *group) bool {
+	return g != nil && g.place.Len() == 0 && !g.loadable.IsEmpty() && g.inMemory >= l.supplyOfGroup()+maxBehindKeys
 }
 
 // noteHunger has deliveries loaded for a group if it lacks some.
@@ -53,7 +53,9 @@ func (l *lane) wantsToPass() bool {
 	if l.listing == nil || l.listing.hungry.Len() == 0 || l.paused {
 		return false
 	}
-	return l.hasRoomBeside(l.passing) && len(l.spills) < l.longQueue() && l.hasMemoryFor(turn.FromBacklog)
+
+	loaded := l.queuedPassing + l.queue.LenOf(turn.FromBacklog)
+	return loaded+len(l.spills) < l.longQueue() && l.hasRoomBeside(loaded) && l.hasMemoryFor(turn.FromBacklog)
 }
 
 // requestPassing asks for a read if the lane needs one.
@@ -68,7 +70,7 @@ func (l *lane) requestPassing() {
 
 // readPassing makes some of the reads that hungry groups have asked for. It takes Engine.mu.
 func (d *Dispatcher) readPassing() error {
-	for range readsPerRound {
+	for range readsOfRound() {
 		p := d.nextPass()
 		if p == nil {
 			return nil
@@ -158,18 +160,23 @@ func (p *pass) load() error {
 // finish admits the events that were read, and takes them and the rows off the lists.
 func (p *pass) finish(rows []uint64, arrivals []arrival, readThrough uint64) {
 	l := p.lane
-	for _, a := range arrivals {
-		l.admitPassing(a, p.events[a.event.sequence])
-		p.events[a.event.sequence].loadable.Remove(a.event.sequence)
-	}
-
 	for _, sequence := range rows {
 		p.rows[sequence].loadable.Remove(sequence)
 	}
-	for sequence, g := range p.events {
-		if sequence <= readThrough && g.loadable.CheckedRemove(sequence) { // it has ended, or has got a row
+
+	missing := maps.Clone(p.events)
+	for _, a := range arrivals {
+		delete(missing, a.event.sequence)
+	}
+	for sequence, g := range missing {
+		if sequence <= readThrough { // it has ended, or has got a row
+			g.loadable.Remove(sequence)
 			p.listing.unread.Remove(sequence)
 		}
+	}
+
+	for _, a := range arrivals {
+		l.admitPassing(a, p.events[a.event.sequence])
 	}
 
 	l.releaseBlocked()
@@ -187,81 +194,11 @@ func (p *pass) finish(rows []uint64, arrivals []arrival, readThrough uint64) {
 // admitPassing takes an event from the log before earlier ones, unless one of them has its ordering key.
 func (l *lane) admitPassing(a arrival, g *group) {
 	ev := l.d.window.shared(a.event)
-	if l.d.ended[deliveryKey{ev.sequence, l.webhook}] {
+	g.loadable.Remove(ev.sequence)
+	if l.d.ended[deliveryKey{ev.sequence, l.webhook}] || l.isOrdered(ev.orderingGroup) && l.waitsForKey(ev, g) {
 		return
-	}
-
-	if l.isOrdered(ev.orderingGroup) {
-		if earlier := l.unreadBefore(ev.sequence, ev.orderingGroup); earlier != 0 {
-			l.listing.blocked = append(l.listing.blocked, blockedEvent{ev.sequence, earlier, g})
-			g.blocked++
-			return
-		}
-		l.listing.inOrder.Add(ev.sequence)
 	}
 
 	l.position.passed.Add(ev.sequence)
 	l.admit(&delivery{windowEvent: ev, revision: a.targets[0].Revision, group: g, passes: true}, l.d.engine.opt.Now())
-}
-
-// unreadBefore returns the last listed event of an ordering group that the lane has not taken before another one, or 0.
-// Only Dispatcher.run calls it.
-func (l *lane) unreadBefore(sequence, orderingGroup uint64) uint64 {
-	for earlier := range l.d.listings.keys.between(orderingGroup, l.position.firstUnread, sequence) {
-		if l.listing.unread.Contains(earlier) {
-			return earlier
-		}
-		if l.listing.inOrder.Contains(earlier) {
-			break
-		}
-	}
-	return 0
-}
-
-// mayFollowUnread reports whether the row of an ordering group must wait for the lane to take events from the log. A
-// resend doesn't wait for events that are not due. Only Dispatcher.run calls it.
-func (l *lane) mayFollowUnread(sequence, orderingGroup uint64) bool {
-	if !l.hasDueEvents() || !l.position.isUnread(sequence) {
-		return false
-	}
-
-	isListed := l.listing != nil && l.listing.through >= min(sequence, l.position.lastUnread)
-	return !isListed || l.unreadBefore(sequence, orderingGroup) != 0
-}
-
-// releaseBlocked lists the blocked events again whose earlier ones have been taken.
-func (l *lane) releaseBlocked() {
-	listed := l.listing
-	listed.blocked = slices.DeleteFunc(listed.blocked, func(b blockedEvent) bool {
-		if listed.unread.Contains(b.behind) {
-			return false
-		}
-
-		b.group.blocked--
-		if listed.unread.Contains(b.sequence) {
-			l.list(b.group, b.sequence)
-		}
-		return true
-	})
-}
-
-// joinGroup records that an ordering key has a row of a group. A key is read in the turn of its shortest group, because
-// the key's earlier rows hold that group up.
-func (o *orderQueues) joinGroup(orderingGroup uint64, g *group) {
-	q := o.byGroup[orderingGroup]
-	if q == nil || q.readsAs != nil && q.readsAs.onDisk() <= g.onDisk() {
-		return
-	}
-
-	q.readsAs = g
-	if q.wantsRows {
-		o.wanting(q.source).Push(g, orderingGroup) // the earlier request is skipped
-		o.lane.updateMaintenance()
-		o.lane.d.wake()
-	}
-}
-
-// lacksGroups reports whether more groups wait for the rows of their keys than the lane's queue has.
-func (l *lane) lacksGroups(s turn.Source) bool {
-	return s == turn.FromKey && l.ordering.wantRows.Tenants() > l.queue.Groups(s) && l.queue.LenOf(s) < l.longQueue()
 }

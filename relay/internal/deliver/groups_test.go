@@ -31,6 +31,8 @@ type erp struct {
 	received []string // ids, in order
 }
 
+const failingShop = "failing-shop"
+
 // sale describes an event.
 type sale struct{ eventType, shop, key string }
 
@@ -72,6 +74,9 @@ func (e *erp) Do(req *wire.Request, resp *wire.Response) *relay.AttemptError {
 
 	time.Sleep(10 * time.Millisecond)
 	*resp = wire.Response{Status: 200}
+	if strings.Contains(body, failingShop) {
+		resp.Status = 500
+	}
 	return nil
 }
 
@@ -226,25 +231,79 @@ func TestGroupsShareTheRateEquallyAndALoneOneGetsAll(t *testing.T) {
 	})
 }
 
-func TestEventWaitsOnlyForTheUnreadEventsOfItsOwnKey(t *testing.T) {
+func TestEventTakesFewEarlierOnesOfItsKeyAlong(t *testing.T) {
 	t.Parallel()
 	withERP(t, nil, func(t *testing.T, e *erp) {
 		products := e.sell(importSize, keyedProduct)
-		time.Sleep(time.Second)
+		ids := []string{
+			products[3000],
+			e.sellOne(sale{eventType: "order.paid", key: "product-3000"}),
+			e.sellOne(sale{eventType: "order.shipped", key: "product-3000"}),
+			e.sellOne(sale{eventType: "product.deleted", key: "product-3000"}),
+		}
 
-		delivered := keyedProduct(slices.Index(products, e.arrived()[0]))
-		waiting := e.sellOne(sale{eventType: "product.deleted", key: "product-600"})
-		e.wantSoon(
-			e.sellOne(sale{eventType: "product.deleted", key: delivered.key}),
-			e.sellOne(sale{eventType: "order.paid", key: "order-1"}),
-			e.sellOne(sale{eventType: "order.shipped", key: "order-1"}),
-			e.sellOne(sale{eventType: "product.deleted", key: "order-1"}),
-		)
+		e.wantSoon(ids...)
+		got := slices.DeleteFunc(e.arrived(), func(id string) bool { return !slices.Contains(ids, id) })
+		if !slices.Equal(got, ids) {
+			t.Errorf("the key's events have arrived as %v, want %v", got, ids)
+		}
+	})
+}
 
-		time.Sleep(30 * time.Second)
-		arrived := e.arrived()
-		if distance := slices.Index(arrived, waiting) - slices.Index(arrived, products[600]); distance < 1 || distance > 5 {
-			t.Errorf("the deletion has arrived %d events after the update of its product", distance)
+func TestBusyKeyOfAnImportHoldsUpOnlyItsOwnOrders(t *testing.T) {
+	t.Parallel()
+	withERP(t, nil, func(t *testing.T, e *erp) {
+		e.sell(600, keyedProduct)
+		busy := e.sell(maxTakenAlong+1, func(int) sale { return sale{eventType: "product.updated", key: "busy"} })
+		e.sell(importSize, product)
+		behind := e.sell(300, func(int) sale { return sale{eventType: "order.created", key: "busy"} })
+
+		e.wantSoon(e.sellOne(sale{eventType: "order.created", key: "other"}))
+
+		time.Sleep(2 * time.Minute) // half of the import
+		e.wantEachOnceInOrder(map[string][]string{"busy": append(busy, behind...)})
+	})
+}
+
+func TestFailingKeyHoldsUpNoOtherOfItsGroup(t *testing.T) {
+	t.Parallel()
+	retryLate := func(w *relay.Webhook) {
+		w.Retry = relay.Retry{InitialDelayMS: 600_000, MaxDelayMS: 600_000, Multiplier: 1}
+	}
+	withERP(t, retryLate, func(_ *testing.T, e *erp) {
+		e.sell(importSize, keyedProduct)
+		e.sell(40, func(int) sale { return sale{"order.created", failingShop, "failing"} })
+		e.wantSoon(e.sellOne(sale{eventType: "order.created", key: "other"}))
+	})
+}
+
+func TestOrderPassesAnImportThatGotRowsBeforeItWasDue(t *testing.T) {
+	t.Parallel()
+	for name, products := range map[string]func(int) sale{"without keys": product, "with keys": keyedProduct} {
+		t.Run(name, func(t *testing.T) {
+			withERP(t, func(w *relay.Webhook) { w.DelayMS = 30_000 }, func(_ *testing.T, e *erp) {
+				e.sell(importSize, products)
+				id := e.sellOne(sale{eventType: "order.created", key: products(-1).key})
+				e.Service.Partitions.At(0).WantCursor(importSize + 1)
+
+				time.Sleep(30 * time.Second)
+				e.wantSoon(id)
+			})
+		})
+	}
+}
+
+func TestManyGroupsOfAStalledWebhookStayOnDisk(t *testing.T) {
+	t.Parallel()
+	stalled := func(w *relay.Webhook) {
+		w.FairBy = "data.shop"
+		w.RateLimit.PerSecond = 0.001
+	}
+	withERP(t, stalled, func(t *testing.T, e *erp) {
+		e.sell(importSize, func(i int) sale { return sale{eventType: "order.created", shop: fmt.Sprint(i % 1000)} })
+		time.Sleep(3 * holdLimit)
+		if queued := e.engine.Stats().Queued; queued > 2*e.bounds.laneParked {
+			t.Errorf("%d deliveries are in memory", queued)
 		}
 	})
 }
@@ -285,7 +344,7 @@ func TestOrderJoinsOneOfTheNextBatches(t *testing.T) {
 	}
 	withERP(t, inBatches, func(t *testing.T, e *erp) {
 		e.sell(importSize, keyedProduct)
-		time.Sleep(10 * time.Second)
+		time.Sleep(10*time.Second + 250*time.Millisecond) // between two batches
 
 		before := len(e.arrived())
 		e.wantSoon(e.sellOne(order))

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 )
@@ -54,10 +55,13 @@ func (x *keyIndex) between(orderingGroup, from, to uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		for end := to; end > from; end = (end - 1) >> chunkBits << chunkBits {
 			b := bucketOf(end-1, orderingGroup)
-			for _, entry := range slices.Backward(x.buckets[b]) {
+			n, _ := slices.BinarySearchFunc(x.buckets[b], to, func(entry, to uint64) int {
+				return cmp.Compare(b.sequenceOf(entry), to)
+			})
+
+			for _, entry := range slices.Backward(x.buckets[b][:n]) {
 				sequence := b.sequenceOf(entry)
-				matches := (entry^orderingGroup)&groupMask == 0 && from <= sequence && sequence < to
-				if matches && !yield(sequence) {
+				if sequence < from || (entry^orderingGroup)&groupMask == 0 && !yield(sequence) {
 					return
 				}
 			}

@@ -36,7 +36,7 @@ type lane struct {
 	listing       *listing // nil: nothing is listed
 	listsRows     bool     // it is in listings.ofRows
 	passRequested bool     // it is in listings.passing
-	passing       int      // the part of queuedNew that has passed unread events
+	queuedPassing int      // the part of queuedNew that has passed unread events
 
 	spills []*delivery // they are in no queue and need a backlog row
 
@@ -141,7 +141,7 @@ func (l *lane) drop() {
 func (l *lane) idle() bool {
 	onDisk := l.hasBacklog() || l.backlog.exists
 	return l.position.oldest() == 0 && !onDisk && l.queue.Len()+len(l.inFlight)+len(l.parked) == 0 &&
-		l.settledDuringRead == nil && (l.ordering == nil || len(l.ordering.byGroup) == 0 && !l.ordering.rowsUnknown)
+		l.settledDuringRead == nil && (l.ordering == nil || len(l.ordering.byKey) == 0 && !l.ordering.rowsUnknown)
 }
 
 func (l *lane) blocked() bool {
@@ -269,7 +269,7 @@ func (l *lane) countQueued(dl *delivery, n int) {
 		l.d.queuedNew += n
 	}
 	if dl.passes && !dl.parked {
-		l.passing += n
+		l.queuedPassing += n
 	}
 
 	if g := l.groupOf(dl); g != nil {
@@ -324,7 +324,7 @@ func (l *lane) startFirst(now time.Time) {
 	l.inFlight.add(dl)
 	dl.start(now)
 	if dl.group != nil {
-		dl.group.place.Group.Served(now)
+		dl.group.place.Group.Served(dl.source, now)
 	}
 	l.endpoint.countResend(dl)
 	if q := l.queueHeadedBy(dl); q != nil {

@@ -72,7 +72,7 @@ func (l *life) footprint() (f footprint) {
 		for _, lane := range d.lanes {
 			f.remembered += lane.queue.Len() + len(lane.parked) + len(lane.inFlight) + len(lane.settledDuringRead)
 			if lane.ordering != nil {
-				f.remembered += len(lane.ordering.byGroup) + len(lane.ordering.groupOf) + lane.ordering.wantRows.Len()
+				f.remembered += len(lane.ordering.byKey) + len(lane.ordering.keyOf) + lane.ordering.wantRows.Len()
 			}
 		}
 	}

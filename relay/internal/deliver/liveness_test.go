@@ -357,7 +357,7 @@ func TestResendDuringAttemptReleasesKey(t *testing.T) {
 	}
 	d.outcomeCommitted(&relay.Outcome{Sequence: 1, State: relay.Succeeded, HadRow: true, OrderingGroup: again})
 	e.finishDelivery(second)
-	if q := l.ordering.byGroup[again]; q != nil {
+	if q := l.ordering.byKey[again]; q != nil {
 		t.Errorf("the queue of the resent event still has %+v", q)
 	}
 }

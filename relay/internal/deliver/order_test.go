@@ -426,7 +426,7 @@ func TestWebhookBecomesUnorderedWhileBacklogIsRead(t *testing.T) {
 		l.bounds = nil
 		l.stop()
 		l.keyed(w, 0, 1, "")
-		l.keyed(w, 0, 3*groupRowsAtOnce, "k")
+		l.keyed(w, 0, 3*keyRowsAtOnce, "k")
 		time.Sleep(time.Second)
 		reading.Store(true)
 		l.change(w.Ordinal, func(w *relay.Webhook) { w.Paused = false })

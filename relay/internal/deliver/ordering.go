@@ -13,7 +13,7 @@ import (
 // active; the next starts when its outcome is committed. The order is: the head, those waiting in memory, those on
 // disk. Guarded by Engine.mu.
 type orderQueue struct {
-	group uint64
+	key uint64
 	// head is the sequence of the active delivery, which waits, is in flight or will be retried. Without one it is 0,
 	// headUnknown, headGathering, headCombining or headBehindJob.
 	head    uint64
@@ -46,38 +46,38 @@ type keyRows struct{ head, written uint64 }
 func (q *orderQueue) headHasFailed() bool { return q.head != 0 && q.failed == q.head }
 
 // orderQueues has the queues of an ordered lane by ordering group. Engine.mu guards it. Dispatcher.Applied adds
-// deliveries and outcomes, Dispatcher.run reads rows, and predecessorCheck.run confirms groups.
+// deliveries and outcomes, Dispatcher.run reads rows, and predecessorCheck.run confirms keys.
 type orderQueues struct {
-	lane    *lane
-	byGroup map[uint64]*orderQueue
-	groupOf map[uint64]uint64 // group of each head and each uncommitted delivery, by sequence
-	// These groups wait for a read of their next rows: those of new events, those of resent events, and those whose
+	lane  *lane
+	byKey map[uint64]*orderQueue
+	keyOf map[uint64]uint64 // key of each head and each uncommitted delivery, by sequence
+	// These keys wait for a read of their next rows: those of new events, those of resent events, and those whose
 	// next event the lane may not have taken from the log yet.
 	wantRows, wantResentRows queue.Fair[*group, uint64] // by orderQueue.readsAs
 	wantLog                  queue.Ring[uint64]
-	// rowsSince is when the first event of the last group from wantRows was due, in unix ms.
+	// rowsSince is when the first event of the last key from wantRows was due, in unix ms.
 	rowsSince int64
 	// Partitions of older partition sets may have pending deliveries in order. Until they have confirmed that they have
-	// none of a group, the group is in unconfirmed. clearIn is the round in which they had none.
+	// none of a key, the key is in unconfirmed. clearIn is the round in which they had none.
 	unconfirmed   []uint64
 	clearIn       uint64
 	getsResponses bool                   // see noteResponse
 	resentByID    uint64                 // how many deliveries were
 	behindJobs    map[*orderQueue]uint64 // the queues with headBehindJob, and their first sequences
 
-	rowsUnknown   bool // the groups with rows are not known yet, so no delivery with a key may start
+	rowsUnknown   bool // the keys with rows are not known yet, so no delivery with a key may start
 	startedBefore int  // how many deliveries were in flight when the lane became ordered
 
 	latest        *relay.LatestOnly // nil: all deliveries are sent
 	combining     int               // the number of queues with headCombining
 	combiningTook time.Duration     // in the last combination that has skipped deliveries
-	// distinctUnread has the groups of all events that the lane has left unread, while none of them can replace
+	// distinctUnread has the keys of all events that the lane has left unread, while none of them can replace
 	// another delivery. It is nil if one may.
 	distinctUnread map[uint64]struct{}
 }
 
 // isOrdered reports whether deliveries of an ordering group must wait for each other.
-func (l *lane) isOrdered(group uint64) bool { return l.ordering != nil && group != 0 }
+func (l *lane) isOrdered(key uint64) bool { return l.ordering != nil && key != 0 }
 
 // setOrdered switches ordering on or off. Attempts in flight at that moment are not waited for. Waiting deliveries get
 // rows, which sorts them.
@@ -88,8 +88,8 @@ func (l *lane) setOrdered(ordered bool) {
 	case ordered:
 		l.ordering = &orderQueues{
 			lane:          l,
-			byGroup:       map[uint64]*orderQueue{},
-			groupOf:       map[uint64]uint64{},
+			byKey:         map[uint64]*orderQueue{},
+			keyOf:         map[uint64]uint64{},
 			rowsUnknown:   true,
 			startedBefore: len(l.inFlight),
 		}
@@ -104,7 +104,7 @@ func (l *lane) setOrdered(ordered bool) {
 		l.ordering.awaitRowsBeingWritten()
 		l.d.wake()
 	default:
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			for q.waiting.Len() > 0 {
 				dl := q.waiting.Pop()
 				l.queue.Push(dl.source, l.placeOf(dl), dl)
@@ -127,10 +127,10 @@ func (o *orderQueues) awaitRowsBeingWritten() {
 		inFlight[dl.sequence] = true
 	}
 
-	await := func(sequence, group uint64) {
-		_, known := o.groupOf[sequence]
-		if group != 0 && !known && !inFlight[sequence] {
-			o.markSpilling(sequence, group)
+	await := func(sequence, key uint64) {
+		_, known := o.keyOf[sequence]
+		if key != 0 && !known && !inFlight[sequence] {
+			o.markSpilling(sequence, key)
 		}
 	}
 
@@ -145,11 +145,11 @@ func (o *orderQueues) awaitRowsBeingWritten() {
 }
 
 // queue returns the queue of an ordering group, and creates it if needed.
-func (o *orderQueues) queue(group uint64) *orderQueue {
-	q := o.byGroup[group]
+func (o *orderQueues) queue(key uint64) *orderQueue {
+	q := o.byKey[key]
 	if q == nil {
-		q = &orderQueue{group: group, source: turn.FromKey}
-		o.byGroup[group] = q
+		q = &orderQueue{key: key, source: turn.FromKey}
+		o.byKey[key] = q
 		o.awaitsPredecessors(q)
 	}
 	return q
@@ -225,12 +225,12 @@ func (o *orderQueues) makeHead(q *orderQueue, dl *delivery) {
 
 func (o *orderQueues) setHead(q *orderQueue, sequence uint64) {
 	q.head = sequence
-	o.groupOf[sequence] = q.group
+	o.keyOf[sequence] = q.key
 }
 
 // markSpilling records that a row is being written for a delivery.
-func (o *orderQueues) markSpilling(sequence, group uint64) {
-	q := o.queue(group)
+func (o *orderQueues) markSpilling(sequence, key uint64) {
+	q := o.queue(key)
 	q.hasRows = true
 	o.awaitOutcome(q, sequence)
 }
@@ -238,7 +238,7 @@ func (o *orderQueues) markSpilling(sequence, group uint64) {
 // awaitOutcome adds a delivery to orderQueue.uncommitted.
 func (o *orderQueues) awaitOutcome(q *orderQueue, sequence uint64) {
 	q.uncommitted = append(q.uncommitted, sequence)
-	o.groupOf[sequence] = q.group
+	o.keyOf[sequence] = q.key
 }
 
 // spillWaiting gives rows to the deliveries that wait in memory.
@@ -275,14 +275,14 @@ func (o *orderQueues) spillBehindHead(q *orderQueue) {
 
 // isHead reports whether a delivery is the active one of its ordering key.
 func (o *orderQueues) isHead(dl *delivery) bool {
-	q := o.byGroup[dl.orderingGroup]
+	q := o.byKey[dl.orderingGroup]
 	return q != nil && q.head == dl.sequence
 }
 
 // addRow records that an ordering group has another row.
-func (o *orderQueues) addRow(group uint64) {
+func (o *orderQueues) addRow(key uint64) {
 	o.distinctUnread = nil // an unread event may replace the row
-	q := o.queue(group)
+	q := o.queue(key)
 	q.hasRows = true
 	q.written++
 	if q.head == 0 {
@@ -298,14 +298,14 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 		dl.endedEarly = true
 		return
 	}
-	group, ok := o.groupOf[out.Sequence]
+	key, ok := o.keyOf[out.Sequence]
 	if !ok {
 		if !out.State.Terminal() && out.OrderingGroup != 0 && o.lane.parked[out.Sequence] == nil {
 			o.addRow(out.OrderingGroup) // its attempt started before the lane was ordered
 		}
 		return
 	}
-	q := o.byGroup[group]
+	q := o.byKey[key]
 	if out.Attempt > 0 {
 		q.noteAttempt(out)
 	}
@@ -327,7 +327,7 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 	case out.State == relay.Backlog && o.lane.parked[out.Sequence] != nil:
 		return // it got a row during its attempt and stays active
 	}
-	delete(o.groupOf, out.Sequence)
+	delete(o.keyOf, out.Sequence)
 	if at := slices.Index(q.uncommitted, out.Sequence); at >= 0 {
 		q.uncommitted[at] = q.uncommitted[0] // it is usually the first, and a long list must not be copied for each
 		q.uncommitted = q.uncommitted[1:]
@@ -360,12 +360,12 @@ func (o *orderQueues) outcomeCommitted(out *relay.Outcome, dl *delivery) {
 
 // releaseEnded starts the next delivery of an ordering key after an attempt whose delivery had already ended.
 func (o *orderQueues) releaseEnded(dl *delivery) {
-	q := o.byGroup[dl.orderingGroup]
+	q := o.byKey[dl.orderingGroup]
 	if q == nil || q.head != dl.sequence {
 		return
 	}
-	if o.groupOf[dl.sequence] == q.group {
-		delete(o.groupOf, dl.sequence)
+	if o.keyOf[dl.sequence] == q.key {
+		delete(o.keyOf, dl.sequence)
 	}
 	q.head = 0
 	q.started = 0
@@ -386,7 +386,7 @@ func (o *orderQueues) startNext(q *orderQueue) {
 			o.makeHead(q, o.takeWaiting(q))
 		}
 	case !q.hasRows && len(q.uncommitted) == 0:
-		delete(o.byGroup, q.group)
+		delete(o.byKey, q.key)
 	case !q.wantsRows:
 		o.requestRows(q)
 		o.lane.d.wake()
@@ -397,9 +397,9 @@ func (o *orderQueues) startNext(q *orderQueue) {
 func (o *orderQueues) requestRows(q *orderQueue) {
 	q.wantsRows = true
 	if wanting := o.wanting(q.source); q.keepsTurn() {
-		wanting.PushFront(q.readsAs, q.group)
+		wanting.PushFront(q.readsAs, q.key)
 	} else {
-		wanting.Push(q.readsAs, q.group)
+		wanting.Push(q.readsAs, q.key)
 	}
 	o.lane.updateMaintenance()
 }

@@ -19,11 +19,11 @@ func (q *orderQueue) noteFailed(at int64) {
 
 // failingHead is the active delivery of an ordering key that has been failing for a while.
 type failingHead struct {
-	partition       partitionstate.Leader
-	webhook         uint32
-	group, sequence uint64
-	since           time.Time
-	holdsUp         bool // deliveries wait behind it in memory
+	partition     partitionstate.Leader
+	webhook       uint32
+	key, sequence uint64
+	since         time.Time
+	holdsUp       bool // deliveries wait behind it in memory
 }
 
 // blockedKeys returns for each webhook the ordering key that has been blocked longest in the partitions that this node
@@ -56,9 +56,9 @@ func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 			if l.ordering == nil {
 				continue
 			}
-			for _, q := range l.ordering.byGroup {
+			for _, q := range l.ordering.byKey {
 				if q.headHasFailed() && q.failedAt.Before(before) && (q.hasRows || q.waiting.Len() > 0) {
-					all = append(all, failingHead{d.partition, l.webhook, q.group, q.head, q.failedAt, q.waiting.Len() > 0})
+					all = append(all, failingHead{d.partition, l.webhook, q.key, q.head, q.failedAt, q.waiting.Len() > 0})
 				}
 			}
 		}
@@ -69,7 +69,7 @@ func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 // blockingEvent returns the event of the delivery, or nil if no other delivery waits behind it.
 func (h *failingHead) blockingEvent() (*relay.Event, error) {
 	if !h.holdsUp {
-		if rows, err := partitionstate.ReadOrderingGroup(h.partition.Reader(), h.webhook, h.group, 2); len(rows) < 2 {
+		if rows, err := partitionstate.ReadOrderingGroup(h.partition.Reader(), h.webhook, h.key, 2); len(rows) < 2 {
 			return nil, err
 		}
 	}

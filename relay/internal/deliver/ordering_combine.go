@@ -41,7 +41,7 @@ type combination struct {
 // the waiting ones, or left it in its row. The winners take over its wait.
 func (o *orderQueues) beginCombination(q *orderQueue, since time.Time, waitsSince int64) {
 	head := q.head
-	delete(o.groupOf, head)
+	delete(o.keyOf, head)
 	q.head = headCombining
 
 	o.combining++
@@ -138,7 +138,7 @@ func (c *combination) step(result *stepResult) *rowRead {
 	var rows []*delivery
 	l.settledDuringRead = map[uint64]bool{}
 	return &rowRead{
-		load: func() { rows, result.err = l.readReplaceable(latest, q.group, after, before) },
+		load: func() { rows, result.err = l.readReplaceable(latest, q.key, after, before) },
 		resume: func() *rowRead {
 			run := c.runOf(rows, latest)
 			l.settledDuringRead = nil
@@ -183,7 +183,7 @@ func (c *combination) runOf(rows []*delivery, latest *relay.LatestOnly) (run []*
 	}
 	for _, dl := range slices.DeleteFunc(rows, ended) {
 		startedUnordered := l.parked[dl.sequence] != nil
-		if startedUnordered || l.mayFollowUnread(dl.sequence, q.group) {
+		if startedUnordered || l.mayFollowUnread(dl.sequence, q.key) {
 			break
 		}
 		run = append(run, dl)
@@ -193,9 +193,9 @@ func (c *combination) runOf(rows []*delivery, latest *relay.LatestOnly) (run []*
 
 // readReplaceable returns the deliveries of an ordering group's rows between two sequences, without their data. It stops
 // at one that can't be replaced.
-func (l *lane) readReplaceable(latest *relay.LatestOnly, group, after, before uint64) (found []*delivery, err error) {
+func (l *lane) readReplaceable(latest *relay.LatestOnly, key, after, before uint64) (found []*delivery, err error) {
 	r := l.d.partition.Reader()
-	for row := range partitionstate.OrderingGroupRows(r, l.webhook, group, after, &err) {
+	for row := range partitionstate.OrderingGroupRows(r, l.webhook, key, after, &err) {
 		if row.Sequence >= before || len(found) == maxRun {
 			break
 		}
@@ -274,7 +274,7 @@ func (c *combination) startWinner(result *stepResult) *rowRead {
 	}
 
 	q.wantsRows = true
-	return c.queues.lane.readNextOfGroup(q.group, func(err error) {
+	return c.queues.lane.readNextOfKey(q.key, func(err error) {
 		result.err = err
 		c.end()
 	})

@@ -7,8 +7,8 @@ import (
 )
 
 func TestKeysWithTheSameHashAreNotCombined(t *testing.T) {
-	o := &orderQueues{lane: &lane{}, groupOf: map[uint64]uint64{}}
-	k := &combination{queues: o, q: &orderQueue{group: 2}}
+	o := &orderQueues{lane: &lane{}, keyOf: map[uint64]uint64{}}
+	k := &combination{queues: o, q: &orderQueue{key: 2}}
 
 	var run []*delivery
 	for i, key := range []string{"a", "b", "a"} {

@@ -32,7 +32,7 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 		return
 	}
 
-	for _, q := range o.byGroup {
+	for _, q := range o.byKey {
 		if q.head != headCombining {
 			q.combination = nil // its winners may be outdated
 		}
@@ -100,7 +100,7 @@ func (o *orderQueues) stopGathering(q *orderQueue) {
 const maxDistinctUnread = 1 << 20
 
 // noteUnreadKey updates orderQueues.distinctUnread for a new event, before the lane leaves it unread.
-func (l *lane) noteUnreadKey(group uint64) {
+func (l *lane) noteUnreadKey(key uint64) {
 	o := l.ordering
 	if o == nil {
 		return
@@ -109,15 +109,15 @@ func (l *lane) noteUnreadKey(group uint64) {
 		o.distinctUnread = map[uint64]struct{}{}
 	}
 
-	_, repeated := o.distinctUnread[group]
+	_, repeated := o.distinctUnread[key]
 	switch {
-	case o.distinctUnread == nil || group == 0:
+	case o.distinctUnread == nil || key == 0:
 	case l.delays(): // its unread events must take no memory
 		o.distinctUnread = nil
-	case o.latest == nil || repeated || o.byGroup[group] != nil || len(o.distinctUnread) == maxDistinctUnread:
+	case o.latest == nil || repeated || o.byKey[key] != nil || len(o.distinctUnread) == maxDistinctUnread:
 		o.distinctUnread = nil
 	default:
-		o.distinctUnread[group] = struct{}{}
+		o.distinctUnread[key] = struct{}{}
 	}
 }
 
@@ -140,7 +140,7 @@ func (l *lane) mustCombine(dl *delivery) bool {
 		return false
 	}
 
-	q := l.ordering.byGroup[dl.orderingGroup]
+	q := l.ordering.byKey[dl.orderingGroup]
 	hasOthers := q != nil && q.head == dl.sequence && (q.waiting.Len() > 0 || q.hasRows)
 	return hasOthers && !q.hasWon(dl) && l.ordering.mayBeInProgressFor(q) <= 0
 }
@@ -243,7 +243,7 @@ func (ep *endpoint) mayCombine() bool {
 func (l *lane) beginCombinations() bool {
 	o := l.ordering
 	first := l.queue.At(0)
-	if o.byGroup[first.orderingGroup].hasWon(first) {
+	if o.byKey[first.orderingGroup].hasWon(first) {
 		return false
 	}
 
@@ -262,7 +262,7 @@ func (l *lane) beginCombinations() bool {
 	var unchanged []*delivery
 	for range n {
 		if dl := l.popFirst(); l.mustCombine(dl) {
-			q := o.byGroup[dl.orderingGroup]
+			q := o.byKey[dl.orderingGroup]
 			q.waiting.PushFront(dl)
 			l.countQueued(dl, 1)
 			o.beginCombination(q, dl.since, dl.waitsSince)

@@ -13,10 +13,10 @@ import (
 const headUnknown = math.MaxUint64
 
 const (
-	// groupsPerLane and groupsPerCheck limit how many ordering groups one check covers.
-	groupsPerLane  = 1024
-	groupsPerCheck = 64 * groupsPerLane
-	// The remaining groups are checked again after a pause, which grows while the checks start no group.
+	// keysPerLane and keysPerCheck limit how many ordering groups one check covers.
+	keysPerLane  = 1024
+	keysPerCheck = 64 * keysPerLane
+	// The remaining keys are checked again after a pause, which grows while the checks start no key.
 	minPredecessorPause = 100 * time.Millisecond
 	maxPredecessorPause = time.Second
 )
@@ -46,9 +46,9 @@ func (o *orderQueues) mustAskPredecessors(q *orderQueue) bool {
 
 // noteResponse is called for each new delivery of a response event. An older partition may have got the key's previous
 // response after it last answered, so it is asked again.
-func (o *orderQueues) noteResponse(group uint64) {
+func (o *orderQueues) noteResponse(key uint64) {
 	o.getsResponses = true
-	if q := o.byGroup[group]; q != nil {
+	if q := o.byKey[key]; q != nil {
 		q.checkedIn = 0
 	}
 }
@@ -61,7 +61,7 @@ func (o *orderQueues) awaitsPredecessors(q *orderQueue) bool {
 
 	q.head = headUnknown
 	q.checkedIn = o.round()
-	o.unconfirmed = append(o.unconfirmed, q.group)
+	o.unconfirmed = append(o.unconfirmed, q.key)
 	o.lane.d.predecessors.wake()
 	return true
 }
@@ -85,7 +85,7 @@ func (c *predecessorCheck) run() {
 
 		pause = min(pause*5/4, maxPredecessorPause)
 		toCheck, waiting := c.takeUnconfirmed()
-		if len(toCheck) > 0 && c.confirmGroups(toCheck) {
+		if len(toCheck) > 0 && c.confirmKeys(toCheck) {
 			pause = minPredecessorPause
 		}
 		if waiting {
@@ -94,27 +94,27 @@ func (c *predecessorCheck) run() {
 	}
 }
 
-// checkedGroups are the ordering groups of a lane that one check asks about.
-type checkedGroups struct {
+// checkedKeys are the ordering groups of a lane that one check asks about.
+type checkedKeys struct {
 	ids   []uint64
 	round uint64 // see orderQueues.round
 }
 
-// takeUnconfirmed returns the ordering groups for the next check. waiting reports whether any lane had such groups.
-func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane]checkedGroups, waiting bool) {
+// takeUnconfirmed returns the ordering groups for the next check. waiting reports whether any lane had such keys.
+func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane]checkedKeys, waiting bool) {
 	c.d.engine.mu.Lock()
 	defer c.d.engine.mu.Unlock()
 
-	toCheck = map[*lane]checkedGroups{}
-	room := groupsPerCheck
+	toCheck = map[*lane]checkedKeys{}
+	room := keysPerCheck
 	for _, l := range c.d.lanes {
 		if l.ordering == nil || len(l.ordering.unconfirmed) == 0 {
 			continue
 		}
 
 		waiting = true
-		if n := min(room, groupsPerLane, len(l.ordering.unconfirmed)); n > 0 && !l.paused {
-			toCheck[l] = checkedGroups{l.ordering.unconfirmed[:n:n], l.ordering.round()}
+		if n := min(room, keysPerLane, len(l.ordering.unconfirmed)); n > 0 && !l.paused {
+			toCheck[l] = checkedKeys{l.ordering.unconfirmed[:n:n], l.ordering.round()}
 			l.ordering.unconfirmed = l.ordering.unconfirmed[n:]
 			room -= n
 		}
@@ -122,13 +122,13 @@ func (c *predecessorCheck) takeUnconfirmed() (toCheck map[*lane]checkedGroups, w
 	return toCheck, waiting
 }
 
-// confirmGroups starts the ordering groups that have nothing pending in the older partitions, and reports whether
+// confirmKeys starts the ordering groups that have nothing pending in the older partitions, and reports whether
 // there were any.
-func (c *predecessorCheck) confirmGroups(toCheck map[*lane]checkedGroups) (started bool) {
+func (c *predecessorCheck) confirmKeys(toCheck map[*lane]checkedKeys) (started bool) {
 	e := c.d.engine
 	asked := map[uint32][]uint64{}
-	for l, groups := range toCheck {
-		asked[l.webhook] = groups.ids
+	for l, keys := range toCheck {
+		asked[l.webhook] = keys.ids
 	}
 	pending, err := c.d.partition.PendingInPredecessors(asked)
 	if err != nil {
@@ -136,8 +136,8 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane]checkedGroups) (start
 		pending = asked
 	}
 
-	for l, groups := range toCheck {
-		ids := groups.ids
+	for l, keys := range toCheck {
+		ids := keys.ids
 		found, any := pending[l.webhook]
 		found = slices.Sorted(slices.Values(found))
 		left := slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool {
@@ -149,7 +149,7 @@ func (c *predecessorCheck) confirmGroups(toCheck map[*lane]checkedGroups) (start
 		e.mu.Lock()
 		if !c.d.stopped && l.ordering != nil { // the webhook is still ordered
 			if !any {
-				l.ordering.clearIn = groups.round
+				l.ordering.clearIn = keys.round
 			}
 			l.ordering.confirm(ids, left)
 		}
@@ -166,7 +166,7 @@ func (o *orderQueues) confirm(ids, left []uint64) {
 			left = left[1:]
 			continue
 		}
-		if q := o.byGroup[id]; q != nil && q.head == headUnknown {
+		if q := o.byKey[id]; q != nil && q.head == headUnknown {
 			q.head = 0
 			o.startNext(q)
 		}

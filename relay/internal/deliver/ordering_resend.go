@@ -46,7 +46,7 @@ func (d *Dispatcher) addResent(resent partitionstate.Resent) {
 		q.preceded = true
 		o.yieldFailedHead(q)
 	}
-	o.addRow(q.group)
+	o.addRow(q.key)
 }
 
 // returnToRows takes the deliveries that wait behind the active one out of memory.
@@ -61,7 +61,7 @@ func (l *lane) queueHeadedBy(dl *delivery) *orderQueue {
 	if !l.isOrdered(dl.orderingGroup) {
 		return nil
 	}
-	if q := l.ordering.byGroup[dl.orderingGroup]; q != nil && q.head == dl.sequence {
+	if q := l.ordering.byKey[dl.orderingGroup]; q != nil && q.head == dl.sequence {
 		return q
 	}
 	return nil
@@ -95,7 +95,7 @@ func (o *orderQueues) yieldFailedHead(q *orderQueue) {
 
 // deactivate chooses the active delivery of a queue again. The former one has a row, or is the first that waits.
 func (o *orderQueues) deactivate(q *orderQueue) {
-	delete(o.groupOf, q.head)
+	delete(o.keyOf, q.head)
 	q.head = 0
 	q.combination = nil
 
@@ -110,7 +110,7 @@ func (o *orderQueues) deactivate(q *orderQueue) {
 
 func (o *orderQueues) heldByJob(q *orderQueue, sequence uint64) bool {
 	l := o.lane
-	return l.d.partition.HeldByJob(l.endpoint.owner.Tenant, l.webhook, q.group, sequence)
+	return l.d.partition.HeldByJob(l.endpoint.owner.Tenant, l.webhook, q.key, sequence)
 }
 
 // holdBack holds a queue without an active delivery if events may come before its first one, and reports whether it
@@ -160,7 +160,7 @@ func (d *Dispatcher) Overtaking(webhooks []uint32) bool {
 			return false
 		}
 
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			if q.head != 0 && q.started == q.head && l.ordering.heldByJob(q, q.head) {
 				return true
 			}

@@ -17,7 +17,7 @@ func sourceOf(row partitionstate.DeliveryRow) turn.Source {
 	return turn.FromKey
 }
 
-// wanting returns the groups of a source whose next rows must be read.
+// wanting returns the keys of a source whose next rows must be read.
 func (o *orderQueues) wanting(s turn.Source) *queue.Fair[*group, uint64] {
 	if s == turn.FromResentKey {
 		return &o.wantResentRows
@@ -25,11 +25,12 @@ func (o *orderQueues) wanting(s turn.Source) *queue.Fair[*group, uint64] {
 	return &o.wantRows
 }
 
-// positionMoved has the groups read again that have waited for the lane to take events from the log.
+// positionMoved has the keys read again that have waited for the lane to take events from the log.
 func (o *orderQueues) positionMoved() {
 	for o.wantLog.Len() > 0 {
-		if q := o.byGroup[o.wantLog.Pop()]; q != nil {
-			o.wanting(q.source).Push(q.readsAs, q.group)
+		if q := o.byKey[o.wantLog.Pop()]; q != nil {
+			o.wanting(q.source).Push(q.readsAs, q.key)
+			o.lane.d.wake()
 		}
 	}
 	o.lane.updateMaintenance()
@@ -43,24 +44,24 @@ func (l *lane) readKeys(n int, s turn.Source) (err error) {
 			if !wanted {
 				return nil
 			}
-			return l.readNextOfGroup(l.ordering.wanting(s).Pop(), func(readErr error) { err = readErr })
+			return l.readNextOfKey(l.ordering.wanting(s).Pop(), func(readErr error) { err = readErr })
 		})
 	}
 	return err
 }
 
-// findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a group
+// findOrderedRows finds the ordering groups that have rows. Deliveries that were accepted meanwhile for such a key
 // get rows too, because they may belong before or behind the existing ones.
 func (l *lane) findOrderedRows() (err error) {
 	l.d.engine.withReads(func() *rowRead {
 		o := l.ordering
-		var groups []uint64
+		var keys []uint64
 		return &rowRead{
-			load: func() { groups, err = partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook) },
+			load: func() { keys, err = partitionstate.OrderingGroups(l.d.partition.Reader(), l.webhook) },
 			resume: func() *rowRead {
 				// If ordering was switched off and on meanwhile, rows may have been written that the new queues don't know.
 				if err == nil && o != nil && o == l.ordering {
-					l.adoptOrderedRows(groups)
+					l.adoptOrderedRows(keys)
 				}
 				return nil
 			},
@@ -69,21 +70,21 @@ func (l *lane) findOrderedRows() (err error) {
 	return err
 }
 
-func (l *lane) adoptOrderedRows(groups []uint64) {
+func (l *lane) adoptOrderedRows(keys []uint64) {
 	o := l.ordering
 	o.rowsUnknown = false
 
-	// The oldest group asks for its rows first. Neighbouring events are compressed together, so reading them in a
+	// The oldest key asks for its rows first. Neighbouring events are compressed together, so reading them in a
 	// random order would decompress each many times.
-	for _, group := range groups {
-		q := o.queue(group)
+	for _, key := range keys {
+		q := o.queue(key)
 		q.hasRows = true
 		if q.head == 0 && q.waiting.Len() == 0 {
 			o.startNext(q)
 		}
 	}
 
-	for _, q := range o.byGroup {
+	for _, q := range o.byKey {
 		if q.hasRows {
 			o.spillWaiting(q)
 		}
@@ -97,14 +98,14 @@ func (l *lane) adoptOrderedRows(groups []uint64) {
 	l.dropIfDeleted()
 }
 
-// groupRowsAtOnce is how many rows of a queue one read returns, in addition to the number of attempts in flight.
-const groupRowsAtOnce = 8
+// keyRowsAtOnce is how many rows of a queue one read returns, in addition to the number of attempts in flight.
+const keyRowsAtOnce = 8
 
 // lowThroughput is the number of attempts per second below which a lane can afford a read for each.
 const lowThroughput = 20
 
-// groupRows are the first rows of an ordering group.
-type groupRows struct {
+// firstRows are the first rows of an ordering group.
+type firstRows struct {
 	deliveries    []*delivery // they may start now
 	later         uint64      // sequence of the one behind them that waits for a retry; 0: none
 	laterAccepted int64       // when its event was accepted, unix ms
@@ -113,31 +114,31 @@ type groupRows struct {
 	nextSource    turn.Source // of the row behind them; FromKey if that is not known
 }
 
-// readNextOfGroup reads the next rows of an ordering group into memory. Then it calls done, with Engine.mu.
-func (l *lane) readNextOfGroup(group uint64, done func(error)) *rowRead {
+// readNextOfKey reads the next rows of an ordering group into memory. Then it calls done, with Engine.mu.
+func (l *lane) readNextOfKey(key uint64, done func(error)) *rowRead {
 	o := l.ordering
-	if o.byGroup[group] == nil || !o.byGroup[group].wantsRows {
+	if o.byKey[key] == nil || !o.byKey[key].wantsRows {
 		done(nil)
 		return nil
 	}
-	written := o.byGroup[group].written
+	written := o.byKey[key].written
 	l.settledDuringRead = map[uint64]bool{}
 
-	limit := min(groupRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
-	othersWaitLong := l.throughput.recent() < lowThroughput && o.wanting(o.byGroup[group].source).Len() > groupRowsAtOnce
+	limit := min(keyRowsAtOnce+l.endpoint.inFlight, 1+bytesPerLoad/max(l.typicalBody, 1))
+	othersWaitLong := l.throughput.recent() < lowThroughput && o.wanting(o.byKey[key].source).Len() > keyRowsAtOnce
 	if othersWaitLong {
-		limit = 1 // further rows would pass the unread groups
+		limit = 1 // further rows would pass the unread keys
 	}
 	limit += min(len(l.inFlight), l.ordering.startedBefore) // the rows of these are skipped
 
-	var rows groupRows
+	var rows firstRows
 	var err error
 	return &rowRead{
-		load: func() { rows, err = l.readGroup(group, limit) },
+		load: func() { rows, err = l.readKey(key, limit) },
 		resume: func() *rowRead {
 			settled := l.settledDuringRead
 			l.settledDuringRead = nil
-			if q := o.byGroup[group]; l.ordering == o && q != nil {
+			if q := o.byKey[key]; l.ordering == o && q != nil {
 				o.useRows(q, rows, settled, q.written != written, err != nil)
 			}
 			done(err)
@@ -148,7 +149,7 @@ func (l *lane) readNextOfGroup(group uint64, done func(error)) *rowRead {
 
 // useRows continues a queue with the rows that were read. outdated means that it has got a row meanwhile, which may
 // belong before them.
-func (o *orderQueues) useRows(q *orderQueue, rows groupRows, settled map[uint64]bool, outdated, failed bool) {
+func (o *orderQueues) useRows(q *orderQueue, rows firstRows, settled map[uint64]bool, outdated, failed bool) {
 	q.wantsRows = false
 
 	first := rows.later
@@ -172,8 +173,8 @@ func (o *orderQueues) useRows(q *orderQueue, rows groupRows, settled map[uint64]
 	}
 }
 
-// firstGap returns the sequence from which a queue's rows may be incomplete, because some are being written. Events that
-// are still unread may be missing too: see lane.mayFollowUnread.
+// firstGap returns the sequence from which a queue's rows may be incomplete, because some are being written. Events
+// that are still unread may be missing too: see lane.mayFollowUnread.
 func (q *orderQueue) firstGap() uint64 {
 	if len(q.uncommitted) == 0 {
 		return math.MaxUint64
@@ -183,10 +184,10 @@ func (q *orderQueue) firstGap() uint64 {
 
 // admitRows adds deliveries that were read from their rows to a queue without an active delivery. settled has those
 // that became final meanwhile.
-func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint64]bool, failed bool) {
+func (o *orderQueues) admitRows(q *orderQueue, rows firstRows, settled map[uint64]bool, failed bool) {
 	d := o.lane.d
 	gap := q.firstGap()
-	mayBeNext := func(sequence uint64) bool { return sequence < gap && !o.lane.mayFollowUnread(sequence, q.group) }
+	mayBeNext := func(sequence uint64) bool { return sequence < gap && !o.lane.mayFollowUnread(sequence, q.key) }
 
 	next := rows.later // the first delivery that is not taken
 	for _, dl := range rows.deliveries {
@@ -196,7 +197,7 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 		}
 		if o.lane.isEarly(dl) && !d.erasures.includes(dl.windowEvent) {
 			o.lane.leaveInBacklog(dl)
-			rows = groupRows{whole: true} // until then, the key needs no memory
+			rows = firstRows{whole: true} // until then, the key needs no memory
 			next = 0
 			break
 		}
@@ -229,9 +230,9 @@ func (o *orderQueues) admitRows(q *orderQueue, rows groupRows, settled map[uint6
 	switch {
 	case q.head == 0 && failed:
 		o.requestRows(q) // the next round reads it again
-	case q.head == 0 && len(q.uncommitted) == 0 && o.lane.mayFollowUnread(next, q.group):
+	case q.head == 0 && len(q.uncommitted) == 0 && o.lane.mayFollowUnread(next, q.key):
 		q.wantsRows = true
-		o.wantLog.Push(q.group)
+		o.wantLog.Push(q.key)
 	case q.head == 0 && len(q.uncommitted) == 0:
 		o.startNext(q)
 		o.lane.dropIfDeleted()
@@ -254,12 +255,12 @@ func (o *orderQueues) admitRow(q *orderQueue, dl *delivery) {
 	}
 }
 
-// readGroup reads the first rows of an ordering group.
-func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
+// readKey reads the first rows of an ordering group.
+func (l *lane) readKey(key uint64, limit int) (found firstRows, err error) {
 	r, now := l.d.partition.Reader(), l.d.clock.now().UnixMilli()
-	rows, err := partitionstate.ReadOrderingGroup(r, l.webhook, group, limit+1)
+	rows, err := partitionstate.ReadOrderingGroup(r, l.webhook, key, limit+1)
 	if err != nil {
-		return groupRows{nextSource: turn.FromKey}, err
+		return firstRows{nextSource: turn.FromKey}, err
 	}
 
 	found.nextSource = turn.FromKey
@@ -277,7 +278,7 @@ func (l *lane) readGroup(group uint64, limit int) (found groupRows, err error) {
 		}
 		e, err := partitionstate.LoadEvent(r, row.Sequence)
 		if err != nil {
-			return groupRows{nextSource: turn.FromKey}, err
+			return firstRows{nextSource: turn.FromKey}, err
 		}
 		if e != nil {
 			found.deliveries = append(found.deliveries, l.newParked(e, row.DeliveryRow, sourceOf(row.DeliveryRow)))

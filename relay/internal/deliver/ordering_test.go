@@ -143,7 +143,7 @@ func TestOrderHoldsThroughFaults(t *testing.T) {
 		s.engine.mu.Lock()
 		defer s.engine.mu.Unlock()
 		for d := range s.engine.leading {
-			if l := d.lanes[w.Ordinal]; l != nil && len(l.ordering.byGroup)+len(l.ordering.groupOf) > 0 {
+			if l := d.lanes[w.Ordinal]; l != nil && len(l.ordering.byKey)+len(l.ordering.keyOf) > 0 {
 				return false
 			}
 		}
@@ -287,7 +287,7 @@ func (t *testNode) spilling(w *relay.Webhook) (n int) {
 	defer t.engine.mu.Unlock()
 	for d := range t.engine.leading {
 		if l := d.lanes[w.Ordinal]; l != nil && d.spilling == 0 {
-			for _, q := range l.ordering.byGroup {
+			for _, q := range l.ordering.byKey {
 				n += len(q.uncommitted)
 			}
 		}

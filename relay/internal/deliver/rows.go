@@ -174,7 +174,7 @@ func (l *lane) refillFrom(s turn.Source) error {
 	wanted := l.wantsRows(s)
 	n := l.readAhead()
 	if wanted && !l.runsLow(s) {
-		n = min(l.ordering.wantRows.Tenants(), rowsPerLoad) // one key for each group; see lacksGroups
+		n = min(l.ordering.groupsWantingRows(), rowsPerLoad) // one key for each group; see lacksGroups
 	}
 	hasLateRows := l.backlog.late.Len() > 0
 	l.d.engine.mu.Unlock()

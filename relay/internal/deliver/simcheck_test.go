@@ -222,7 +222,7 @@ func (s *sim) explain(e *Engine) {
 				l.ordering.unconfirmed,
 				l.ordering.wantRows.Len(),
 			)
-			for id, q := range l.ordering.byGroup {
+			for id, q := range l.ordering.byKey {
 				s.t.Logf(
 					"group %x: head %d, %d waiting, has rows %v, spilling %v, wants rows %v",
 					id,

@@ -75,14 +75,18 @@ func (l *lane) heldTooLong(dl *delivery, now time.Time) bool {
 	return held >= holdLimit || held > spillAfter && l.overdue()
 }
 
-// holdsTooLong reports whether a new delivery in the queue needs a row.
-func (l *lane) holdsTooLong(now time.Time) bool {
+// spillOverdueGroups gives rows to the new deliveries of the groups whose first one has waited for too long.
+func (l *lane) spillOverdueGroups(now time.Time) {
+	overdue := map[*group]bool{}
 	for dl := range l.queue.FirstOfEach(turn.FromLog) {
 		if l.heldTooLong(dl, now) {
-			return true
+			overdue[dl.group] = true
 		}
 	}
-	return false
+
+	if len(overdue) > 0 {
+		l.spillQueued(func(dl *delivery) bool { return !dl.parked && overdue[dl.group] })
+	}
 }
 
 // spillLongWaiting gives rows to the queues whose first delivery has waited for too long.
@@ -93,8 +97,8 @@ func (l *lane) spillLongWaiting(now time.Time) {
 	case l.queue.LenOf(turn.FromLog) == 0:
 	case l.waitsFor == relay.WaitBatch:
 		l.d.engine.schedule(l) // an overdue lane waits less for a full batch
-	case l.holdsTooLong(now):
-		l.spillQueued(func(dl *delivery) bool { return !dl.parked })
+	default:
+		l.spillOverdueGroups(now)
 	}
 
 	if l.ordering == nil || l.queuedNew == 0 {
@@ -102,8 +106,11 @@ func (l *lane) spillLongWaiting(now time.Time) {
 	}
 	// Busy ordering keys must not take the room of the keys that are still unread.
 	needsRoom := l.hasDueEvents() && l.lacksKeys() && !l.hasRoom()
-	for _, q := range l.ordering.byGroup {
-		if q.waiting.Len() > 0 && (needsRoom || l.heldTooLong(q.waiting.At(0), now)) {
+	for _, q := range l.ordering.byKey {
+		if q.waiting.Len() == 0 {
+			continue
+		}
+		if first := q.waiting.At(0); needsRoom || l.isHeldUpByKeys(first.group) || l.heldTooLong(first, now) {
 			l.ordering.spillWaiting(q)
 		}
 	}
@@ -128,7 +135,7 @@ func (l *lane) spillQueued(match func(*delivery) bool) {
 	}
 
 	if l.ordering != nil {
-		for _, q := range l.ordering.byGroup {
+		for _, q := range l.ordering.byKey {
 			l.ordering.spillWaiting(q)
 		}
 	}

@@ -53,10 +53,10 @@ func (l *lane) arrange() {
 	l.queue.Arrange(&l.endpoint.order, l.rankOf)
 }
 
-// preferNewest lets the newest delivery go next, if it is the turn of first attempts.
+// preferNewest lets the newest delivery of the next group go first, if it is the turn of first attempts.
 func (l *lane) preferNewest() {
 	source := l.queue.At(0).source
-	if source.Category() != turn.First || l.queue.LenOf(source) == 1 {
+	if l.rankOf(l.queue.At(0)).Category != turn.First || l.queue.LenOf(source) == 1 {
 		return
 	}
 
@@ -95,14 +95,16 @@ func (ep *endpoint) rank() (best turn.Rank) {
 		return best
 	}
 
-	order := turn.OrderAt(ep.engine.opt.Now(), turn.SeveralGroups)
 	var groups turn.GroupID
+	for _, l := range ep.lanes {
+		groups = groups.And(l.queue.GroupID())
+	}
+
+	order := turn.OrderAt(ep.engine.opt.Now(), groups)
 	for _, l := range ep.lanes {
 		if l.requestsWanted() == 0 || !l.d.partition.HasLease() {
 			continue
 		}
-
-		groups = groups.And(l.queue.GroupID())
 		if rank, _ := l.queue.Next(&order, l.rankOf); order.Compare(rank, best) < 0 {
 			best = rank
 		}

@@ -114,7 +114,7 @@ func (d *Dispatcher) filled(part int) bool {
 
 // waiting counts the lane's deliveries that use the window until they start or get a row. It leaves out those that
 // have passed unread events, or these could stay unread permanently.
-func (l *lane) waiting() int { return l.queuedNew - l.passing + len(l.spills) }
+func (l *lane) waiting() int { return l.queuedNew - l.queuedPassing + len(l.spills) }
 
 // hasRoom reports whether the lane may take another delivery from the log. A lane always has room for the deliveries
 // that it is about to attempt, so a full window stops none.

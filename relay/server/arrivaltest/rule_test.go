@@ -89,7 +89,7 @@ func (v *verdict) report() {
 	for _, r := range v.requests {
 		line := fmt.Sprintf("%.2f s: %d for", r.from.Seconds(), r.answer)
 		for _, e := range r.events {
-			line += fmt.Sprintf(" #%d(%s %s)", slices.Index(v.events, e), e.kind, e.key)
+			line += fmt.Sprintf(" #%d(%s %s %d)", slices.Index(v.events, e), e.kind, e.key, e.shop)
 		}
 		v.t.Log(line)
 	}
@@ -338,9 +338,12 @@ func (v *verdict) checkWait(n int, wait period, isRetry bool) {
 		return
 	}
 
+	// While all requests time out, the newest event of a group goes first.
+	newestFirst := v.Bad == hangs || v.Down == hangs
+
 	// An automatic replay queues behind the resent events that wait already.
 	older := func(r *request, e *event) bool {
-		takesTurns := !isRetry && v.groupOf(e) != v.groupOf(v.events[n])
+		takesTurns := !isRetry && !newestFirst && v.groupOf(e) != v.groupOf(v.events[n])
 		return e.at <= wait.from && !takesTurns && (isRetry && v.AutoReplay || !v.isResend(r, e))
 	}
 	if bound := v.bound(wait, isRetry, older); wait.to-wait.from > bound {

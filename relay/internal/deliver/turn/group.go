@@ -23,9 +23,16 @@ func (id GroupID) And(other GroupID) GroupID {
 
 // Group is a part of a webhook's first attempts that must not wait for the other parts. The queues of a node share it.
 type Group struct {
-	id       GroupID
-	started  uint64 // counts its deliveries that have started
-	servedAt time.Time
+	id GroupID
+	// Each source has its own turns. Otherwise two groups could fall into step, and each would get only the deliveries
+	// of one source.
+	bySource [groupedSources]service
+}
+
+// service records the deliveries of a group and a source that have started.
+type service struct {
+	started uint64
+	lastAt  time.Time
 }
 
 // NewGroup returns a group that has not been served yet.
@@ -34,9 +41,9 @@ func NewGroup(name string) *Group {
 }
 
 // Served moves the group behind the others, because one of its deliveries has started.
-func (g *Group) Served(now time.Time) {
-	g.started++
-	g.servedAt = now
+func (g *Group) Served(s Source, now time.Time) {
+	g.bySource[s].started++
+	g.bySource[s].lastAt = now
 }
 
 // Place has the deliveries of one group in one Queue.
@@ -56,8 +63,9 @@ func (p *Place[T]) Len() (n int) {
 // list has the deliveries of one source and one group.
 type list[T any] struct {
 	queue.Ring[T]
-	group *Group // nil: they belong to none
-	seen  uint64 // Group.started when the list last went to the end of its round
+	group   *Group // nil: they belong to none
+	service *service
+	seen    uint64 // service.started when the list last went to the end of its round
 }
 
 // round has the deliveries of one source. Its lists take turns.
@@ -130,9 +138,9 @@ func (r *round[T]) rotate() {
 
 // markSeen reports whether the list's group has been served since the last call.
 func (l *list[T]) markSeen() bool {
-	if l.group == nil || l.seen == l.group.started {
+	if l.group == nil || l.seen == l.service.started {
 		return false
 	}
-	l.seen = l.group.started
+	l.seen = l.service.started
 	return true
 }

@@ -139,6 +139,7 @@ func (q *Queue[T]) listOf(s Source, p *Place[T]) *list[T] {
 	}
 	l := &p.bySource[s]
 	l.group = p.Group
+	l.service = &p.Group.bySource[s]
 	return l
 }
 
@@ -186,8 +187,8 @@ func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) 
 		}
 
 		rank := rankOf(q.FirstOf(s))
-		if g := q.nextGroup(s); g != nil {
-			rank.GroupServed = g.servedAt
+		if s.HasGroups() {
+			rank.GroupServed = q.bySource[s].first().service.lastAt
 		}
 
 		before := o.Compare(rank, best) < 0
@@ -202,11 +203,9 @@ func (q *Queue[T]) Next(o *Order, rankOf func(T) Rank) (best Rank, next Source) 
 	return best, next
 }
 
-func (q *Queue[T]) nextGroup(s Source) *Group { return q.bySource[s].first().group }
-
 // haveOtherGroups reports whether the next deliveries of two sources belong to different groups.
 func (q *Queue[T]) haveOtherGroups(a, b Source) bool {
-	return a.HasGroups() && b.HasGroups() && q.nextGroup(a) != q.nextGroup(b)
+	return a.HasGroups() && b.HasGroups() && q.bySource[a].first().group != q.bySource[b].first().group
 }
 
 // Arrange gives the turn to the next group of each source, and to the source that Next returns.

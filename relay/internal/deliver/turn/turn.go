@@ -30,7 +30,7 @@ const (
 type Rank struct {
 	Category Category
 	Since    time.Time // when the wait began
-	// GroupServed is when the node last started a delivery of the same group; zero: never, or it has no group.
+	// GroupServed is when the node last started a delivery of the same group and source; zero: never, or it has no group.
 	GroupServed time.Time
 	// Groups says which groups wait at the node. It is set only between nodes.
 	Groups GroupID

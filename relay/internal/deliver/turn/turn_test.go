@@ -80,7 +80,7 @@ func (c *cluster) send(now time.Time) item {
 	lane.Served(sent.source)
 	winner.order.Served(rank.Category)
 	if sent.source.HasGroups() {
-		winner.placesOf(sent.group)[0].Group.Served(now)
+		winner.placesOf(sent.group)[0].Group.Served(sent.source, now)
 	}
 	return sent
 }
@@ -200,7 +200,7 @@ func TestHeldSourceHasNoTurnAndJoinsNoBatch(t *testing.T) {
 	}
 }
 
-func TestGroupWaitsForOneRequestOfEachNodeWhereverAnImportWaits(t *testing.T) {
+func TestGroupWaitsForOneRequestOfEachNodeAndSourceOfAnImport(t *testing.T) {
 	placements(4, places, func(at []int) {
 		var c cluster
 		for i := range 300 {
@@ -215,10 +215,31 @@ func TestGroupWaitsForOneRequestOfEachNodeWhereverAnImportWaits(t *testing.T) {
 				if c.send(start.Add(time.Duration(second)*time.Second)).group == "orders" {
 					break
 				}
-				if waited > len(c) {
+				if waited > 2*len(c) {
 					t.Fatalf("with the import in the places %v, an order in %d keeps waiting", at[:3], at[3])
 				}
 			}
+		}
+	})
+}
+
+func TestNoSourceOfAGroupStarves(t *testing.T) {
+	busy := []item{
+		{source: FromLog, group: "a"}, {source: FromLog, group: "b"},
+		{source: FromBacklog, group: "a"}, {source: FromBacklog, group: "b"},
+	}
+	placements(len(busy), 2, func(at []int) {
+		var c cluster
+		for i := range 100 * len(busy) {
+			c.push(at[i%len(busy)], busy[i%len(busy)])
+		}
+
+		sent := map[item]int{}
+		for second := range 100 {
+			sent[c.send(start.Add(time.Duration(1+second)*time.Second))]++
+		}
+		if slices.ContainsFunc(busy, func(i item) bool { return sent[i] < 20 }) {
+			t.Errorf("from the places %v, these were sent: %v", at, sent)
 		}
 	})
 }
