@@ -401,7 +401,7 @@ func (l *life) end() {
 			},
 		)
 	}
-	for range 150 { // probes can be ten minutes apart
+	for range 510 { // probes can be ten minutes apart, and a job's resends keep a delay of half an hour
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		if len(l.model.pending()) == 0 {
