@@ -197,6 +197,10 @@ const maxFillTime = time.Second
 // returns nil if the batch must be sent now.
 func (l *lane) nextInBatch(last *delivery) *delivery {
 	b, now := last.batch, l.d.engine.opt.Now()
+	if !l.sendsLatestOnly() { // there, the batch must take the keys that were combined for it
+		l.queue.ArrangeGroups()
+	}
+
 	for l.queue.Ready() > 0 {
 		if l.isExpired(l.queue.At(0)) {
 			l.popFirst()

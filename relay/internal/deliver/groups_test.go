@@ -343,7 +343,7 @@ func TestOrderJoinsOneOfTheNextBatches(t *testing.T) {
 		w.Batch = &relay.Batch{MaxEvents: 10, MaxBytes: 1 << 20, MaxWaitMs: 5000}
 	}
 	withERP(t, inBatches, func(t *testing.T, e *erp) {
-		e.sell(importSize, keyedProduct)
+		e.sell(importSize, func(i int) sale { return sale{eventType: fmt.Sprint("import.t", i%15)} })
 		time.Sleep(10*time.Second + 250*time.Millisecond) // between two batches
 
 		before := len(e.arrived())

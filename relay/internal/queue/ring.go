@@ -46,6 +46,13 @@ func (r *Ring[T]) Pop() T {
 // At returns the i-th item from the head.
 func (r *Ring[T]) At(i int) T { return r.items[(r.head+i)&(len(r.items)-1)] }
 
+// Swap exchanges the i-th and the j-th item from the head.
+func (r *Ring[T]) Swap(i, j int) {
+	a := &r.items[(r.head+i)&(len(r.items)-1)]
+	b := &r.items[(r.head+j)&(len(r.items)-1)]
+	*a, *b = *b, *a
+}
+
 // Remove takes out the items that match, and returns them.
 func (r *Ring[T]) Remove(match func(T) bool) (removed []T) {
 	for range r.n {

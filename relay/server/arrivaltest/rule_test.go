@@ -343,7 +343,7 @@ func (v *verdict) checkWait(n int, wait period, isRetry bool) {
 
 	// An automatic replay queues behind the resent events that wait already.
 	older := func(r *request, e *event) bool {
-		takesTurns := !isRetry && !newestFirst && v.groupOf(e) != v.groupOf(v.events[n])
+		takesTurns := !isRetry && !newestFirst && r == e.requests[0] && v.groupOf(e) != v.groupOf(v.events[n])
 		return e.at <= wait.from && !takesTurns && (isRetry && v.AutoReplay || !v.isResend(r, e))
 	}
 	if bound := v.bound(wait, isRetry, older); wait.to-wait.from > bound {

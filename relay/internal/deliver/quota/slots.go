@@ -104,9 +104,21 @@ func (d *slotDemand) compareTurn(other *slotDemand, order *turn.Order, now time.
 	}
 	return cmp.Or(
 		cmp.Compare(mustYield(d), mustYield(other)),
-		order.Compare(d.rank, other.rank),
+		d.compareRank(other, order),
 		d.since.Compare(other.since),
 	)
+}
+
+// compareRank compares the ranks of two nodes. But while groups take turns, the last rank is always that of a node
+// whose request has just begun, so no slot would ever become free. Then the longest holder of a slot is last.
+func (d *slotDemand) compareRank(other *slotDemand, order *turn.Order) int {
+	switch {
+	case !order.GroupsDecide(d.rank, other.rank) || d.has == 0 && other.has == 0:
+		return order.Compare(d.rank, other.rank)
+	case d.has > 0 && other.has > 0:
+		return other.since.Compare(d.since)
+	}
+	return cmp.Compare(d.has, other.has)
 }
 
 // turnIsOver reports whether a node must give up its slot, because a node without a slot comes before it.

@@ -89,3 +89,17 @@ func TestPermitsAreValidForLimitedTime(t *testing.T) {
 		t.Error("a permit is left after the last one")
 	}
 }
+
+// Otherwise the node that must give up its slot would change with each request, before any has ended.
+func TestLongestHolderGivesUpItsSlotWhileGroupsTakeTurns(t *testing.T) {
+	now := time.Now()
+	node := func(has int, heldFor, servedAgo time.Duration) slotDemand {
+		rank := turn.Rank{Since: now.Add(-time.Hour), GroupServed: now.Add(-servedAgo)}
+		return slotDemand{wants: 5, has: has, since: now.Add(-heldFor), rank: rank}
+	}
+
+	claims := []slotDemand{node(1, time.Minute, time.Second), node(1, 2*time.Second, 0), node(0, 0, time.Minute)}
+	if got := splitSlots(2, 2, claims, turn.OrderAt(now, turn.SeveralGroups), now); !slices.Equal(got, []int{0, 1, 1}) {
+		t.Errorf("the nodes get %v slots", got)
+	}
+}

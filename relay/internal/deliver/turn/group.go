@@ -65,12 +65,12 @@ type list[T any] struct {
 	queue.Ring[T]
 	group   *Group // nil: they belong to none
 	service *service
-	seen    uint64 // service.started when the list last went to the end of its round
+	placed  service // when the list got its place in the round
 }
 
 // round has the deliveries of one source. Its lists take turns.
 type round[T any] struct {
-	lists     queue.Ring[*list[T]] // those that are not empty, the next one first
+	lists     queue.Ring[*list[T]] // those that are not empty, by list.placed
 	ungrouped list[T]
 	n         int
 }
@@ -79,7 +79,10 @@ func (r *round[T]) first() *list[T] { return r.lists.At(0) }
 
 func (r *round[T]) push(l *list[T], item T) {
 	if l.Len() == 0 {
-		l.markSeen()
+		l.place()
+		if n := r.lists.Len(); n > 0 && r.lists.At(n-1).placed.lastAt.After(l.placed.lastAt) {
+			l.placed.lastAt = r.lists.At(n - 1).placed.lastAt // or a stream of new groups could pass all others
+		}
 		r.lists.Push(l)
 	}
 	l.Push(item)
@@ -95,7 +98,7 @@ func (r *round[T]) pushFront(l *list[T], item T) {
 		r.lists.Remove(func(other *list[T]) bool { return other == l })
 		r.lists.PushFront(l)
 	}
-	l.markSeen()
+	l.place()
 	l.PushFront(item)
 	r.n++
 }
@@ -110,7 +113,6 @@ func (r *round[T]) at(i int) T {
 	return r.lists.At(next).At(i)
 }
 
-// pop doesn't pass the turn on, so a batch fills up from the group that it begins with.
 func (r *round[T]) pop() T {
 	item := r.first().Pop()
 	if r.first().Len() == 0 {
@@ -129,18 +131,21 @@ func (r *round[T]) remove(match func(T) bool) (removed []T) {
 	return removed
 }
 
-// rotate passes the turn on while the first group has been served since it took its place, from whichever queue.
+// rotate passes the turn on while the first group has been served since it got its place, from whichever queue. Its new
+// place follows from the time of that, so all queues come to offer the same group, and its oldest delivery goes first.
 func (r *round[T]) rotate() {
-	for r.lists.Len() > 1 && r.first().markSeen() {
-		r.lists.Push(r.lists.Pop())
+	for r.lists.Len() > 1 && r.first().placed.started != r.first().service.started {
+		l := r.lists.Pop()
+		l.place()
+		r.lists.Push(l)
+		for i := r.lists.Len() - 1; i > 0 && r.lists.At(i-1).placed.lastAt.After(l.placed.lastAt); i-- {
+			r.lists.Swap(i-1, i)
+		}
 	}
 }
 
-// markSeen reports whether the list's group has been served since the last call.
-func (l *list[T]) markSeen() bool {
-	if l.group == nil || l.seen == l.service.started {
-		return false
+func (l *list[T]) place() {
+	if l.service != nil {
+		l.placed = *l.service
 	}
-	l.seen = l.service.started
-	return true
 }

@@ -38,7 +38,7 @@ func (s Source) HasRetries() bool { return s == FromRetry || s == FromResendRetr
 
 // Queue has the deliveries of one webhook in one partition that wait only for their turn. Each source has a list of
 // its own, so that it can be refilled alone. Sources of the same category take turns, and so do the groups of a source.
-// A batch starts with the source and the group that have the turn, and fills up from the following ones.
+// A batch starts with the source that has the turn, and fills up from the following ones.
 type Queue[T any] struct {
 	bySource [sources]round[T]
 	held     [sources]bool
@@ -143,7 +143,8 @@ func (q *Queue[T]) listOf(s Source, p *Place[T]) *list[T] {
 	return l
 }
 
-// At returns the delivery that Pop returns after i others. i must be less than Ready.
+// At returns the delivery that Pop returns after i others, unless the queue is arranged again. i must be less
+// than Ready.
 func (q *Queue[T]) At(i int) T {
 	s := q.turn
 	for i >= q.readyOf(s) {
@@ -208,11 +209,16 @@ func (q *Queue[T]) haveOtherGroups(a, b Source) bool {
 	return a.HasGroups() && b.HasGroups() && q.bySource[a].first().group != q.bySource[b].first().group
 }
 
-// Arrange gives the turn to the next group of each source, and to the source that Next returns.
-func (q *Queue[T]) Arrange(o *Order, rankOf func(T) Rank) {
+// ArrangeGroups gives the turn to the next group of each source, if the last one has been served.
+func (q *Queue[T]) ArrangeGroups() {
 	for s := range groupedSources {
 		q.bySource[s].rotate()
 	}
+}
+
+// Arrange is ArrangeGroups, and gives the turn to the source that Next returns.
+func (q *Queue[T]) Arrange(o *Order, rankOf func(T) Rank) {
+	q.ArrangeGroups()
 	if q.readyOf(q.turn) < q.ready { // usually only one source has deliveries
 		_, q.turn = q.Next(o, rankOf)
 	}

@@ -30,7 +30,7 @@ const (
 type Rank struct {
 	Category Category
 	Since    time.Time // when the wait began
-	// GroupServed is when the node last started a delivery of the same group and source; zero: never, or it has no group.
+	// GroupServed is when the node last started a delivery of the same group and source, or zero.
 	GroupServed time.Time
 	// Groups says which groups wait at the node. It is set only between nodes.
 	Groups GroupID
@@ -89,6 +89,12 @@ func (o *Order) Compare(a, b Rank) int {
 		return a.Since.Compare(b.Since)
 	}
 	return cmp.Or(a.turnSince().Compare(b.turnSince()), a.Since.Compare(b.Since))
+}
+
+// GroupsDecide reports whether the order of two ranks depends on when their groups were served.
+func (o *Order) GroupsDecide(a, b Rank) bool {
+	bothWait := !a.Since.IsZero() && !b.Since.IsZero()
+	return !o.oneGroup && bothWait && a.Category == First && b.Category == First
 }
 
 // Known reports whether this release has the category.

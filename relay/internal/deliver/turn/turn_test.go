@@ -243,3 +243,22 @@ func TestNoSourceOfAGroupStarves(t *testing.T) {
 		}
 	})
 }
+
+func TestEachGroupIsSentByAgeWhicheverOrderThePartitionsBeginWith(t *testing.T) {
+	var c cluster
+	for since := range 100 {
+		for i := range 3 {
+			group := []string{"abc", "cba"}[since%2][i : i+1]
+			c.push(since%2, item{source: FromLog, since: since - 1000, group: group})
+		}
+	}
+
+	oldest := map[string]int{"a": -1000, "b": -1000, "c": -1000}
+	for second := range 300 {
+		sent := c.send(start.Add(time.Duration(second) * time.Second))
+		if passed := sent.since - oldest[sent.group]; passed > 4 {
+			t.Fatalf("a delivery of %s has passed %d older ones", sent.group, passed)
+		}
+		oldest[sent.group]++
+	}
+}
