@@ -59,7 +59,7 @@ func (e *Engine) failingHeads(webhooks relay.WebhookSet) (all []failingHead) {
 			for _, q := range l.ordering.byKey {
 				if q.headHasFailed() && q.failedAt.Before(before) && (q.hasRows || q.waiting.Len() > 0) {
 					holdsUp := q.waiting.Len() > 0
-				all = append(all, failingHead{d.partition, l.webhook, q.key, q.head, q.failedAt, holdsUp})
+					all = append(all, failingHead{d.partition, l.webhook, q.key, q.head, q.failedAt, holdsUp})
 				}
 			}
 		}

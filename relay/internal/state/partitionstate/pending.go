@@ -160,25 +160,34 @@ func OrderingGroupRows(r state.Reader, webhook uint32, group, after uint64, err 
 }
 
 // OrderingGroups returns the ordering groups of a webhook that have a delivery with a row, in the order of their oldest
-// deliveries. It takes one seek per group.
+// deliveries.
 func OrderingGroups(r state.Reader, webhook uint32) (groups []uint64, err error) {
+	const rowsPerSeek = 32 // reading this many rows costs about as much as a seek past their group
+
 	type firstRow struct{ group, sequence uint64 }
 	var found []firstRow
 
 	end := state.KeyByWebhook(tableOrderingGroup, webhook+1, 0)
-	for next := uint64(0); ; {
-		k, _, err := state.FirstRow(r, keyOrderingGroup(webhook, next, 0), end, false)
-		if err != nil {
-			return nil, err
-		}
-		if k == nil {
-			break
-		}
+	for from := keyOrderingGroup(webhook, 0, 0); from != nil && err == nil; {
+		rows := state.Scan(r, from, end, false, &err)
+		from = nil
+		inGroup := 0
+		for k := range rows {
+			group := be64(k[5:])
+			if len(found) == 0 || found[len(found)-1].group != group {
+				found = append(found, firstRow{group, be64(k[13:])})
+				inGroup = 0
+			}
 
-		found = append(found, firstRow{be64(k[5:]), be64(k[13:])})
-		if next = be64(k[5:]) + 1; next == 0 {
-			break
+			inGroup++
+			if inGroup == rowsPerSeek {
+				from = keyOrderingGroup(webhook, group, allEvents)
+				break
+			}
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	slices.SortFunc(found, func(a, b firstRow) int { return cmp.Compare(a.sequence, b.sequence) })
