@@ -30,7 +30,10 @@ func readsOfRound() iter.Seq[int] {
 
 	began := time.Now()
 	return func(yield func(int) bool) {
-		for i := 0; yield(i) && i+1 < maxReads && time.Since(began) < maxTime; i++ {
+		for i := range maxReads {
+			if !yield(i) || time.Since(began) >= maxTime {
+				return
+			}
 		}
 	}
 }

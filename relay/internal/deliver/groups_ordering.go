@@ -80,7 +80,8 @@ func (l *lane) block(ev *windowEvent, g *group, behind uint64) {
 		l.listing.blocked = append(l.listing.blocked, b)
 	}
 
-	if b.events.CheckedAdd(ev.sequence) {
+	if !b.events.Contains(ev.sequence) {
+		b.events.Add(ev.sequence)
 		g.blocked++
 	}
 	if b.events.Minimum() == ev.sequence {

@@ -87,7 +87,10 @@ func (q *Queue[T]) FirstOf(s Source) T { return q.bySource[s].first().At(0) }
 func (q *Queue[T]) FirstOfEach(s Source) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		lists := &q.bySource[s].lists
-		for i := 0; i < lists.Len() && yield(lists.At(i).At(0)); i++ {
+		for i := range lists.Len() {
+			if !yield(lists.At(i).At(0)) {
+				return
+			}
 		}
 	}
 }
