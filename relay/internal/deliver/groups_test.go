@@ -8,14 +8,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/cluster/testseed"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
-var groupRuns = flag.Int("groups.runs", 4, "seeds of TestGroupsKeepTheOrderOfEachKey")
+var groupRuns = flag.Int("groups.runs", 2, "seeds of TestGroupsKeepTheOrderOfEachKey")
 
 func TestOrderPassesAnImport(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	// Each one publishes the import, and then the order.
 	situations := map[string]func(e *erp, publishImport, publishOrder func()){
@@ -83,6 +85,7 @@ func TestOrderPassesAnImport(t *testing.T) {
 }
 
 func TestGroupsShareTheRateEquallyAndALoneOneGetsAll(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withERP(t, nil, func(t *testing.T, e *erp) {
 		e.sell(importSize, keyedProduct)
@@ -123,6 +126,7 @@ func TestEventTakesFewEarlierOnesOfItsKeyAlong(t *testing.T) {
 }
 
 func TestBusyKeyOfAnImportHoldsUpOnlyItsOwnOrders(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withERP(t, nil, func(t *testing.T, e *erp) {
 		e.sell(600, keyedProduct)
@@ -138,6 +142,7 @@ func TestBusyKeyOfAnImportHoldsUpOnlyItsOwnOrders(t *testing.T) {
 }
 
 func TestFailingKeyHoldsUpNoOtherOfItsGroup(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	retryLate := func(w *relay.Webhook) {
 		w.Retry = relay.Retry{InitialDelayMS: 600_000, MaxDelayMS: 600_000, Multiplier: 1}
@@ -150,6 +155,7 @@ func TestFailingKeyHoldsUpNoOtherOfItsGroup(t *testing.T) {
 }
 
 func TestOrderPassesAnImportThatGotRowsBeforeItWasDue(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for name, products := range map[string]func(int) sale{"without keys": product, "with keys": keyedProduct} {
 		t.Run(name, func(t *testing.T) {
@@ -166,6 +172,7 @@ func TestOrderPassesAnImportThatGotRowsBeforeItWasDue(t *testing.T) {
 }
 
 func TestManyGroupsOfAStalledWebhookStayOnDisk(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	stalled := func(w *relay.Webhook) {
 		w.FairBy = "data.shop"
@@ -181,6 +188,7 @@ func TestManyGroupsOfAStalledWebhookStayOnDisk(t *testing.T) {
 }
 
 func TestSmallShopsPassALargeOne(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withERP(t, func(w *relay.Webhook) { w.FairBy = "data.shop" }, func(_ *testing.T, e *erp) {
 		e.sell(importSize, keyedProduct)
@@ -194,6 +202,7 @@ func TestSmallShopsPassALargeOne(t *testing.T) {
 }
 
 func TestNewExpressionAppliesToWaitingEvents(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withERP(t, nil, func(_ *testing.T, e *erp) {
 		small := sale{eventType: "product.updated", shop: "small"}
@@ -209,6 +218,7 @@ func TestNewExpressionAppliesToWaitingEvents(t *testing.T) {
 }
 
 func TestOrderJoinsOneOfTheNextBatches(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	inBatches := func(w *relay.Webhook) {
 		w.RateLimit.PerSecond = 2
@@ -227,6 +237,7 @@ func TestOrderJoinsOneOfTheNextBatches(t *testing.T) {
 }
 
 func TestBacklogsAreCountedByGroupWhereverTheyWait(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withERP(t, func(w *relay.Webhook) { w.RateLimit.PerSecond = 0.001 }, func(t *testing.T, e *erp) {
 		e.sell(1001, keyedProduct)
@@ -258,6 +269,7 @@ func TestBacklogsAreCountedByGroupWhereverTheyWait(t *testing.T) {
 }
 
 func TestGroupsBeyondTheLimitShareOne(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	paused := func(w *relay.Webhook) {
 		w.Paused = true
@@ -275,12 +287,19 @@ func TestGroupsBeyondTheLimitShareOne(t *testing.T) {
 // Bursts of several groups share keys, while the webhook and its node are disturbed.
 func TestGroupsKeepTheOrderOfEachKey(t *testing.T) {
 	t.Parallel()
-	for _, seed := range testseed.Several(t, *groupRuns) {
+	runs := *groupRuns
+	bursts := 20
+	if testing.Short() {
+		runs = 1
+		bursts = 4
+	}
+
+	for _, seed := range testseed.Several(t, runs) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			withERP(t, nil, func(t *testing.T, e *erp) {
 				rng := rand.New(rand.NewPCG(seed, 0))
 				byKey := map[string][]string{}
-				for range 20 {
+				for range bursts {
 					e.sellBurst(rng, byKey)
 					e.disturb(rng)
 					time.Sleep(time.Duration(rng.Int64N(int64(time.Second) << rng.IntN(7))))

@@ -42,6 +42,7 @@ func fullWebhooks(t *testing.T, receiver, provider string) []string {
 			"is_active":true,"paused":false,"ordered":false,"auto_replay":false,"signing":["v1","v1a"],"format":"json",
 			"timeout_seconds":5,"max_retries":1,"max_in_flight":1,"rate_limit":{"per_second":50,"burst":9},
 			"retry":{"initial_delay_ms":1,"max_delay_ms":1,"multiplier":1,"jitter":0},"filter":"event != '§'",
+			"fair_by":"event + '§'",
 			"method":"PUT","success":"text == '§'","give_up":"text == '§'","back_off":"text == '§'"}`,
 		`{"name":"§","url":"` + receiver + `/§","events":["order.*"],"max_retries":1,
 			"auth":{"type":"oauth2","token_url":"` + provider + `/§?key=§","client_id":"§","client_secret":"§",
