@@ -46,7 +46,7 @@ type group struct {
 	loadable, behindKeys roaring64.Bitmap
 	blockedKeys          map[uint64]*blockedKey // has further ones, by ordering group
 	blocked              int                    // their number
-	hungry               bool                   // it is in listing.hungry
+	runsLow              bool                   // it is in listing.runningLow
 }
 
 func (g *group) onDisk() int {

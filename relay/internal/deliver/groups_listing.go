@@ -20,7 +20,7 @@ type listings struct {
 	changed map[*lane]bool            // they have new rows or outcomes, which the next check applies
 	ofLog   map[*lane]bool            // they have unread events that are not listed
 	ofRows  queue.Fair[uint32, *lane] // they have rows that are not listed; by tenant
-	passing queue.Fair[uint32, *lane] // they have hungry groups; by tenant
+	passing queue.Fair[uint32, *lane] // they have groups that run low; by tenant
 	keys    keyIndex
 }
 
@@ -31,9 +31,9 @@ type listing struct {
 	through uint64           // the lane's unread events are listed up to this one
 	unread  roaring64.Bitmap // those that it has not taken since
 	// inOrder has the events that have passed unread ones, none of which had their ordering key.
-	inOrder roaring64.Bitmap
-	blocked []*blockedKey
-	hungry  queue.Ring[*group]
+	inOrder    roaring64.Bitmap
+	blocked    []*blockedKey
+	runningLow queue.Ring[*group]
 
 	newRows      roaring64.Bitmap // backlog rows that are not listed yet
 	scansRows    bool             // so are all rows after scannedTo
@@ -71,7 +71,7 @@ func (l *lane) dropListing() {
 		g.behindKeys.Clear()
 		g.blockedKeys = nil
 		g.blocked = 0
-		g.hungry = false
+		g.runsLow = false
 	}
 	if l.ordering != nil {
 		for _, q := range l.ordering.byKey {
@@ -160,7 +160,7 @@ func (l *lane) checkListing() {
 	onDisk := 0
 	for _, g := range l.groups.byName {
 		onDisk += g.onDisk()
-		l.noteHunger(g)
+		l.refillGroup(g)
 	}
 
 	switch {
@@ -296,7 +296,7 @@ func (d *Dispatcher) takeListing(read *listingRead, events []*relay.Event, names
 
 func (l *lane) list(g *group, sequence uint64) {
 	g.loadable.Add(sequence)
-	l.noteHunger(g)
+	l.refillGroup(g)
 }
 
 // endListingRound leaves further events to the next check, so that they share a read.

@@ -38,19 +38,19 @@ func (l *lane) isHeldUpByKeys(g *group) bool {
 	return g != nil && g.place.Len() == 0 && !g.loadable.IsEmpty() && g.inMemory >= l.supplyOfGroup()+maxBehindKeys
 }
 
-// noteHunger has deliveries loaded for a group if it lacks some.
-func (l *lane) noteHunger(g *group) {
-	if g.hungry || l.lacks(g) == 0 {
+// refillGroup has deliveries loaded for a group if it lacks some.
+func (l *lane) refillGroup(g *group) {
+	if g.runsLow || l.lacks(g) == 0 {
 		return
 	}
-	g.hungry = true
-	l.listing.hungry.Push(g)
+	g.runsLow = true
+	l.listing.runningLow.Push(g)
 	l.requestPassing()
 }
 
-// wantsToPass reports whether the lane has hungry groups, and room for their deliveries.
+// wantsToPass reports whether the lane has groups that run low, and room for their deliveries.
 func (l *lane) wantsToPass() bool {
-	if l.listing == nil || l.listing.hungry.Len() == 0 || l.paused {
+	if l.listing == nil || l.listing.runningLow.Len() == 0 || l.paused {
 		return false
 	}
 
@@ -68,7 +68,7 @@ func (l *lane) requestPassing() {
 	l.d.wake()
 }
 
-// readPassing makes some of the reads that hungry groups have asked for. It takes Engine.mu.
+// readPassing makes some of the reads for groups that run low. It takes Engine.mu.
 func (d *Dispatcher) readPassing() error {
 	for range readsOfRound() {
 		p := d.nextPass()
@@ -83,7 +83,7 @@ func (d *Dispatcher) readPassing() error {
 	return nil
 }
 
-// pass is one read for the hungry groups of a lane.
+// pass is one read for the groups of a lane that run low.
 type pass struct {
 	lane    *lane
 	listing *listing
@@ -104,18 +104,18 @@ func (d *Dispatcher) nextPass() *pass {
 		}
 
 		p := &pass{lane: l, listing: l.listing, events: map[uint64]*group{}, rows: map[uint64]*group{}}
-		for limit := l.supply(); l.listing.hungry.Len() > 0 && len(p.events)+len(p.rows) < limit; {
-			p.add(l.listing.hungry.Pop())
+		for limit := l.supply(); l.listing.runningLow.Len() > 0 && len(p.events)+len(p.rows) < limit; {
+			p.add(l.listing.runningLow.Pop())
 		}
 		return p
 	}
 	return nil
 }
 
-// add adds the next deliveries of a hungry group.
+// add adds the next deliveries of a group that runs low.
 func (p *pass) add(g *group) {
 	l := p.lane
-	g.hungry = false
+	g.runsLow = false
 
 	for _, sequence := range firstOf(&g.loadable, l.lacks(g)) {
 		isUnread := p.listing.unread.Contains(sequence)
@@ -128,7 +128,7 @@ func (p *pass) add(g *group) {
 			p.rows[sequence] = g
 		default:
 			g.loadable.Remove(sequence)
-			l.noteHunger(g)
+			l.refillGroup(g)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (p *pass) finish(rows []uint64, arrivals []arrival, readThrough uint64) {
 	l.releaseBlocked()
 	for _, groups := range []map[uint64]*group{p.events, p.rows} {
 		for _, g := range groups {
-			l.noteHunger(g)
+			l.refillGroup(g)
 		}
 	}
 	if l.ordering != nil && len(arrivals) > 0 {

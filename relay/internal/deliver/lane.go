@@ -274,7 +274,7 @@ func (l *lane) countQueued(dl *delivery, n int) {
 
 	if g := l.groupOf(dl); g != nil {
 		g.inMemory += n
-		l.noteHunger(g)
+		l.refillGroup(g)
 	}
 }
 
