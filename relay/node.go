@@ -239,6 +239,11 @@ func (c *Certificates) Accept(other *Certificates) bool {
 		slices.ContainsFunc(other.SignedBy, func(ca string) bool { return slices.Contains(c.Trusted, ca) })
 }
 
+// VotesIn reports whether the node's replica of a group votes. Group 0 is the metadata group.
+func (n *NodeStatus) VotesIn(group uint32) bool {
+	return slices.ContainsFunc(n.Groups, func(g GroupStatus) bool { return g.Group == group && g.Voter })
+}
+
 // GroupStatus is the status of one replica of a raft group.
 type GroupStatus struct {
 	Group   uint32 `json:"group"` // 0: the metadata group

@@ -142,6 +142,8 @@ type Partition struct {
 	State        string     `json:"state"`           // open; closed: only delivers its remaining events; coming: about to open
 	// Behind lists the running nodes whose replicas can't stand in for another one yet.
 	Behind []string `json:"behind"`
+	// Receiving lists the running nodes to which the partition is being copied.
+	Receiving []string `json:"receiving"`
 	// Voters is how many replicas vote, or 0 if that is unknown. A new replica votes once it is copied.
 	Voters int `json:"voters"`
 	// MajorityLost is nil unless too few replicas are available to elect a leader.

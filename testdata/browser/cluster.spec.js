@@ -117,6 +117,16 @@ clusterTest(
       await checkAndTakePictures(page, 'three');
     });
 
+    await test.step('a partition names the node that receives its copy', async () => {
+      const data = await node.get('/api/cluster');
+      Object.assign(data.partitions[0], {moving: true, receiving: ['node-3'], arrived_percent: 40});
+      await page.route('/api/cluster', route => route.fulfill({json: {success: true, data}}));
+      await expect(row(page, String(data.partitions[0].id))).toContainText('Copying to node-3');
+      await expect(page.locator('svg.map .receiving')).toHaveCount(1);
+      await screenshots(page, 'cluster-copying', {fullPage: true});
+      await page.unrouteAll();
+    });
+
     await test.step('a node shows its CPU, memory and rates', async () => {
       await expect(row(page, 'node-2')).toContainText(/%of [\d.]+ cores?.*MiBof .*iB0\/s0\/s/);
     });

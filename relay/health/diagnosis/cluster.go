@@ -20,13 +20,14 @@ type Cluster struct {
 // Partition is the state of a partition, summed up from the reports of its nodes. The API shows it with these JSON
 // names.
 type Partition struct {
-	ID       uint32   `json:"id"`
-	State    string   `json:"state"` // PartitionOpen, PartitionClosed or PartitionComing
-	Leader   string   `json:"-"`     // "": none
-	Replicas []string `json:"replicas"`
-	Voters   int      `json:"voters"` // 0: unknown
-	Behind   []string `json:"behind"` // running nodes whose replicas can't stand in for another one yet
-	Moving   bool     `json:"moving"` // some replicas are not yet on their planned nodes, or are behind
+	ID        uint32   `json:"id"`
+	State     string   `json:"state"` // PartitionOpen, PartitionClosed or PartitionComing
+	Leader    string   `json:"-"`     // "": none
+	Replicas  []string `json:"replicas"`
+	Voters    int      `json:"voters"`    // 0: unknown
+	Behind    []string `json:"behind"`    // running nodes whose replicas can't stand in for another one yet
+	Receiving []string `json:"receiving"` // running nodes whose new replicas don't vote yet
+	Moving    bool     `json:"moving"`    // some replicas are not yet on their planned nodes, or are behind
 
 	MajorityLost bool     `json:"-"`
 	Missing      []string `json:"-"` // with MajorityLost: the nodes whose replicas are not available

@@ -191,12 +191,12 @@ func TestSeveralFaultsAreAllNamed(t *testing.T) {
 	c.Nodes[2].UnreachablePeers = []string{"n1", "n2"}
 	c.Partitions = []diagnosis.Partition{
 		{ID: 2, Replicas: []string{"n1", "n2"}},
-		{ID: 3, Leader: "n1", Replicas: []string{"n1", "n3"}, Moving: true},
+		{ID: 3, Leader: "n1", Replicas: []string{"n1", "n3"}, Receiving: []string{"n3"}, Moving: true},
 	}
 
 	wantFindings(t, c, "critical clock of n1: is 10m0s behind", "!clock of n3", "will soon reject events",
 		"at n2:7070; start it. If its disk is lost", "critical n3: cannot reach n1;", "run 2 different versions",
-		"critical partition 2: has no leader; start n2\n", "notice partition 3: is being copied to one of n1, n3")
+		"critical partition 2: has no leader; start n2\n", "notice partition 3: is being copied to n3;")
 }
 
 func TestProblemsOfNodesAreReportedOnce(t *testing.T) {

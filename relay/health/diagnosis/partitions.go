@@ -28,8 +28,11 @@ func (f *findings) partition(c *Cluster, p *Partition) {
 		f.add(check, concern.SeverityNotice, "is catching up on "+strings.Join(p.Behind, ", "),
 			"do not stop another node until this has finished")
 	case p.Moving:
-		f.add(check, concern.SeverityNotice, "is being copied to one of "+replicas,
-			"do not replace another node's disk until this has finished")
+		message := "is moving to " + replicas
+		if len(p.Receiving) > 0 {
+			message = "is being copied to " + strings.Join(p.Receiving, ", ")
+		}
+		f.add(check, concern.SeverityNotice, message, "do not replace another node's disk until this has finished")
 	case len(p.Replicas) < min(c.wantedReplicas(), len(c.Nodes)):
 		f.add(check, concern.SeverityNotice,
 			fmt.Sprintf("has only %d of %d replicas", len(p.Replicas), c.wantedReplicas()),

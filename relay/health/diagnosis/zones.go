@@ -128,7 +128,7 @@ func metadataVoters(nodes []relay.NodeStatus) (voters []string) {
 		if !n.Reachable {
 			return nil
 		}
-		if slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == 0 && g.Voter }) {
+		if n.VotesIn(0) {
 			voters = append(voters, n.Node.ID)
 		}
 	}

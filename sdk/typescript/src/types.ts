@@ -1910,6 +1910,8 @@ export interface Partition {
   moving: boolean;
   /** The running nodes whose replicas can't stand in for another one yet. */
   behind?: string[];
+  /** The running nodes to which the partition is being copied. */
+  receiving?: string[];
   /** How many replicas vote; 0 if unknown. A new replica votes once it is copied. */
   voters?: number;
   /** Progress of copying the replica's data. */

@@ -272,6 +272,9 @@ func printCluster(s *cli.Session, c *client.Cluster) error {
 			if p.Moving {
 				replicas += " (moving" + arrived(p.Arrived) + ")"
 			}
+			if p.Moving && len(p.Receiving) > 0 {
+				replicas += ", receiving: " + strings.Join(p.Receiving, ",")
+			}
 			if len(p.Behind) > 0 {
 				replicas += ", behind: " + strings.Join(p.Behind, ",")
 			}

@@ -184,6 +184,7 @@ func newPartitionsJSON(nodes []relay.NodeStatus, placed *relay.Placement) []part
 	for i, place := range placed.Partitions {
 		p := newPartitionJSON(nodes, place.Group)
 		p.Replicas = place.Replicas
+		p.Receiving = receivingNodes(nodes, place.Group, place.Replicas)
 		changes := p.settled != placed.Version || willResize(nodes, p.Replicas, placed.WantedReplicas())
 		p.Moving = p.Leader != "" && (changes || len(p.Behind) > 0)
 		if at := slices.IndexFunc(lost, func(l placement.Lost) bool { return l.Group == p.ID }); at >= 0 {
@@ -203,6 +204,18 @@ func newPartitionsJSON(nodes []relay.NodeStatus, placed *relay.Placement) []part
 		all = append(all, p)
 	}
 	return all
+}
+
+// receivingNodes returns the running nodes that are to hold a replica of a group, and don't vote in it yet.
+func receivingNodes(nodes []relay.NodeStatus, group uint32, replicas []string) []string {
+	ids := []string{}
+	for i := range nodes {
+		n := &nodes[i]
+		if n.Reachable && slices.Contains(replicas, n.Node.ID) && !n.VotesIn(group) {
+			ids = append(ids, n.Node.ID)
+		}
+	}
+	return ids
 }
 
 // willResize reports whether a partition has too many replicas, or too few while a node could take one.

@@ -382,6 +382,7 @@ components:
         lag: {type: integer, minimum: 0, description: The number of log entries that the slowest replica has not applied yet.}
         moving: {type: boolean, description: "True while replicas are being moved, added or removed, or are catching up."}
         behind: {type: array, items: {type: string}, description: "The running nodes whose replicas can't stand in for another one yet."}
+        receiving: {type: array, items: {type: string}, description: "The running nodes to which the partition is being copied."}
         voters: {type: integer, minimum: 0, description: "How many replicas vote; 0 if unknown. A new replica votes once it is copied."}
         arrived_percent: {type: [integer, 'null'], minimum: 0, maximum: 100, description: "Progress of copying the replica's data."}
         state: {enum: [open, closed, coming], description: "`open`: accepts and delivers events. `closed`: replaced by newer partitions; finishes its deliveries. `coming`: not open yet."}

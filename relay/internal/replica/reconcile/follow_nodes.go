@@ -56,7 +56,7 @@ func needsSet(nodes []relay.NodeStatus, candidates []placement.Node, placed *rel
 	open := placed.Open()
 
 	holdsNothing := func(n relay.NodeStatus) bool {
-		holds := func(p relay.PartitionPlacement) bool { return votesIn(&n, p.Group) }
+		holds := func(p relay.PartitionPlacement) bool { return n.VotesIn(p.Group) }
 		return n.Ready && !n.Node.Leaving && !n.LowDisk && !slices.ContainsFunc(open, holds)
 	}
 	lacksReplica := func(p relay.PartitionPlacement) bool {
@@ -75,15 +75,11 @@ func needsSet(nodes []relay.NodeStatus, candidates []placement.Node, placed *rel
 	return setNow, wanted
 }
 
-func votesIn(n *relay.NodeStatus, group uint32) bool {
-	return slices.ContainsFunc(n.Groups, func(g relay.GroupStatus) bool { return g.Group == group && g.Voter })
-}
-
 // countComplete returns how many replicas of a partition are complete. A node that is not ready counts until it is
 // removed, because a restart must not cause a new set.
 func countComplete(nodes []relay.NodeStatus, p *relay.PartitionPlacement) (count int) {
 	for _, n := range nodes {
-		if n.Ready && votesIn(&n, p.Group) {
+		if n.Ready && n.VotesIn(p.Group) {
 			count++
 		}
 	}

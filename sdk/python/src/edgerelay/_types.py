@@ -1869,6 +1869,8 @@ class Partition(TypedDict):
     """True while replicas are being moved, added or removed, or are catching up."""
     behind: NotRequired[list[str]]
     """The running nodes whose replicas can't stand in for another one yet."""
+    receiving: NotRequired[list[str]]
+    """The running nodes to which the partition is being copied."""
     voters: NotRequired[int]
     """How many replicas vote; 0 if unknown. A new replica votes once it is copied."""
     arrived_percent: int | None

@@ -19,7 +19,7 @@ import {dialogs} from './cluster-dialogs.js';
 import {LeaderMap} from './leader-map.js';
 
 const shownNotes = 4;
-const mapKey = html`<span class="soft small">● leads, ○ holds a replica</span>`;
+const mapKey = html`<span class="soft small">● leads, ○ holds a replica, ◌ receives one</span>`;
 const actionHead = html`<th><span class="skip">Actions</span></th>`;
 
 export function Cluster() {
@@ -119,8 +119,10 @@ const Node = ({n, onRemove}) => html`<tr>
     <button class="mini danger" disabled=${n.leaving} onClick=${onRemove}>Remove</button></td>`
   }</tr>`;
 
-const moveText = ({behind = []}) =>
-  behind.length > 0 ? `Catching up: ${behind.join(', ')}` : 'Replicas are moving';
+function moveText({receiving = [], behind = []}) {
+  if (receiving.length > 0) return 'Copying to ' + receiving.join(', ');
+  return behind.length > 0 ? 'Catching up: ' + behind.join(', ') : 'Replicas are moving';
+}
 
 const Partition = ({p, onTransfer}) => html`<tr>
   <td>${p.id}${p.state !== 'open' && html` <${Badge} is=${p.state}/>`}</td>

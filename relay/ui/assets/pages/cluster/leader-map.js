@@ -35,11 +35,13 @@ export function LeaderMap({cluster}) {
       width=${size.node - size.gap} height=${height - 20} rx="10"/>
     <text x=${x(i)} y="34" text-anchor="middle" class="name">${shorten(n.id)}</text>
     <text x=${x(i)} y="51" text-anchor="middle">${shorten(visibleText(n.zone || nodeState(n)))}</text></g>`;
-  const replica = (id, i) =>
-    columnOf(id) >= 0 && html`<circle key=${id} class="replica" cx=${x(columnOf(id))} cy=${y(i)} r="11"/>`;
+  const ringOf = (g, id) => (g.moving && g.receiving?.includes(id) ? 'replica receiving' : 'replica');
+  const replica = (g, id, i) =>
+    columnOf(id) >= 0 &&
+    html`<circle key=${id} class=${ringOf(g, id)} cx=${x(columnOf(id))} cy=${y(i)} r="11"/>`;
   const leaderAt = (g, i) => ({transform: `translate(${x(columnOf(g.leader))}px, ${y(i)}px)`});
   const row = (g, i) => html`<g key=${g.id}>
-    <text x="0" y=${y(i) + 4}>${g.name}</text>${g.replicas.map(id => replica(id, i))}
+    <text x="0" y=${y(i) + 4}>${g.name}</text>${g.replicas.map(id => replica(g, id, i))}
     ${columnOf(g.leader) >= 0 && html`<circle class="leader" r="7" style=${leaderAt(g, i)}/>`}
     ${size.note > 0 && html`<text x=${x(nodes.length - 0.5) + 12} y=${y(i) + 4}>${stateOf(g)}</text>`}</g>`;
   const label = groups
