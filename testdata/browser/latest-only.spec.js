@@ -95,3 +95,12 @@ test('a customer gets from a replaced event to the newer one', async ({page, nod
   await page.getByRole('button', {name: 'View the newer event'}).click();
   await expect(page.getByRole('dialog')).toContainText('Delivered');
 });
+
+test('the page says that events without ordering keys are not replaced', async ({page, node, receiver}) => {
+  const settings = {rate_limit: {per_second: 1}, latest_only: {events: ['order.*']}};
+  const hook = await node.addWebhook({url: receiver.url, ...settings});
+  await node.publishMany(100);
+  await page.goto('/webhooks/' + hook);
+  await expect(page.getByRole('region', {name: 'Status'})).toContainText('the events have no ordering key');
+  await screenshots(page, 'latest-no-keys');
+});

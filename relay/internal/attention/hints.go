@@ -23,11 +23,21 @@ func (r *review) webhooks(yield func(*relay.Webhook) bool) {
 	}
 }
 
-// addOtherStates adds the tenant's own webhooks whose deliveries wait, but whose state is not a problem.
+// addOtherStates adds the tenant's own webhooks whose deliveries wait, but whose state is not a problem, and the
+// settings that have no effect.
 func (r *review) addOtherStates() {
 	allPaused := 0
 	for w := range r.webhooks {
-		switch state := r.survey.StateOf(w); {
+		state := r.survey.StateOf(w)
+		if state.withoutEffect != "" {
+			c := about(w, concern.KindAdvice, concern.SeverityWarning)
+			c.Subject += " without effect"
+			c.Text = w.Name + " has a setting without effect. " + state.withoutEffect
+			c.Link = webhookPage(w)
+			r.add(c)
+		}
+
+		switch {
 		case state.Wait == relay.WaitAllPaused:
 			allPaused++
 		case state.Severity == concern.SeverityNotice && state.Wait != relay.WaitLimit && w.Customer == "":

@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
+	"github.com/omnisales/edgerelay/relay/internal/inbound"
 )
 
 // This file decides the state of a webhook. Webhooks, problems, events and plugins all show its result.
@@ -24,6 +25,7 @@ type Facts struct {
 	obstacles map[uint32][]relay.Obstacle
 	streaks   map[uint32]concern.Streaks
 	effective func(*relay.Webhook) *relay.Webhook // see registry.Registry.Effective
+	inbound   *inbound.Endpoints                  // may be nil
 }
 
 // GatherFacts returns the facts about some webhooks. It may ask other nodes.
@@ -31,7 +33,7 @@ func (j *Judge) GatherFacts(webhooks relay.WebhookSet) *Facts {
 	f := &Facts{
 		now: j.Now().UnixMilli(), pauses: j.Cluster.Pauses(), Counts: j.Partitions.DeliveryCounts(webhooks),
 		health: j.Receivers.Unhealthy(webhooks), obstacles: j.Receivers.Obstacles(webhooks),
-		effective: j.Registry.Effective,
+		effective: j.Registry.Effective, inbound: j.Inbound.Endpoints,
 	}
 	f.streaks = j.Partitions.Streaks(webhooks, slices.Collect(maps.Keys(f.obstacles)))
 	return f
@@ -52,11 +54,15 @@ type Condition struct {
 	attempts concern.Streak // the webhook's failed attempts since its last success
 
 	onlyRetries bool // with relay.WaitOnHold: new events are still attempted
+
+	// Facts.StateOf sets these sentences. They may be empty.
+	backlogEnd, withoutEffect string
 }
 
 // Describe returns what is wrong, and what happens next or what helps, as far as a reader may know it.
 func (c *Condition) Describe(reader *access.Principal) (reason, advice string) {
-	return c.describe(reader, c)
+	reason, advice = c.describe(reader, c)
+	return reason, strings.TrimSpace(c.backlogEnd + " " + advice)
 }
 
 // longPause is the shortest pause by Retry-After that is a problem. Receivers with a rate limit ask for shorter ones
@@ -97,8 +103,8 @@ func (f *Facts) ConditionsOf(w *relay.Webhook) (all []Condition) {
 	if health.Status == "breaker_open" && (pluginFails || !inPlugin || !health.OnlyRetries) {
 		c := add(relay.Obstacle{Wait: relay.WaitOnHold, Since: health.Since, Until: health.NextAt})
 		c.onlyRetries = health.OnlyRetries
-		if counts.Pending == 0 && c.Until < f.now {
-			c.Until = 0 // the next attempt is made when there is a delivery
+		if c.Until < f.now {
+			c.Until = 0 // the attempt is in progress, or is made when there is a delivery
 		}
 		if inPlugin {
 			c.Plugin, c.StateKind = plugin, heldByPlugin(*c.StateKind)
@@ -167,10 +173,13 @@ func onErrorOf(w *relay.Webhook, ref string) string {
 func (f *Facts) StateOf(w *relay.Webhook) Condition {
 	all := f.ConditionsOf(w)
 	comesFirst := func(c Condition) bool { return c.ByPerson || c.Severity == concern.SeverityProblem }
-	if i := slices.IndexFunc(all, comesFirst); i >= 0 {
-		return all[i]
+	c := all[max(0, slices.IndexFunc(all, comesFirst))]
+
+	c.withoutEffect = f.withoutEffect(w)
+	if c.Summary == summaryDelayed && c.Severity == concern.SeverityNotice {
+		c.backlogEnd = f.describeBacklogEnd(w)
 	}
-	return all[0]
+	return c
 }
 
 // WebhookHealth returns the field status of a webhook, the reason for it, and the time of the next attempt. It knows

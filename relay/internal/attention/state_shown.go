@@ -1,6 +1,8 @@
 package attention
 
 import (
+	"strings"
+
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/health/concern"
 	"github.com/omnisales/edgerelay/relay/internal/access"
@@ -34,6 +36,14 @@ func (c Condition) ShownTo(reader *access.Principal) ShownState {
 	}
 
 	s.Reason, s.Advice = c.Describe(reader)
+	switch {
+	case reader.Customer != "": // only the sender can change the events
+	case s.Reason == "":
+		s.Reason = c.withoutEffect
+	default:
+		s.Advice = strings.TrimSpace(s.Advice + " " + c.withoutEffect)
+	}
+
 	s.EventID = c.EventID
 	s.OrderingKey = c.OrderingKey
 	if isProblem && reader.Customer == "" {

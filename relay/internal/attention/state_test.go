@@ -145,8 +145,13 @@ func asText(s ShownState) string {
 	return string(text)
 }
 
-func TestHoldWithoutDeliveriesNamesNoAttemptInThePast(t *testing.T) {
-	_, s := stateWith(webtest.NewRequest(t), withHealth(relay.DeliveryHealth{Status: "breaker_open", NextAt: stateBegan - 1}))
+func withPending(n int) stateCase {
+	return withStreaks(concern.Streaks{}, relay.DeliveryCounts{Pending: n})
+}
+
+func TestHoldNamesNoAttemptInThePast(t *testing.T) {
+	hold := relay.DeliveryHealth{Status: "breaker_open", NextAt: stateBegan - 1}
+	_, s := stateWith(webtest.NewRequest(t), withHealth(hold), withPending(1))
 	if s.Name != "on_hold" || s.Reason != "The receiver has failed." {
 		t.Error(asText(s))
 	}
@@ -206,5 +211,59 @@ func TestHoldOfRetriesSaysThatNewEventsAreSent(t *testing.T) {
 	_, s := stateWith(webtest.NewRequest(t), withHealth(hold))
 	if !strings.Contains(s.Reason, "Next retry at") || !strings.HasPrefix(s.Advice, "New events are still sent.") {
 		t.Error(asText(s))
+	}
+}
+
+func TestBacklogHasAnEstimateAtItsPace(t *testing.T) {
+	found := relay.Obstacle{Wait: relay.WaitSlowReceiver, Pace: relay.Pace{PerSecond: 10, Cause: relay.SlowDownRateLimit}}
+	foundAndMeasured := found
+	foundAndMeasured.Delivered = 100
+	slow := relay.Obstacle{Wait: relay.WaitSlowReceiver, Delivered: 25}
+	limited := relay.Obstacle{Wait: relay.WaitLimit, Limit: relay.LimitRate, Delivered: 1}
+
+	for name, c := range map[string]struct {
+		webhook   relay.Webhook
+		obstacles []relay.Obstacle // one from each node
+		want      string
+	}{
+		"a pace that two nodes know": {obstacles: []relay.Obstacle{found, found}, want: "about 5 min."},
+		"the sum of two nodes":       {obstacles: []relay.Obstacle{slow, slow}, want: "about 1 min."},
+		"the rate limit": {
+			relay.Webhook{RateLimit: &relay.RateLimit{PerSecond: 0.5}}, []relay.Obstacle{limited}, "about 1 h 40 min.",
+		},
+		"batches":      {relay.Webhook{Batch: &relay.Batch{}}, []relay.Obstacle{foundAndMeasured}, "about 30 s."},
+		"latest_only":  {relay.Webhook{LatestOnly: &relay.LatestOnly{}}, []relay.Obstacle{found}, "at most 5 min."},
+		"a delay":      {relay.Webhook{DelayMS: 1000}, []relay.Obstacle{found}, ""},
+		"a pause":      {relay.Webhook{Paused: true}, []relay.Obstacle{found}, ""},
+		"no pace, yet": {obstacles: []relay.Obstacle{{Wait: relay.WaitSlowReceiver}}},
+	} {
+		_, s := stateWith(webtest.NewRequest(t), withPending(3000), func(w *relay.Webhook, f *Facts) {
+			*w = c.webhook
+			w.Active = true
+			f.obstacles = map[uint32][]relay.Obstacle{0: c.obstacles}
+		})
+
+		_, got, _ := strings.Cut(s.Advice, "the waiting deliveries need ")
+		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: the advice is %q, want %q", name, s.Advice, c.want)
+		}
+	}
+}
+
+func TestSettingWithoutEffectIsNamedInEveryStateButNotToCustomers(t *testing.T) {
+	noKeys := withObstacle(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleLatestOnly})
+	paused := func(w *relay.Webhook, _ *Facts) { w.Paused = true }
+
+	r := webtest.NewRequest(t)
+	if _, s := stateWith(r, noKeys); s.Summary != summaryActive || !strings.Contains(s.Reason, "no ordering key") {
+		t.Errorf("an active webhook has %s", asText(s))
+	}
+	if _, s := stateWith(r, noKeys, paused); !strings.Contains(s.Advice, "no ordering key") {
+		t.Errorf("a paused webhook has %s", asText(s))
+	}
+
+	r.Principal.Customer = "cus_1"
+	if _, s := stateWith(r, noKeys); s.Reason != "" {
+		t.Errorf("a customer sees %s", asText(s))
 	}
 }

@@ -79,6 +79,22 @@ func (l *lane) awaitsNames() bool {
 	return l.needsNames() && l.waiting() >= max(l.supply(), l.throughput.recent())/2
 }
 
+// findsNoGroups reports whether the expression has found no group for any delivery that waits. Only those on disk prove
+// that, because the expression may not have run for those in memory.
+func (l *lane) findsNoGroups() bool {
+	nameless := l.groups.byName[""]
+	if !l.needsNames() || nameless == nil || nameless.onDisk() == 0 {
+		return false
+	}
+
+	for _, g := range l.groups.byName {
+		if g != nameless && g.inMemory+g.onDisk() > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // needsData reports whether groupName reads the data of events. The caller doesn't hold Engine.mu.
 func (l *lane) needsData() bool {
 	g := l.grouper()

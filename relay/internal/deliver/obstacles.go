@@ -15,6 +15,21 @@ type limitWait struct {
 	limit relay.Limit   // has refused the last attempt that wanted to start; "": none has
 	since time.Time     // of the first refusal since nothing waited; zero: there was none
 	took  time.Duration // of the last successful attempt
+
+	delivered throughput // since the wait began
+}
+
+// countSuccess measures the pace of the deliveries that wait. With a shorter period, the estimate would jump.
+func (ep *endpoint) countSuccess() {
+	w := &ep.wait
+	if w.since.IsZero() {
+		return
+	}
+
+	w.delivered.finished++
+	if now := ep.engine.opt.Now(); now.Sub(w.delivered.measuredAt) >= limitedAfter {
+		w.delivered.measure(now)
+	}
 }
 
 // noteLimit notes which limit has refused an attempt; "" means none. waiting counts the deliveries that could start.
@@ -22,6 +37,7 @@ func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 	switch w := &ep.wait; {
 	case limit != "" && w.since.IsZero():
 		w.since = ep.engine.opt.Now()
+		w.delivered = throughput{measuredAt: w.since}
 	case limit == "" && waiting <= 1 && !w.since.IsZero() && !slices.ContainsFunc(ep.lanes, (*lane).hasBacklog):
 		w.since = time.Time{}
 	}
@@ -49,9 +65,19 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 		if w := e.opt.Registry.Webhook(webhook); w != nil {
 			add(e.pluginErrors.Hidden(w, e.currentChain(webhook)))
 		}
-		add(ep.slowedBy(now))
+
+		slowed := ep.slowedBy(now)
+		slowed.Delivered = ep.wait.delivered.perSecond
+		add(slowed)
+
 		for _, l := range ep.lanes {
 			add(l.heldUpBy(now))
+			if l.findsNoKeys() {
+				add(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleLatestOnly})
+			}
+			if l.findsNoGroups() {
+				add(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleFairBy})
+			}
 		}
 	}
 	return all

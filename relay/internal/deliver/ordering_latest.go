@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/events/catalogue"
 )
 
 // This file decides when the waiting deliveries of an ordering key are combined (relay.LatestOnly), and
@@ -28,6 +29,9 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 	}
 
 	changed := !reflect.DeepEqual(was, o.latest)
+	if changed {
+		o.withoutKey = 0
+	}
 	if !changed && !w.DeliveriesPaused() {
 		return
 	}
@@ -44,6 +48,21 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 
 // sendsLatestOnly reports whether the lane combines deliveries.
 func (l *lane) sendsLatestOnly() bool { return l.ordering != nil && l.ordering.latest != nil }
+
+// countWithoutKey updates orderQueues.withoutKey for a new delivery.
+func (l *lane) countWithoutKey(dl *delivery) {
+	if !l.sendsLatestOnly() || !catalogue.AnyMatches(l.ordering.latest.Events, dl.eventType) {
+		return
+	}
+
+	l.ordering.withoutKey++
+	if dl.orderingGroup != 0 {
+		l.ordering.withoutKey = 0
+	}
+}
+
+// findsNoKeys reports whether the last events that the lane could have combined had no ordering key. That takes two.
+func (l *lane) findsNoKeys() bool { return l.sendsLatestOnly() && l.ordering.withoutKey >= 2 }
 
 // hasWon reports whether a delivery was kept when its key had the turn. It is not replaced any more, because one of
 // two alternating event types would otherwise never be sent.

@@ -51,6 +51,7 @@ func (w *worker) report(o *relay.Outcome, dl *delivery) {
 	}
 	if o.State == relay.Succeeded {
 		dl.lane.batching.successes++
+		dl.lane.endpoint.countSuccess()
 	}
 	if dl.lane.isOrdered(dl.orderingGroup) {
 		// The next delivery of the ordering key waits for this outcome, whatever it is.

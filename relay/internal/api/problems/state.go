@@ -25,10 +25,6 @@ type StateJSON struct {
 // NewStateJSON returns a state as the request's key may see it.
 func NewStateJSON(r *web.Request, c attention.Condition) *StateJSON {
 	s := c.ShownTo(&r.Principal)
-	if why := r.Node.Inbound.WhyUnordered(c.Webhook); s.Reason == "" && why != "" {
-		s.Reason = "The webhook is ordered, but " + why + "."
-	}
-
 	return &StateJSON{
 		Name:        s.Name,
 		Summary:     s.Summary,

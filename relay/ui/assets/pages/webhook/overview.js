@@ -4,6 +4,7 @@ import {
   html,
   useApi,
   useInterval,
+  useOnChange,
   useParams,
   query,
   navigate,
@@ -28,6 +29,7 @@ export function Overview({w}) {
   const [params, setParams] = useParams();
   const {stats, range, control} = useStats(`/api/webhooks/${w.id}/stats`, params);
   useInterval(10000, stats.reload);
+  useOnChange(w.pending, stats.reload); // so that the other numbers agree with it
   const onSelect = (/** @type {Range} */ selected) => setParams({range: '', ...selected}, {push: true});
   return html`<div class="stack">
     <div class="filters"><${TimeRange} ...${control} onChange=${setParams} forCharts/></div>
@@ -53,7 +55,9 @@ export const rateColour = (rate, {state}) =>
   rate == null ? '' : rate < 0.9 ? 'bad' : rate >= 0.99 && state.severity === 'ok' ? 'good' : '';
 
 function Numbers({s, w}) {
-  const pending = s.backlog.since ? html`waiting, oldest <${Age} since=${s.backlog.since}/>` : 'waiting';
+  // The number is the one in the status above. The statistics are loaded at other times.
+  const pending =
+    w.pending > 0 && s.backlog.since ? html`waiting, oldest <${Age} since=${s.backlog.since}/>` : 'waiting';
   const failed = s.failed ? html`<${Link} href=${`/webhooks/${w.id}/failures`}>failed</>` : 'failed';
   // The events of a batch share a request, so the number of saved requests is unknown.
   const [one, many] = w.batch ? ['event replaced', 'events replaced'] : ['request saved', 'requests saved'];
@@ -62,7 +66,7 @@ function Numbers({s, w}) {
   return html`<${Cards} all=${[
     [percent(s.success_rate), 'success rate', rateColour(s.success_rate, w)],
     [count(s.deliveries), s.deliveries === 1 ? 'delivery' : 'deliveries'],
-    [count(s.backlog.pending), pending],
+    [count(w.pending), pending],
     [count(s.failed), failed, s.failed ? 'bad' : ''],
     ...(showsSaved ? [saved] : []),
     [duration(s.p50 || null), 'median (p50)'],
@@ -76,7 +80,8 @@ const backlogWorthNaming = 10;
 
 /** @param {{groups: {name: string, waiting: number}[]}} props The longest backlog is first. */
 function Backlogs({groups}) {
-  if (groups.length === 0 || groups[0].waiting < backlogWorthNaming) return null;
+  // A single group would only repeat the number of waiting deliveries.
+  if (groups.length < 2 || groups[0].waiting < backlogWorthNaming) return null;
 
   const label = name =>
     name ? html`<code><${Text}>${name}</></code>` : html`<span class="soft">No group</span>`;
@@ -96,7 +101,7 @@ function Charts({id, s, onSelect}) {
     ...['filtered', 'pending', 'failed'].map(bar),
     {name: 'failed_attempts', label: 'Failed attempts', colour: 'chart-attempts', isLine: true},
   ]
-    .map(series => ({...series, total: count(s[series.name])}))
+    .map(series => ({...series, total: series.name === 'pending' ? '' : count(s[series.name])})) // see Numbers
     .filter(({name}) => s[name] > 0 || name === 'succeeded' || name === 'failed');
   const describeDeliveries = p => [
     ['Deliveries', count(p.deliveries)],

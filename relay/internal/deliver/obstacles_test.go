@@ -1,0 +1,68 @@
+package deliver
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/omnisales/edgerelay/relay"
+)
+
+func (e *erp) obstacles() []relay.Obstacle {
+	return e.engine.Obstacles(relay.AllWebhooks)[e.webhook.Ordinal]
+}
+
+func (e *erp) wantWithoutEffect(want relay.IdleSetting) {
+	e.t.Helper()
+	time.Sleep(time.Second)
+
+	var got relay.IdleSetting
+	for _, o := range e.obstacles() {
+		got += o.NoEffect
+	}
+	if got != want {
+		e.t.Errorf("the setting without effect is %q, want %q", got, want)
+	}
+}
+
+func TestLatestOnlyHasNoEffectUntilEventsHaveKeys(t *testing.T) {
+	t.Parallel()
+	latestOnly := func(w *relay.Webhook) { w.LatestOnly = &relay.LatestOnly{Events: []string{"product.*"}} }
+	withERP(t, latestOnly, func(_ *testing.T, e *erp) {
+		e.sell(3, func(int) sale { return order })
+		e.wantWithoutEffect("")
+
+		e.sell(3, product)
+		e.wantWithoutEffect(relay.IdleLatestOnly)
+
+		e.sell(1, keyedProduct)
+		e.wantWithoutEffect("")
+	})
+}
+
+func TestFairByHasNoEffectUntilItsExpressionIsCorrected(t *testing.T) {
+	t.Parallel()
+	withERP(t, func(w *relay.Webhook) { w.FairBy = "data.shpo" }, func(_ *testing.T, e *erp) {
+		e.sell(400, product)
+		e.wantWithoutEffect(relay.IdleFairBy)
+
+		e.update(func(w *relay.Webhook) { w.FairBy = "data.shop" })
+		e.wantWithoutEffect("")
+	})
+}
+
+func TestPaceOfABacklogIsMeasuredInEvents(t *testing.T) {
+	t.Parallel()
+	withERP(t, func(w *relay.Webhook) {
+		w.RateLimit.PerSecond = 2
+		w.Batch = &relay.Batch{MaxEvents: 5, MaxBytes: 1 << 16}
+	}, func(t *testing.T, e *erp) {
+		e.sell(400, product)
+		time.Sleep(25 * time.Second)
+
+		all := e.obstacles()
+		if len(all) != 1 || math.Abs(all[0].Delivered-10) > 1 {
+			t.Errorf("the obstacles are %+v, want one with about 10 deliveries per second", all)
+		}
+	})
+}
