@@ -1,5 +1,7 @@
 // Pages refresh themselves, and recover without a click after the node was unreachable.
 import {expectAccessible} from './fixtures/axe.js';
+import {expectUsableAtBothSizes, screenshots, signIn} from './fixtures/page.js';
+import {freeAddresses} from './fixtures/server.js';
 import {expect, test} from './fixtures/test.js';
 
 test.beforeEach(({guard}) => guard.allowErrors('ERR_FAILED'));
@@ -55,8 +57,54 @@ test('an open page keeps its data and warns while the node is unreachable', asyn
   await page.goto('/webhooks/cluster');
   await expect(page.getByRole('heading', {name: 'Partitions'})).toBeVisible();
   await page.route('/api/cluster', route => route.abort());
-  await expect(page.getByRole('alert')).toContainText('Can’t reach the server');
+  await expect(page.getByRole('alert')).toContainText(/Can’t reach the server.* the state of .*\d:\d\d/);
   await expect(page.getByRole('heading', {name: 'Partitions'})).toBeVisible();
   await page.unrouteAll();
   await expect(page.getByRole('alert')).toHaveCount(0);
+});
+
+const lostNotice = page => page.locator('.note', {hasText: 'The connection to the server is lost'});
+
+test('the admin UI and the portal say that their node is dead, until it is back', async ({
+  page,
+  context,
+  startNode,
+  guard,
+}) => {
+  const [address] = await freeAddresses(1);
+  const node = await startNode({'http-addr': address});
+  guard.allowOrigin(node.url);
+  guard.allowErrors('net::ERR_', 'status of 401', 'status of 503');
+  await node.addKey({name: 'Me', role: 'admin'});
+  await node.addWebhook({customer: 'green'});
+
+  const portal = await context.newPage();
+  await portal.goto((await node.must(201, 'POST', '/api/portal-links', {customer: 'green'})).data.url);
+  await page.goto(node.url + '/webhooks');
+  await signIn(page, node.key);
+  for (const one of [page, portal]) await expect(one.getByText('Active', {exact: true}).last()).toBeVisible();
+
+  await node.kill();
+  for (const one of [page, portal]) {
+    await expect(lostNotice(one)).toContainText(/the state of .*\d:\d\d:\d\d, .* ago/);
+    await expect(one.locator('main > .page')).toHaveCSS('filter', 'grayscale(1)');
+    await expect(one.getByRole('alert')).toHaveCount(0);
+  }
+  await expectUsableAtBothSizes(page, 'connection-lost');
+  await screenshots(portal, 'portal-connection-lost');
+
+  await node.start();
+  for (const one of [page, portal]) await expect(lostNotice(one)).toHaveCount(0);
+});
+
+test('the cluster page says that its node hangs', {tag: '@slow'}, async ({page, node}) => {
+  await page.goto('/webhooks/cluster');
+  await expect(page.getByRole('heading', {name: 'Partitions'})).toBeVisible();
+
+  node.process.kill('SIGSTOP');
+  await expect(lostNotice(page)).toBeVisible({timeout: 20_000});
+  await screenshots(page, 'cluster-connection-lost');
+
+  node.process.kill('SIGCONT');
+  await expect(lostNotice(page)).toHaveCount(0);
 });

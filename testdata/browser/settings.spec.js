@@ -162,7 +162,7 @@ test('unsaved input survives a refusal, a pause and another page', async ({page,
   await openSection(page, 'Delivery');
   await page.getByLabel('Rate limit').fill('-1');
   await page.getByRole('button', {name: 'Save changes'}).click();
-  await expect(page.getByText('must be').first()).toBeVisible();
+  await expect(page.getByText('” must be').first()).toBeVisible();
   await page.getByRole('button', {name: 'Pause'}).click();
   await page.getByRole('button', {name: 'Resume'}).click();
   await expect(page.getByRole('button', {name: 'Pause'})).toBeVisible();

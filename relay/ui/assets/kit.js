@@ -14,6 +14,7 @@ export {render, cloneElement};
 export {useState, useReducer, useEffect, useLayoutEffect, useRef, useMemo, useCallback};
 export * from './api/api.js';
 export * from './text/format.js';
+export {errorText, settingLabels} from './text/error-text.js';
 export {useStream, endStreams} from './api/stream.js';
 export {useList, useLiveList, wasReachedByBack} from './lists/live-list.js';
 
@@ -51,22 +52,40 @@ export function useDebounced(value, ms = 250) {
 }
 
 /**
- * useInterval calls a function repeatedly while the page is visible. If it returns a promise, the next call waits for
- * that, so that a slow node isn't asked more and more.
+ * useInterval calls a function repeatedly while the page is visible, and when it becomes visible again. If the function
+ * returns a promise, the next call waits for that, so that a slow node isn't asked more and more.
  * @type {(ms: number, callback: () => any, enabled?: boolean) => void}
  */
 export function useInterval(ms, callback, enabled = true) {
   useEffect(() => {
     if (!enabled) return;
     let isRunning = false;
-    const timer = setInterval(async () => {
+    const run = async () => {
       if (document.hidden || isRunning) return;
       isRunning = true;
       await callback();
       isRunning = false;
-    }, ms);
-    return () => clearInterval(timer);
+    };
+
+    const timer = setInterval(run, ms);
+    document.addEventListener('visibilitychange', run);
+    return () => {
+      clearInterval(timer);
+      document.removeEventListener('visibilitychange', run);
+    };
   }, [callback, enabled]);
+}
+
+/**
+ * useOnChange calls a function when a value has changed, but not for its first value.
+ * @type {(value: any, callback: () => any) => void}
+ */
+export function useOnChange(value, callback) {
+  const last = useRef(value);
+  useEffect(() => {
+    if (last.current !== value) callback();
+    last.current = value;
+  }, [value]);
 }
 
 /**

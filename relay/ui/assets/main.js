@@ -21,6 +21,7 @@ import {SignIn} from './frame/signin.js';
 import {SignedInAs} from './frame/signed-in-as.js';
 import {Webhooks} from './pages/webhooks/webhooks.js';
 import {Webhook} from './pages/webhook/webhook.js';
+import {ConnectionNotice} from './frame/connection.js';
 import {PausedNotice} from './frame/paused.js';
 import {SearchField, SearchPage, isSearching} from './pages/search/search.js';
 import {useSession, useAddress, partsOf} from './frame/frame.js';
@@ -185,7 +186,7 @@ function App() {
       </div>
       <div class="content">
         <${SearchField} address=${address}/>
-        <main id="main" tabindex="-1" aria-label=${title} ref=${main}><${PausedNotice}/>
+        <main id="main" tabindex="-1" aria-label=${title} ref=${main}><${ConnectionNotice}/><${PausedNotice}/>
           ${hasRole(needs) ? page : html`<${AdminsOnly} title=${title}/>`}</main>
       </div>
     </div>

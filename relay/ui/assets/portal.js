@@ -3,6 +3,7 @@
 import {html, render, useEffect, useReducer, useRef, session, setTitle, Link, Text} from './kit.js';
 import {Toasts, ErrorNote} from './components/parts.js';
 import {useSession, useAddress, partsOf} from './frame/frame.js';
+import {ConnectionNotice} from './frame/connection.js';
 import {rootOf, saveName, takeLink} from './portal/portal-link.js';
 import {showColour} from './portal/portal-colour.js';
 import {PortalWebhooks} from './portal/portal-webhooks.js';
@@ -103,7 +104,7 @@ function Portal() {
   return html`<div class="portal" inert=${state === 'expired'}>
       <header class=${'portal-top' + (isFramed ? '' : ' standalone')}>
         <div><${Brand} ...${portal}/><${Navigation} address=${address}/></div></header>
-      <main tabindex="-1" aria-label=${title} ref=${main}>${page}</main>
+      <main tabindex="-1" aria-label=${title} ref=${main}><${ConnectionNotice}/>${page}</main>
     </div>
     ${state === 'expired' && html`<div class="cover"><${Expired}/></div>`}
     <${Toasts}/>`;

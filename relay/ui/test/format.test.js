@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {formatsFor, visibleText, errorText} from '../assets/text/format.js';
+import {formatsFor, visibleText} from '../assets/text/format.js';
 
 test('numbers, percents and durations have the notation of one locale', () => {
   const german = formatsFor('de-DE');
@@ -49,14 +49,4 @@ test('hidden characters that could mislead are shown', () => {
   assert.equal(visibleText('می\u200c\u200cخواهم'), 'میU+200CU+200Cخواهم');
   assert.equal(visibleText('👩\u200d'), '👩U+200D');
   assert.equal(visibleText('a\u202eb\u0007'), 'aU+202EbU+0007');
-});
-
-test('an error away from its field names the field', () => {
-  assert.equal(
-    errorText({field: 'url', message: 'url must start with https://'}),
-    'url must start with https://',
-  );
-  assert.equal(errorText({field: 'rate_limit.burst', message: 'Too high.'}), 'Rate limit: Too high.');
-  assert.equal(errorText({field: 'ip_whitelist[0]', message: 'Bad.'}), 'IP whitelist: Bad.');
-  assert.equal(errorText({message: 'No such event.'}), 'No such event.');
 });

@@ -3,6 +3,7 @@ import {useState, useEffect, useMemo} from '../lib/hooks.js';
 import {parseJSON} from './exact-json.js';
 import {Reloader} from './reloader.js';
 import {basePath} from '../frame/base-path.js';
+import {withoutRoutes} from '../text/error-text.js';
 
 /**
  * session describes who is signed in. frame.js fills it from the API. portal.js sets key and root.
@@ -77,17 +78,20 @@ const messages = {
   meta_unavailable: () => 'Temporarily unavailable. Try again in a few seconds.',
 };
 
+/** connection has the time of the node's last response, and whether a request has got none since then. */
+export const connection = {answeredAt: Date.now(), isInDoubt: false};
+
 const etags = new WeakMap();
 
 /** etagOf returns the ETag of a response's data, if it had one. @type {(data: any) => string | undefined} */
 export const etagOf = data => etags.get(data);
 
-/** @typedef {{ifMatch?: string, askFirst?: boolean, isRetry?: boolean}} RequestOptions */
+/** @typedef {{ifMatch?: string, askFirst?: boolean, isRetry?: boolean, signal?: AbortSignal}} RequestOptions */
 
 // apiRequest sends a value as JSON, or a Blob as it is. It returns {data, next_cursor?, warnings?}, where data is the
 // text if the response is a script, or a Blob if it is a module, and throws an ApiError.
 /** @type {(method: string, path: string, body?: any, options?: RequestOptions) => Promise<any>} */
-export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry} = {}) {
+export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry, signal} = {}) {
   // The browser would resolve these names, and send the request to another path.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
     throw new ApiError(404, {code: 'not_found', message: 'A name can’t consist of dots only.'});
@@ -104,9 +108,11 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
   let resp, result;
   try {
     const payload = body === undefined || isBlob ? body : JSON.stringify(body);
-    resp = await fetch(basePath + path, {method, headers, body: payload});
+    resp = await fetch(basePath + path, {method, headers, body: payload, signal});
     result = await readBody(resp);
+    Object.assign(connection, {answeredAt: Date.now(), isInDoubt: false});
   } catch {
+    connection.isInDoubt = true;
     const message = 'Can’t reach the server. Nothing you entered was lost.';
     throw new ApiError(0, {code: 'unreachable', message});
   }
@@ -119,8 +125,8 @@ export async function apiRequest(method, path, body, {ifMatch, askFirst, isRetry
     return apiRequest(method, path, body, {ifMatch, askFirst, isRetry: true});
   if (status === 401 && path !== '/webhooks/session') dispatchEvent(new Event('signedout'));
   if (status === 404 && error.field === 'store') dispatchEvent(new Event('notenant'));
-  let message = error.message.replace(/; GET \/api\/.*/, ''); // a hint for programs
-  if (status === 404 && method === 'GET' && tenantHint()) message = 'Not found. ' + tenantHint();
+  const mayBeOfOtherTenant = status === 404 && method === 'GET' && tenantHint();
+  const message = mayBeOfOtherTenant ? 'Not found. ' + tenantHint() : withoutRoutes(error.message);
   throw new ApiError(status, {...error, message: messages[error.code]?.(resp) || message});
 }
 

@@ -12,13 +12,14 @@ import {
   cloneElement,
   Link,
   Text,
+  Time,
 } from '../kit.js';
 import {toast, announce, Toasts} from './toasts.js';
-import {isAbout} from './use-form.js';
+import {errorAtField} from '../text/error-text.js';
 
 export {toast, Toasts};
 export {TimeRange, timeFilter} from './time-range.js';
-export {useForm, requireFields} from './use-form.js';
+export {useForm, fieldError, requireFields} from './use-form.js';
 import {capitalized, outcomes, webhookStates} from '../text/words.js';
 
 export const logo = html`<svg viewBox="0 0 32 32" aria-hidden="true">
@@ -246,15 +247,27 @@ export const Warnings = ({all}) =>
   <div class="note warn" role="status"><${Text}>${asSentence(errorText(warning))}</></div>`,
   );
 
+const OutdatedNote = ({
+  error,
+  since,
+  retry,
+}) => html`<div class=${'note bad not-updated ' + error.code} role="alert">
+  <${Text}>${errorText(error)}</> This is the state of <${Time} exact at=${since}/>.
+  ${retry && html` <button class="plain" onClick=${retry}>Try again</button>`}</div>`;
+
 // Loaded draws data from useApi or useList, with warnings and errors above it. Old data stays
-// visible below an error.
+// visible below an error, with its time.
 export function Loaded({of: {data, warnings, error, reload}, children}) {
-  const note = error && html`<${ErrorNote} error=${error} retry=${reload}/>`;
-  if (data) return html`<${Warnings} all=${warnings}/>${note}${children(data)}`;
-  return note || html`<p class="boot" role="status">Loading …</p>`;
+  const loadedAt = useMemo(() => new Date().toISOString(), [data]);
+  if (!data && error) return html`<${ErrorNote} error=${error} retry=${reload}/>`;
+  if (!data) return html`<p class="boot" role="status">Loading …</p>`;
+
+  return html`<${Warnings} all=${warnings}/>
+    ${error && html`<${OutdatedNote} error=${error} since=${loadedAt} retry=${reload}/>`}${children(data)}`;
 }
 
-// Field labels a control, its first child, and connects it to its hint or error.
+// Field labels a control, its first child, and connects it to its hint or error. An error is a text, or has a field and
+// a message.
 let fieldCount = 0;
 export function Field({label, hint, error, children}) {
   const id = useMemo(() => 'field' + ++fieldCount, []);
@@ -265,13 +278,15 @@ export function Field({label, hint, error, children}) {
   return html`<div class="field"><label for=${id}>${label}</label>${cloneElement(control, {id, ...described})}${others}
     ${
       error
-        ? html`<span class="fault" id=${id + '-error'} role="alert">${error}</span>`
+        ? html`<span class="fault" id=${id + '-error'} role="alert">
+          ${typeof error === 'string' ? error : errorAtField(error, label)}</span>`
         : hint && html`<span class="hint" id=${id + '-hint'}>${hint}</span>`
     }</div>`;
 }
 
-// fieldError returns the message of an API error if it is about a field, or a part of the field.
-export const fieldError = (error, name) => (isAbout(error, name) ? error.message : undefined);
+/** Fault shows the error of inputs that are not in a Field. */
+export const Fault = ({error}) =>
+  error && html`<span class="fault" role="alert">${errorAtField(error)}</span>`;
 
 export const Checkbox = ({checked, onChange, children, ...rest}) => html`<label class="check">
   <input type="checkbox" checked=${checked} onChange=${e => onChange(e.target.checked)} ...${rest}/>

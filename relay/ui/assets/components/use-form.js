@@ -11,6 +11,13 @@ export const isAbout = (error, name) =>
   error?.field === name || !!error?.field?.startsWith(name + '.') || !!error?.field?.startsWith(name + '[');
 
 /**
+ * fieldError returns the error for the Field of a name, if it is about that field or a part of it.
+ * @type {(error: FieldError | undefined, name: string) => FieldError | undefined}
+ */
+export const fieldError = (error, name) =>
+  isAbout(error, name) ? {field: name, message: error.message} : undefined;
+
+/**
  * requireFields throws an error that names every empty field at once. messages has a sentence for
  * each field that must not be empty.
  * @template {Record<string, any>} Values
@@ -29,7 +36,7 @@ export function requireFields(values, messages) {
  * appears at its field, and the first bad field gets the focus and is scrolled into sight. With the
  * name of a draft, the values outlive the page until they are saved or reset.
  *
- * input(name) returns the props of an <input>, errorOf(name) the message for a field, and error what
+ * input(name) returns the props of an <input>, errorOf(name) the error for a Field, and error what
  * belongs to no field shown.
  * @template {Record<string, any>} Values
  * @param {Values} initial
@@ -119,7 +126,7 @@ export function useForm(initial, save, {draft: draftName} = {}) {
     /** @param {string} name */
     errorOf: name => {
       shownFields.current.add(name);
-      return errors.find(error => isAbout(error, name))?.message;
+      return errors.map(error => fieldError(error, name)).find(Boolean);
     },
   };
 }

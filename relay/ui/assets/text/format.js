@@ -223,18 +223,6 @@ export const ApiText = ({children}) =>
     .split(timestamp)
     .map((part, i) => (i % 2 ? html`<${Time} exact at=${part}/>` : html`<${Text}>${part}</>`));
 
-/**
- * errorText returns the message of an API error or warning for a place away from its input: it starts
- * with the field's name in words, unless the message does that itself.
- * @param {{field?: string, message: string}} error
- */
-export function errorText({field, message}) {
-  const name = field?.split(/[.[]/)[0];
-  if (!name || message.startsWith(name)) return message;
-  const words = name.replaceAll('_', ' ').replace(/\b(ca|id|ip|tls|url)\b/g, word => word.toUpperCase());
-  return `${words[0].toUpperCase() + words.slice(1)}: ${message}`;
-}
-
 // Shell commands.
 /** @param {string} text */
 export const shellQuote = text => "'" + String(text).replaceAll("'", "'\\''") + "'";

@@ -198,7 +198,7 @@ function Editor({reference, openedSource}) {
           Attach to ${destination}</>`
       : saveButton(true, isAttachMain, html`Save and attach to ${destination}`);
 
-  const saveError = form.errorOf('source');
+  const saveError = form.errorOf('source')?.message;
   const error = scriptError(bench.state.failure, source) ?? scriptError(saveError, source);
   const toError = () => html`<div><button type="button" class="mini danger"
     onClick=${() => setSelected({...error})}>Go to line ${error.line}</button></div>`;

@@ -218,6 +218,6 @@ function BuiltInTypes({onChange}) {
         Include the types of a shop, such as order.created</>
       <span class="hint">Without them, publishing these types is refused. Those that you have edited stay.</span>
     </div>
-    ${(error || form.error) && html`<${ErrorNote} error=${form.error || {message: error}}/>`}
+    ${(error || form.error) && html`<${ErrorNote} error=${form.error || error}/>`}
     <div class="row"><${SubmitButton} form=${form}>Save setting</></div></form></>`;
 }

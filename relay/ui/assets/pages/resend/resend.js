@@ -20,6 +20,7 @@ import {
   ErrorNote,
   EventTypeInput,
   Field,
+  Fault,
   fieldError,
   isRepeatedClick,
   Modal,
@@ -193,7 +194,7 @@ function Choose({id, selection, onStart}) {
     }
     <div class="field"><span class="label">${form.only ? 'Time of the failure' : 'Time of the event'}</span>
       <div class="times"><${TimeRange} params=${form} onChange=${change} required=${!form.only}/></div>
-      ${timeError && html`<span class="fault" role="alert">${timeError}</span>`}</div>
+      <${Fault} error=${timeError}/></div>
     <div class="two">
       <${Field} label="Event type (optional)" error=${fieldError(error, 'event')}
           hint="order.* means all order events.">

@@ -1,7 +1,16 @@
 // The fields of a webhook: their inputs in the sections of its settings, and how the values of the
 // inputs become those of the API.
-import {html, useState, useEventTypes, apiRequest, duration, session, Text} from '../../kit.js';
-import {Panel, Field, Checkbox, Select, ActionButton, Loaded} from '../../components/parts.js';
+import {
+  html,
+  useState,
+  useEventTypes,
+  apiRequest,
+  duration,
+  session,
+  Text,
+  settingLabels,
+} from '../../kit.js';
+import {Panel, Fault, Field, Checkbox, Select, ActionButton, Loaded} from '../../components/parts.js';
 import {sampleFor} from '../../components/samples.js';
 import {TypePicker} from '../../components/typepicker.js';
 import {RetryPreset} from './retries.js';
@@ -147,7 +156,7 @@ function limitsOf(path) {
 }
 
 // DurationField edits a setting or its member. The API's error about its limit would be in milliseconds.
-function DurationField({form: {values, change, errorOf}, path, label, hint}) {
+function DurationField({form: {values, change, errorOf}, path, label = settingLabels[path], hint}) {
   const [setting, member] = path.split('.');
   const value = member ? values[setting][member] : values[setting];
   const {max} = numbers[path];
@@ -160,7 +169,7 @@ function DurationField({form: {values, change, errorOf}, path, label, hint}) {
 }
 
 // Setting is the input that fits a setting's type and limits.
-function Setting({form, name, label, hint, disabled}) {
+function Setting({form, name, label = settingLabels[name], hint, disabled}) {
   const {input, choices} = simpleSettings[name];
   const value = form.values[name];
   const onChange = changed => form.change({[name]: changed});
@@ -249,7 +258,7 @@ export function Events({w, form}) {
 
   return html`<${Panel} title="Events"><div class="stack">
     <div class="field">
-      ${errorOf('events') && html`<span class="fault" role="alert">${errorOf('events')}</span>`}
+      <${Fault} error=${errorOf('events')}/>
       <${Loaded} of=${{data: types, error, reload}}>${picker}</>
     </div>
     ${!session.portal && conditions()}
@@ -295,20 +304,20 @@ function Filter({w, value, error, example, onInput}) {
   </div>`;
 }
 
-const Rule = ({form, name, label, hint}) => html`
+const Rule = ({form, name, label = settingLabels[name], hint}) => html`
   <${Field} label=${label} hint=${hint} error=${form.errorOf(name)}>
     <textarea class="low" spellcheck=${false} ...${form.input(name)}/></>`;
 
 export const Responses = ({form}) => html`<${Panel} id="responses" title="Responses"><div class="stack">
   <p class="soft">Rules are CEL expressions over the response’s <code>status</code>, <code>headers</code>,${' '}
     <code>body</code> (JSON) and <code>text</code>.</p>
-  <${Rule} form=${form} name="success" label="Success rule"
+  <${Rule} form=${form} name="success"
     hint="For example status == 200 && body.ok. Leave empty to accept every 2xx status."/>
-  <${Rule} form=${form} name="give_up" label="Give-up rule"
+  <${Rule} form=${form} name="give_up"
     hint="Fails the delivery at once, for example status == 422. Leave empty to retry after every response."/>
-  <${Rule} form=${form} name="back_off" label="Back-off rule"
+  <${Rule} form=${form} name="back_off"
     hint="Counts the response like a 503, for example status == 400 && text.contains('Throttling')."/>
-  <${Setting} form=${form} name="response_event" label="Publish responses as (optional)"
+  <${Setting} form=${form} name="response_event"
     hint="An event type, such as order.fetched. Other webhooks can then get each successful response."/>
 </div></>`;
 
@@ -321,10 +330,10 @@ export function RetrySchedule({form, children}) {
       onInput=${e => change({retry: {...retry, [name]: e.target.value}})} ...${attributes}/></>`;
   return html`<${RetryPreset} form=${form}/>
     <div class="two">
-      <${Setting} form=${form} name="max_retries" label="Maximum attempts"/>
+      <${Setting} form=${form} name="max_retries"/>
       ${children}
-      <${DurationField} form=${form} path="retry.initial_delay_ms" label="Initial delay"/>
-      <${DurationField} form=${form} path="retry.max_delay_ms" label="Maximum delay"/>
+      <${DurationField} form=${form} path="retry.initial_delay_ms"/>
+      <${DurationField} form=${form} path="retry.max_delay_ms"/>
       ${field('multiplier', 'Backoff multiplier', {step: 0.1})}
       ${field('jitter', 'Jitter (0–1)', {step: 0.05})}
     </div>`;
@@ -335,34 +344,34 @@ export const Retries = ({form}) => html`<${Panel} id="retries" title="Retries"><
     session.portal
       ? html`<${RetryPreset} form=${form}/>`
       : html`<${RetrySchedule} form=${form}>
-        <${Setting} form=${form} name="timeout_seconds" label="Timeout (seconds)"/></>`
+        <${Setting} form=${form} name="timeout_seconds"/></>`
   }
-  <${Setting} form=${form} name="auto_replay" label="Resend failed deliveries after an outage of the receiver"/>
+  <${Setting} form=${form} name="auto_replay"/>
 </div></>`;
 
 export const Limits = ({w, form}) => html`<${Panel} id="limits" title="Limits"><div class="stack">
   ${!w.id && html`<p class="soft">Mail, Slack and Teams get the lower limits they need, unless you change these.</p>`}
   <div class="two">
-    <${Setting} form=${form} name="max_in_flight" label="Concurrent requests"/>
+    <${Setting} form=${form} name="max_in_flight"/>
     <${NumberField} form=${form} name="per_second" errorName="rate_limit.per_second"
       ...${limitsOf('rate_limit.per_second')}
-      label="Rate limit (requests per second)" hint="Leave empty for no limit."/>
+      label=${settingLabels.rate_limit} hint="Leave empty for no limit."/>
     <${NumberField} form=${form} name="burst" errorName="rate_limit.burst"
       ...${limitsOf('rate_limit.burst')}
       disabled=${form.values.per_second === ''} label="Burst"
       hint="Requests allowed at once before the rate limit applies."/>
-    <div class="field"><span class="label">Ordered delivery</span>
+    <div class="field"><span class="label">${settingLabels.ordered}</span>
       <${Checkbox} checked=${form.values.ordered}
         onChange=${ordered => form.change({ordered, ...(!ordered && {latest_only: null})})}>
         One event at a time per ordering key</></div>
     ${
       !session.portal &&
-      html`<${DurationField} form=${form} path="delay_ms" label="Delay"
+      html`<${DurationField} form=${form} path="delay_ms"
         hint="Each event is sent this long after it was accepted. A change also applies to waiting events."/>`
     }
     ${
       !session.portal &&
-      html`<${Setting} form=${form} name="fair_by" label="Take turns by"
+      html`<${Setting} form=${form} name="fair_by"
         hint="Groups of waiting events take turns. Enter event (the type, and the default), customer, or a CEL
           expression such as data.shop_domain."/>`
     }
@@ -387,17 +396,17 @@ function LatestOnly({w, form}) {
   const edit = part => change({latest_only: {...latest, ...part}});
 
   const fields = () => html`
-    <${Field} label="Types that a newer event replaces" error=${errorOf('latest_only.events')}
+    <${Field} label=${settingLabels['latest_only.events']} error=${errorOf('latest_only.events')}
       hint="One per line, such as product.updated. List only types whose events carry the whole state.">
       <textarea class="low" spellcheck=${false} value=${latest.events}
         onInput=${e => edit({events: e.target.value})}/></>
     <div class="two">
-      <${DurationField} form=${form} path="latest_only.wait_ms" label="Wait for newer events"/>
+      <${DurationField} form=${form} path="latest_only.wait_ms"/>
       <${Field} label="Which event is the newest" error=${errorOf('latest_only.by')}>
         <${Select} value=${latest.by} options=${newestChoices} onChange=${by => edit({by})}/></></div>`;
 
   return html`<${Checkbox} checked=${Boolean(latest)} onChange=${toggle}>
-      <span>Send only the newest state${' '}
+      <span>${settingLabels.latest_only}${' '}
         <span class="soft small">– skips a waiting event if a newer one has its type and ordering key</span></span></>
     ${latest && fields()}`;
 }
@@ -407,7 +416,12 @@ const batchFormats = [
   ['lines', 'Lines (NDJSON)'],
 ];
 
-const BatchText = ({form: {values, change, errorOf}, name, label, hint}) => html`
+const BatchText = ({
+  form: {values, change, errorOf},
+  name,
+  label = settingLabels['batch.' + name],
+  hint,
+}) => html`
   <${Field} label=${label} hint=${hint} error=${errorOf('batch.' + name)}>
     <textarea class="low" spellcheck=${false} value=${values.batch[name] ?? ''}
       onInput=${e => change({batch: {...values.batch, [name]: e.target.value}})}/></>`;
@@ -417,13 +431,13 @@ const BatchRules = ({form}) => html`
   <${Field} label="Join events as" error=${form.errorOf('batch.format')}>
     <${Select} value=${form.values.batch?.format ?? ''} options=${batchFormats}
       onChange=${format => form.change({batch: {...form.values.batch, format}})}/></>
-  <${BatchText} form=${form} name="body" label="Envelope"
+  <${BatchText} form=${form} name="body"
     hint=${'For example {"records":{items}}. Leave empty to send only the events.'}/>
   <${BatchText} form=${form} name="path" label="Path of each batch"
     hint=${'Appended to the URL, for example /{date}/{time}-{id}.ndjson. Leave empty to use only the URL.'}/>
-  <${BatchText} form=${form} name="item_success" label="An item has succeeded if"
+  <${BatchText} form=${form} name="item_success"
     hint="For example body[index].ok. Only the other items are retried. Leave empty to retry no single item."/>
-  <${BatchText} form=${form} name="item_give_up" label="An item fails at once if"
+  <${BatchText} form=${form} name="item_give_up"
     hint="For example body[index].status == 400."/>`;
 
 export function Batches({w, form}) {
@@ -440,7 +454,7 @@ export function Batches({w, form}) {
       html`<div class="two">
       ${field('max_events', 'Maximum events')}
       ${field('max_bytes', 'Maximum size (bytes)')}
-      <${DurationField} form=${form} path="batch.max_wait_ms" label="Maximum wait for more events"/></div>
+      <${DurationField} form=${form} path="batch.max_wait_ms"/></div>
       ${!session.portal && html`<${BatchRules} form=${form}/>`}`
     }
   </div></>`;

@@ -1,6 +1,6 @@
 // The section of a webhook's settings with the plugins that change each delivery, in order.
 import {html, useState, useApi, hasRole, query, Link} from '../../kit.js';
-import {Panel, Select, Warnings} from '../../components/parts.js';
+import {Fault, Panel, Select, Warnings} from '../../components/parts.js';
 import {loadedPage} from '../../frame/page-loader.js';
 
 const TemplateDialog = loadedPage('pages/webhook-settings/add-template.js', 'TemplateDialog');
@@ -79,7 +79,7 @@ export function PluginChain({w, form, name: field = 'plugins', title = 'Plugins'
     }
     ${plugins.map(row)}
     <${Warnings} all=${warnings}/>
-    ${form.errorOf(field) && html`<span class="fault" role="alert">${form.errorOf(field)}</span>`}
+    <${Fault} error=${form.errorOf(field)}/>
     <div class="row">
       ${uploaded.length > 0 && html`<button type="button" onClick=${() => add(uploaded[0].name)}>Add plugin</button>`}
       <button type="button" onClick=${() => setIsChoosing(true)}>Add from a template …</button>

@@ -1,5 +1,5 @@
 // The signatures of a webhook, and the additional signature, which a tenant has too.
-import {html} from '../../kit.js';
+import {html, settingLabels} from '../../kit.js';
 import {Panel, Field, Checkbox, Select} from '../../components/parts.js';
 import {basePath} from '../../frame/base-path.js';
 import {headerLines, parseHeaders} from './settings-headers.js';
@@ -113,7 +113,7 @@ const signatureHeaders = [
 ];
 
 export const Signatures = ({w, form}) => html`<${Panel} id="signatures" title="Signatures"><div class="stack">
-  <${Field} label="Signatures to send" error=${form.errorOf('signature_headers')}
+  <${Field} label=${settingLabels.signature_headers} error=${form.errorOf('signature_headers')}
     hint="Sending only one saves CPU. The libraries and sample receivers need webhook-signature.">
     <${Select} name="signature_headers" value=${form.values.signature_headers} options=${signatureHeaders}
       onChange=${signature_headers => form.change({signature_headers})}/></>

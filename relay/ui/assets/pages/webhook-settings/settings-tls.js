@@ -1,5 +1,5 @@
 // The panel of a webhook's settings with its certificates and the addresses that it may connect to.
-import {html} from '../../kit.js';
+import {html, settingLabels} from '../../kit.js';
 import {Panel, Field} from '../../components/parts.js';
 
 /** tlsForm returns the values of the inputs. The API never returns the key. */
@@ -26,7 +26,7 @@ export function Connection({w, form: {values, change, input, errorOf}}) {
     ${field('ca', 'CA certificates', 'In PEM, to verify the receiver. Leave empty to use those of the system.')}
     ${field('certificate', 'Client certificate', 'In PEM, for a receiver that requires mutual TLS.')}
     ${field('key', 'Private key', keyHint)}
-    <${Field} label="IP allowlist" error=${errorOf('ip_whitelist')}
+    <${Field} label=${settingLabels.ip_whitelist} error=${errorOf('ip_whitelist')}
       hint="One per line, for example 203.0.113.0/24. Leave empty to allow any.">
       <textarea ...${input('ip_whitelist')}/></>
   </div></>`;
