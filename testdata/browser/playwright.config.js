@@ -11,7 +11,7 @@ const chromium = process.env.CHROMIUM || onPath.find(existsSync);
 if (!chromium) throw new Error('Chromium was not found: run testdata/browser/install, or set CHROMIUM');
 
 export default defineConfig({
-  globalSetup: './fixtures/build.js',
+  globalSetup: './fixtures/setup.js',
   outputDir: '../../bin/browser-tests',
   reporter: 'list',
   fullyParallel: true,

@@ -1,7 +1,7 @@
 // Single sign-on at a real OpenID provider.
 import {execFile} from 'node:child_process';
 import {writeFileSync} from 'node:fs';
-import {program} from './fixtures/build.js';
+import {program} from './fixtures/paths.js';
 import {startNginx} from './fixtures/nginx.js';
 import {clientSecret, logIn, newKey, OpenIDProvider} from './fixtures/openid.js';
 import {fillNewWebhook, signIn} from './fixtures/page.js';
