@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/mail"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/sender"
@@ -265,6 +266,7 @@ func TestBacklogIsReadAsFastAsItIsAttempted(t *testing.T) {
 
 // Nothing stays in memory for idle webhooks, except for those with an unhealthy receiver.
 func TestIdleLanesAreEvicted(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.bounds = &bounds{events: 1000, deliveries: 1000, bytes: 1 << 20, laneParked: 16, idleLanes: 8}
 	s.restart()

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -26,6 +27,7 @@ func (l *life) keysInMemory() (n int) {
 }
 
 func TestDelayedEventsGetNoRowsAfterAnHour(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.DelayMS = (2 * time.Hour).Milliseconds() })

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Retries that were due and replays are not delayed if the clock is set back.
 func TestClockSetBackDelaysNothing(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	var fixed atomic.Bool
 	rc := newReceiver(t, func(w http.ResponseWriter, _ *http.Request, _ []byte, _ int) {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
@@ -317,6 +318,7 @@ func TestChainResultIsReusedForSameChain(t *testing.T) {
 
 // Webhooks that reuse the results of others stay quick and don't wait for slow plugins.
 func TestReusedResultKeepsLaneQuick(t *testing.T) {
+	longtest.Skip(t)
 	s := newTestNode(t)
 	s.plugins["quick"] = func(*relay.ChainInput, []byte) relay.ChainResult {
 		time.Sleep(200 * time.Microsecond) // the others start meanwhile

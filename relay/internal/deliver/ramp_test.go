@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/health"
 )
@@ -36,6 +37,7 @@ func TestFirstBatchesAreSmall(t *testing.T) {
 }
 
 func TestBatchesShrinkAfterATimeout(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	oneAtATime := func(w *relay.Webhook) { w.MaxInFlight = 1 }
 	withBatches(t, relay.Batch{MaxEvents: 40, MaxBytes: 1 << 20}, oneAtATime, func(t *testing.T, n *batchNode) {

@@ -71,6 +71,7 @@ func TestRetryIsMadeAfterReadError(t *testing.T) {
 
 // A new leader finds the backlogs although a read fails at first.
 func TestBacklogIsFoundAfterReadError(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, w := keyedLife(t, func(w *relay.Webhook) { w.Ordered, w.Paused = false, true })

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestRetriesOfAllLanesShareOneLimitOfMemory(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	const lanes, events, size, limit = 8, 18, 50_000, 400_000
 
@@ -160,6 +162,7 @@ func TestRowOfAnErasedEventIsCancelledDuringAPause(t *testing.T) {
 
 // If the dispatcher read the row again and again, virtual time would stand still, and the test would time out.
 func TestKeyWhoseRowIsAheadOfItsLaneWaitsWithoutReading(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withLaneBehind(t, func(_ *testing.T, s *testNode, w *relay.Webhook, _ string) {
 		ordered := *w

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -19,6 +20,7 @@ func distantNodes(t *testing.T, seed uint64, oneWay float64, rate, burst, slots 
 }
 
 func TestDistantNodesUseTheRateEvenly(t *testing.T) {
+	longtest.Skip(t)
 	const seconds = 30
 
 	for _, c := range []struct{ rate, burst, slots int }{

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
 // One of five nodes gets most of the traffic, which is twice what the limit allows.
 func TestRateLimitServesTheOldestFirstAndIsUsedUp(t *testing.T) {
+	longtest.Skip(t)
 	for _, c := range []struct {
 		rate, burst, slots int
 		took               time.Duration
@@ -148,6 +150,7 @@ func (c crowd) run(t *testing.T, seed uint64, seconds int) *simulation {
 }
 
 func TestNodesThatTakeTurnsWithSlotsUseTheRate(t *testing.T) {
+	longtest.Skip(t)
 	const seconds = 30
 
 	for seed := range uint64(100) {
@@ -169,6 +172,7 @@ func TestNodesThatTakeTurnsWithSlotsUseTheRate(t *testing.T) {
 }
 
 func TestEveryNodeHasTurnsInSlowNetworks(t *testing.T) {
+	longtest.Skip(t)
 	// In the first one, the unused starts after a run could take those that are left for an older claim.
 	crowds := []crowd{{
 		nodes: 5, slots: 4, rate: 50, burst: 1, firstBusy: 1,

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state"
@@ -11,6 +12,7 @@ import (
 )
 
 func TestQueuedEventKeepsFieldsOfTheUsedFormatWithoutTheMetadataLease(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, format := range []int{state.Format - 1, state.Format} { // during an upgrade, and after it
 		replicatest.WithThreeNodesOf(t, format, func(r *replicatest.Cluster) {

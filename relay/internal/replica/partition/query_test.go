@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/replica/partition"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -43,6 +44,7 @@ func onActive(p *partition.Partitions) query.Scope {
 }
 
 func TestQueryOnAnotherNodeMayBeSlowAndLarge(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		away := r.NodeWithoutReplica().Service.Partitions

@@ -295,6 +295,7 @@ func TestNodeRejoinsWhileItsOldRowIsDeleted(t *testing.T) {
 
 // A node can leave even if the disks of all others are full: they take over its leaderships and replicas.
 func TestNodeLeavesWhileOtherDisksAreFull(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	replicatest.WithThreeNodes(t, func(r *replicatest.Cluster) {
 		r.AddNode("n4")
