@@ -18,8 +18,10 @@ const (
 type passage struct {
 	Page, Heading, Address string
 	blocks                 []string // paragraphs, items of lists, rows of tables and code blocks
-	// In lower case:
-	page, heading, text string
+	text                   string   // the heading and the blocks, in lower case
+	isReference            bool     // the page is generated or lists changes, so it explains no task
+
+	pageStems, headingStems, textStems []string
 }
 
 var (
@@ -36,8 +38,12 @@ func passagesOf(p *page) (all []passage) {
 		for _, block := range blockEnd.Split(strings.ReplaceAll(texts[i+1], "</td>\n<td", " · <td"), -1) {
 			s.blocks = append(s.blocks, plainText(block))
 		}
-		s.page, s.heading = strings.ToLower(s.Page), strings.ToLower(s.Heading)
-		s.text = strings.ToLower(strings.Join(s.blocks, "\n"))
+
+		s.text = strings.ToLower(s.Heading + "\n" + strings.Join(s.blocks, "\n"))
+		s.isReference = p.Path() == "/docs/cli" || p.Path() == "/docs/changelog"
+		s.pageStems = stemsOf(s.Page)
+		s.headingStems = stemsOf(s.Heading)
+		s.textStems = stemsOf(s.text)
 		all = append(all, s)
 	}
 	return all
@@ -45,6 +51,24 @@ func passagesOf(p *page) (all []passage) {
 
 func plainText(markup string) string {
 	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(markup, ""))), " ")
+}
+
+// endings matches the English endings that a search ignores, so that "retry" finds "Retries".
+const endings = `(?:ie[sd]|ing|ed|[esy])*`
+
+var (
+	wordPattern = regexp.MustCompile(`[\w-]+`)
+	stemPattern = regexp.MustCompile(`^(.{3,}?)` + endings + `$`) // "key" keeps its three letters
+)
+
+// stem returns a word in lower case without its endings.
+func stem(word string) string { return stemPattern.ReplaceAllString(word, "$1") }
+
+func stemsOf(text string) (stems []string) {
+	for _, word := range wordPattern.FindAllString(strings.ToLower(text), -1) {
+		stems = append(stems, stem(word))
+	}
+	return stems
 }
 
 // results is what the template shows of a search.
@@ -68,9 +92,8 @@ type span struct {
 // search returns the passages that have all words of a query, the best first.
 func search(passages []passage, query string) *results {
 	words, found := wordsOf(query), []result{}
-	phrase := strings.ToLower(strings.Join(strings.Fields(query), " "))
 	for i := range passages {
-		if score := passages[i].score(words, phrase); score > 0 {
+		if score := passages[i].score(words); score > 0 {
 			found = append(found, result{passage: &passages[i], score: score})
 		}
 	}
@@ -82,6 +105,9 @@ func search(passages []passage, query string) *results {
 	return &results{len(found), best}
 }
 
+// fillers are left out of a query that has other words, so that a question finds its answer.
+var fillers = strings.Fields("a an and are can do does for how i in is it my of the to what when why with")
+
 // wordsOf returns the different words of a query in lower case. Dashes and underscores stay, because they are parts of
 // flags and names. The longest word is first, so that it is marked whole if it starts with another one.
 func wordsOf(query string) (words []string) {
@@ -90,34 +116,59 @@ func wordsOf(query string) (words []string) {
 			words = append(words, word)
 		}
 	}
+
+	isFiller := func(word string) bool { return slices.Contains(fillers, word) }
+	if others := slices.DeleteFunc(slices.Clone(words), isFiller); len(others) > 0 {
+		words = others
+	}
+
 	slices.SortStableFunc(words, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	return words
 }
 
+// What a word of the query adds to the score. Each outweighs the next, so headings decide before the text does.
+const (
+	inHeading   = 1000
+	inTitle     = 300
+	fullHeading = 200 // shared by the words of the heading, so a heading without other words is best
+	inText      = 5   // for each of the first five times
+)
+
 // score returns how well a passage matches, or 0 if it lacks a word. The page's title can supply words, but not all.
-func (s *passage) score(words []string, phrase string) (score int) {
-	inTitle := 0
+func (s *passage) score(words []string) (score int) {
+	hasAny := false
 	for _, word := range words {
-		count, isInTitle := min(strings.Count(s.text, word), 5), strings.Contains(s.page, word)
-		if strings.Contains(s.heading, word) {
-			count += 1000
+		wanted := stem(word)
+		count := 0
+		for _, other := range s.textStems {
+			if other == wanted {
+				count++
+			}
 		}
-		if isInTitle {
-			inTitle++
-		} else if count == 0 {
+
+		isInText := count > 0 || strings.Contains(s.text, word)
+		isInTitle := slices.Contains(s.pageStems, wanted)
+		if !isInText && !isInTitle {
 			return 0
 		}
-		score += count
+
+		hasAny = hasAny || isInText
+		score += 2 + inText*min(count, 5)
+		if isInTitle {
+			score += inTitle
+		}
+		if slices.Contains(s.headingStems, wanted) {
+			score += inHeading + fullHeading/len(s.headingStems)
+		}
 	}
+
 	switch {
-	case score == 0:
+	case !hasAny:
 		return 0
-	case s.heading == phrase:
-		score += 100
-	case strings.Contains(s.text, phrase):
-		score += 10
+	case s.isReference:
+		return score * 2 / 3
 	}
-	return score + 5*inTitle
+	return score
 }
 
 // excerpt returns the text around the first match in the block that has the most words.
@@ -126,7 +177,7 @@ func (s *passage) excerpt(words []string, pattern *regexp.Regexp) string {
 	for _, block := range s.blocks {
 		lower, count := strings.ToLower(block), 0
 		for _, word := range words {
-			if strings.Contains(lower, word) {
+			if strings.Contains(lower, stem(word)) {
 				count++
 			}
 		}
@@ -147,11 +198,12 @@ func (s *passage) excerpt(words []string, pattern *regexp.Regexp) string {
 	return text
 }
 
-// anyOf returns a pattern that matches each of the words in any case.
+// anyOf returns a pattern that matches each of the words in any case, and with any ending.
 func anyOf(words []string) *regexp.Regexp {
 	quoted := make([]string, len(words))
 	for i, word := range words {
-		quoted[i] = regexp.QuoteMeta(word)
+		forms := `\b` + regexp.QuoteMeta(stem(word)) + endings + `\b`
+		quoted[i] = forms + "|" + regexp.QuoteMeta(word)
 	}
 	return regexp.MustCompile("(?i)" + strings.Join(quoted, "|"))
 }

@@ -51,12 +51,43 @@ func TestSearchFindsSectionsWithAllWordsAndHeadingsFirst(t *testing.T) {
 	}
 }
 
+func TestOrdinaryQueriesFindTheirPageFirst(t *testing.T) {
+	pages, err := readPages(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var passages []passage
+	for _, p := range pages {
+		passages = append(passages, passagesOf(p)...)
+	}
+
+	for query, want := range map[string]string{
+		"retry":                        "retries",
+		"how do I verify a signature?": "receiving",
+		"backup":                       "backups",
+		"rate limit":                   "retries",
+		"resend failed":                "failures",
+		"filter":                       "webhooks",
+		"api key":                      "tenants",
+		"plugin":                       "plugins",
+		"port":                         "security",
+		"install":                      "installing",
+		"shopify":                      "inbound",
+		"upgrade":                      "upgrading",
+	} {
+		if got := search(passages, query).Best[0].Address; !strings.HasPrefix(got, "/docs/"+want+"#") {
+			t.Errorf("%q finds %s first, want the page %s", query, got, want)
+		}
+	}
+}
+
 func TestExcerptsHaveTheWordsMarked(t *testing.T) {
 	passages := searchedPassages(t)
 	for query, want := range map[string]string{
-		"--retention how": "[--retention] · [How] long",
-		"& wee week":      "About a [week] [&] more.",
-		"needle":          "…" + strings.Repeat(" Größe", 8) + " [needle]" + strings.Repeat(" Größe", 21) + " …",
+		"--retention long": "[--retention] · How [long]",
+		"what are weeks?":  "About a [week] & more.",
+		"& wee week":       "About a [week] [&] more.",
+		"needle":           "…" + strings.Repeat(" Größe", 8) + " [needle]" + strings.Repeat(" Größe", 21) + " …",
 	} {
 		got := ""
 		for _, s := range search(passages, query).Best[0].Excerpt {

@@ -8,10 +8,10 @@ test('a search leads from any page to a section', {tag: '@screenshots'}, async (
   await page.setViewportSize(phone);
   await page.goto('/docs/upgrading');
   await expect(field).toBeInViewport({ratio: 1});
-  await field.fill('changing secret');
+  await field.fill('how do I change the secret?');
   await field.press('Enter');
   await expect(page.locator('main mark').first()).toBeVisible();
-  await expect(field).toHaveValue('changing secret');
+  await expect(field).toHaveValue('how do I change the secret?');
   await expectNoSidewaysScrolling(page);
   await screenshots(page, 'phone-manual-search');
   await page.setViewportSize(desktop);
