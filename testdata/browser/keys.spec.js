@@ -5,6 +5,7 @@ import {
   expectOnlyConfirmationCloses,
   fillNewWebhook,
   openSection,
+  screenshots,
   signIn,
 } from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
@@ -130,11 +131,15 @@ test('a read-only key can change nothing, and sees no input of the previous user
 });
 
 test('the audit log shows a change', async ({page, node}) => {
-  await node.addWebhook();
+  const id = await node.addWebhook({url: 'https://erp.example/?token=first'});
+  await node.must(200, 'PATCH', '/api/webhooks/' + id, {url: 'https://erp.example/?token=second'});
   await page.goto('/webhooks/audit');
   await expect(page.getByText('Created webhook')).toBeVisible();
+  await expect(page.getByRole('row', {name: 'Changed webhook'})).toContainText('?*** (hidden part replaced)');
+  await expect(page.getByRole('main')).not.toContainText('second');
   await expectAccessible(page);
   await page.setViewportSize({width: 390, height: 844});
+  await screenshots(page, 'phone-audit-change');
   const time = page.locator('tbody time:visible').first();
   const lines = element => {
     const range = document.createRange();

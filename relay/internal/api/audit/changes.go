@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ import (
 const (
 	maxChangedValue = 120  // bytes per value
 	maxChangedBytes = 2048 // bytes of all fields and values
+
+	differenceContext = 30 // bytes that are shown beside the first difference of two long values
 )
 
 // Record has the fields of an object for the audit log. The keys are paths such as retry.max_delay_ms. Empty values are
@@ -105,7 +108,7 @@ func ChangesOf(old, now Record) (changes []relay.Change) {
 		if old.Values[path] == now.Values[path] {
 			continue
 		}
-		c := relay.Change{Field: decode.Shorten(path), Old: shownValue(old, path), New: shownValue(now, path)}
+		c := changeOf(old, now, path)
 		if size += len(c.Field) + lengthOf(c.Old) + lengthOf(c.New); size > maxChangedBytes {
 			left++
 			continue
@@ -118,16 +121,63 @@ func ChangesOf(old, now Record) (changes []relay.Change) {
 	return changes
 }
 
-func shownValue(r Record, path string) *string {
-	value, ok := r.Shown[path]
-	if !ok {
-		return nil
+// changeOf returns the change of one field. It shows where the values differ, or says that a secret does.
+func changeOf(old, now Record, path string) relay.Change {
+	was, is := old.Shown[path], now.Shown[path]
+	start := 0
+	for start < min(len(was), len(is)) && was[start] == is[start] {
+		start++
+	}
+
+	// Long values are cut at their start too if they would otherwise look equal.
+	if was == is || start < maxChangedValue-differenceContext {
+		start = 0
+	} else {
+		start -= differenceContext
+	}
+
+	c := relay.Change{Field: decode.Shorten(path), Old: excerpt(was, start), New: excerpt(is, start)}
+	if c.New != nil && (was == is || replacesAny(old.hiddenParts(path), now.hiddenParts(path))) {
+		*c.New += " (hidden part replaced)"
+	}
+	return c
+}
+
+// excerpt returns a value from a position on, within maxChangedValue. It returns nil for an empty value.
+func excerpt(value string, start int) *string {
+	if start > 0 {
+		value = "…" + value[start:]
 	}
 	if len(value) > maxChangedValue {
 		value = value[:maxChangedValue] + "…"
 	}
-	value = strings.ToValidUTF8(value, "")
-	return &value
+	return web.OrNull(strings.ToValidUTF8(value, ""))
+}
+
+var masks = regexp.MustCompile(regexp.QuoteMeta(relay.MaskedConfig) + `|\*\*\*`)
+
+// hiddenParts returns the texts that the masks in a field stand for, or nil if they can't be told from the rest.
+func (r Record) hiddenParts(path string) (hidden []string) {
+	const end = "\x00" // lets a mask at the end take the rest of the value
+	visible := masks.Split(r.Shown[path]+end, -1)
+
+	rest, ok := strings.CutPrefix(r.Values[path]+end, visible[0])
+	for _, next := range visible[1:] {
+		part, after, found := strings.Cut(rest, next)
+		if !ok || !found {
+			return nil
+		}
+		hidden = append(hidden, part)
+		rest = after
+	}
+	return hidden
+}
+
+// replacesAny reports whether each list has a text that the other one lacks.
+func replacesAny(was, is []string) bool {
+	removed := slices.ContainsFunc(was, func(text string) bool { return !slices.Contains(is, text) })
+	added := slices.ContainsFunc(is, func(text string) bool { return !slices.Contains(was, text) })
+	return removed && added
 }
 
 func lengthOf(s *string) int {

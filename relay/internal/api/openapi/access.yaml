@@ -326,7 +326,7 @@ components:
         target_name: {type: [string, 'null'], description: The name that the webhook or key had at that time. For a portal link it is the customer.}
         changes:
           type: array
-          description: "The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's query, a token in its path, signing secrets and private keys."
+          description: "The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's query, a token in its path, signing secrets and private keys. If such a secret was replaced, `new` ends with ` (hidden part replaced)`. For a secret that nobody can read, that includes entering the same value again."
           items:
             type: object
             required: [field, old, new]

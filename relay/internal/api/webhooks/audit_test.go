@@ -28,10 +28,12 @@ func TestAuditRecordHasChangesWithoutSecrets(t *testing.T) {
 		`{"name":"n"}`: "",
 		`{"name":"m","retry":{"max_delay_ms":5000},"paused":true}`:           "name=n name=m paused=false paused=true retry.max_delay_ms=60000 retry.max_delay_ms=5000 ",
 		`{"description":"d","filter":"data.a > 1"}`:                          "description=- description=d filter=- filter=data.a > 1 ",
-		`{"headers":{"Authorization":"Bearer s3cret2","X-New":"1"}}`:         "headers.Authorization=*** headers.Authorization=*** headers.X-New=- headers.X-New=*** headers.X-Tenant=*** headers.X-Tenant=- ",
+		`{"headers":{"Authorization":"Bearer s3cret2","X-New":"1"}}`:         "headers.Authorization=*** headers.Authorization=*** (hidden part replaced) headers.X-New=- headers.X-New=*** headers.X-Tenant=*** headers.X-Tenant=- ",
 		`{"headers":{"Authorization":"Bearer s3cret","X-Tenant":"***"}}`:     "",
-		`{"url":"https://a.example/hook/s3cret-0123456789ab?token=s3cret2"}`: "url=https://a.example/hook/***?*** url=https://a.example/hook/***?*** ",
-		`{"plugins":[{"name":"redact@1","config":{"key":"s3cret2"}}]}`:       `plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"},{"name":"redact@2","config":{"***":"***"},"on_error":"dro… plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"}] `,
+		`{"url":"https://a.example/hook/s3cret-0123456789ab?token=s3cret2"}`: "url=https://a.example/hook/***?*** url=https://a.example/hook/***?*** (hidden part replaced) ",
+		`{"plugins":[{"name":"redact@1","config":{"key":"s3cret2"}}]}`:       `plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"},{"name":"redact@2","config":{"***":"***"},"on_error":"dro… plugins=[{"name":"redact@1","config":{"***":"***"},"on_error":"retry"}] (hidden part replaced) `,
+
+		`{"url":"https://a.example/v2/s3cret-0123456789ab?token=s3cret2"}`: "url=https://a.example/hook/***?*** url=https://a.example/v2/***?*** (hidden part replaced) ",
 	} {
 		r, w := secretiveWebhook(t)
 		h := r

@@ -90,7 +90,7 @@ func TestAuthMistakes(t *testing.T) {
 func TestAuditOfAuth(t *testing.T) {
 	r, w := withAuth(t, oauth2Auth)
 	for body, want := range map[string]string{
-		oauth2Auth: "auth.client_secret=*** auth.client_secret=*** ",
+		oauth2Auth: "auth.client_secret=*** auth.client_secret=*** (hidden part replaced) ",
 		strings.Replace(strings.Replace(oauth2Auth, `"s3cret"`, `"***"`, 1), `"shop"`, `"till"`, 1): "auth.client_id=shop auth.client_id=till ",
 	} {
 		changed := *w
