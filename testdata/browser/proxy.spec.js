@@ -1,6 +1,6 @@
 // The admin UI, the portal and the manual on a path behind nginx.
 import {login, proxyAddress, startNginx} from './fixtures/nginx.js';
-import {expectLive, fillNewWebhook, signIn} from './fixtures/page.js';
+import {expectLive, fillNewWebhook, screenshots, signIn} from './fixtures/page.js';
 import {freeAddresses} from './fixtures/server.js';
 import {expect, test as base} from './fixtures/test.js';
 
@@ -86,6 +86,10 @@ for (const [name, setup] of Object.entries({
       await expect(page).toHaveURL(url + '/docs/going-live#nginx');
       await open('API reference');
       await expect(page.getByText(`curl ${url}/api/webhooks`).first()).toBeAttached();
+      for (const name of ['How to verify a signature', '/docs/receiving']) {
+        await expect(page.getByRole('link', {name})).toHaveJSProperty('href', url + '/docs/receiving');
+      }
+      await screenshots(page, 'api-reference');
 
       await test.step('the node can be opened directly', async () => {
         await page.goto(node.url + '/webhooks/keys');

@@ -17,13 +17,14 @@ function resolve(o) {
   return o;
 }
 
-// prose draws paragraphs with `code`, **strong** and *stressed* words.
+// prose draws paragraphs with `code`, **strong** and *stressed* words. The path of a page of the manual is a link.
 function prose(text = "") {
   return text.trim().split(/\n\s*\n|\n/).filter(Boolean).map((p) => h("p", {}, inline(p)));
 }
 
 function inline(text) {
   return text.split(/(`[^`]+`|\*\*[^*]+\*\*|\*[^*\s][^*]*\*)/).map((part) => {
+    if (/^`\/docs\/[\w#-]+`$/.test(part)) return h("a", { href: new URL("../.." + part.slice(1, -1), import.meta.url) }, part.slice(1, -1));
     if (part.length > 2 && part.startsWith("`")) return h("code", {}, part.slice(1, -1));
     if (part.length > 4 && part.startsWith("**")) return h("strong", {}, part.slice(2, -2));
     if (part.length > 2 && /^\*.+\*$/.test(part)) return h("em", {}, part.slice(1, -1));

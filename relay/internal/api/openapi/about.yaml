@@ -7,6 +7,8 @@ info:
     edgerelay is a webhook gateway. Your application publishes *events*, such as `order.created`. edgerelay stores each event and delivers it, signed, to every *webhook* that subscribes to its type.
     Failed attempts are retried. A delivery that has used up its attempts has failed. It is kept, so that you can resend it.
 
+    **Signatures.** A receiver should verify the signature of each delivery. The manual shows how, with code, at `/docs/receiving`.
+
     **Terms.** A *tenant*, called `store` in responses, has its own webhooks, events, event types, plugins and API keys. A *delivery* is one event on its way to one webhook. An *attempt* is one HTTP request of a delivery. An event that hasn't arrived is *refused* (not stored), *waiting* (will still be sent), *failed* (something went wrong) or *skipped* (left out by a setting or a person). To *resend* is to send events again; a *replay* resends only from the list of failures. *System events*, such as `webhook.failing`, are published by edgerelay itself.
 
     **Responses** are JSON: `{"success":true,"data":…}`. Lists also have `next_cursor`: pass it as `?cursor=` to get the next page; it is `null` on the last page. `warnings` lists likely mistakes, and data that is missing because nodes are down.
