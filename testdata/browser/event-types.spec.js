@@ -1,5 +1,6 @@
 // Event types: editing them in the admin UI, and the catalogue in the portal.
 import {expectAccessibleInBothThemes} from './fixtures/axe.js';
+import {sendOrder} from './fixtures/inbound.js';
 import {expectNoDialog, expectNoSidewaysScrolling, phone, screenshots} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
@@ -64,6 +65,30 @@ test('an event type is created, edited and deleted', {tag: '@screenshots'}, asyn
   await click('Delete event type');
   await expectNoDialog(page);
   await expect(page.getByRole('button', {name: 'invoices/Paid'})).toHaveCount(0);
+});
+
+test('the type of an inbound endpoint stores other data with a warning', async ({page, node}) => {
+  const shop = {name: 'shop', provider: 'shopify', secret: 'signing-key'};
+  const {url} = (await node.must(201, 'POST', '/api/inbound', shop)).data;
+  await sendOrder(url, shop.secret);
+  const dialog = page.getByRole('dialog').last();
+  const click = name => dialog.getByRole('button', {name, exact: true}).click();
+
+  await page.goto('/webhooks/event-types?type=shop.orders.create');
+  await click('Edit');
+  await expect(dialog.getByLabel('Schema')).toHaveAccessibleDescription(/stored with a warning/);
+  await dialog.getByLabel('Schema').fill('{"required": ["total"]}');
+  await click('Save changes');
+  await expect(dialog.getByText('1 of 1 recent event would be stored with a warning')).toBeVisible();
+  await screenshots(page, 'inbound-type-form');
+
+  await click('Save anyway');
+  await expect(dialog.locator('p.note', {hasText: 'stored with a warning'})).toBeVisible();
+  await expect(dialog).not.toContainText('schema refuses');
+  expect(await sendOrder(url, shop.secret)).toBe(200);
+  await screenshots(page, 'inbound-type');
+  await click('Delete event type …');
+  await expect(dialog).toContainText('adds the type again');
 });
 
 test('the built-in types are removed once no webhook needs them', async ({page, node}) => {

@@ -177,12 +177,14 @@ func WarnOfRefusals(ctx context.Context, r *web.Request, t *relay.EventType) []r
 		return nil
 	}
 
+	verb := "refuses"
 	effect := "publishing such events fails until you correct the schema or the publisher"
 	if r.Node.Inbound.MayPublish(r.Tenant, t.Name) {
+		verb = "doesn't match"
 		effect = "the inbound endpoint still accepts such events, with a warning"
 	}
-	message := fmt.Sprintf("the schema refuses %d of the newest %d events of %s, such as %s: %s; %s",
-		p.Refused, p.Checked, t.Name, p.Reasons[0].EventID, p.Reasons[0].Message, effect)
+	message := fmt.Sprintf("the schema %s %d of the newest %d events of %s, such as %s: %s; %s",
+		verb, p.Refused, p.Checked, t.Name, p.Reasons[0].EventID, p.Reasons[0].Message, effect)
 	return []relay.Warning{{Code: "schema_refuses_events", Field: "schema", Message: message}}
 }
 

@@ -2,20 +2,21 @@
 import {html, useRef, useLayoutEffect, Text, count, plural} from '../../kit.js';
 import {Warnings} from '../../components/parts.js';
 
-/** @param {{checked: number, refused: number}} preview */
-function verdict({checked, refused}) {
+/** @type {(preview: {checked: number, refused: number}, isInbound: boolean) => string[]} */
+function verdict({checked, refused}, isInbound) {
   const events = plural(checked, 'recent event');
   if (checked === 0) return ['', 'No stored event of this type could be checked.'];
   if (refused === 0) return ['good', `This schema accepts ${count(checked)} of ${events}.`];
+  if (isInbound) return ['warn', `${count(refused)} of ${events} would be stored with a warning.`];
   return ['bad', `This schema would refuse ${count(refused)} of ${events}.`];
 }
 
-/** SchemaPreview shows a response of the API's preview. */
-export function SchemaPreview({of: {data, warnings}}) {
+/** SchemaPreview shows a response of the API's preview. isInbound means that an endpoint publishes the type. */
+export function SchemaPreview({of: {data, warnings}, isInbound}) {
   const note = useRef();
   useLayoutEffect(() => void note.current.scrollIntoView({block: 'center'}), [data]);
 
-  const [level, text] = verdict(data);
+  const [level, text] = verdict(data, isInbound);
   const reason = r => html`<p class="wrap"><${Text}>${r.message}</><br/>
     <span class="small">${plural(r.events, 'event')}, such as <code><${Text}>${r.event_id}</></code></span></p>`;
 

@@ -8,7 +8,7 @@ import {schemaFields} from '../../text/schema-fields.js';
 /**
  * @typedef {{name: string, description: string, sample: object | null, schema?: object, custom: boolean,
  *   built_in?: boolean, hidden?: boolean, references?: string[], expected?: boolean,
- *   provider_sample?: boolean, unused?: boolean}} EventType
+ *   provider_sample?: boolean, unused?: boolean, inbound?: string}} EventType
  */
 
 export function PortalTypes() {

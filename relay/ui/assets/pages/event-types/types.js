@@ -24,6 +24,11 @@ import {Catalogue} from './type-catalogue.js';
 /** @param {string} name */
 const pathOf = name => '/api/event-types/' + encodeURIComponent(name);
 
+/** @param {string} endpoint */
+const inboundRule = endpoint =>
+  `Data from the inbound endpoint ${endpoint} that doesn’t match the schema is stored with a warning. ` +
+  'If you publish such data through the API, it is refused.';
+
 export function EventTypes() {
   const [types, error, reload] = useEventTypes({expected: true}),
     [, setParams] = useParams();
@@ -47,6 +52,7 @@ export function EventTypes() {
   const edit = async t => setEdited(t.inbound ? (await apiRequest('GET', pathOf(t.name))).data : t);
   const canDelete = t => t.custom && !t.expected;
   const actions = t => html`${saved?.data.name === t.name && html`<${Warnings} all=${saved.warnings}/>`}
+    ${t.inbound && t.schema && html`<p class="note">${inboundRule(t.inbound)}</p>`}
     ${t.hidden && html`<p class="note">Customers don’t see this type, and their webhooks get no events of it.</p>`}
     ${
       hasRole('manage') &&
@@ -157,6 +163,11 @@ function TypeForm({t, onSave, onClose}) {
   const preview =
     lastPreview?.name === values.name && lastPreview.schema === values.schema && lastPreview.response;
   const isRefusing = preview && preview.data.refused > 0;
+
+  // An endpoint publishes all types that start with its name, also those that it has not sent yet.
+  const {data: endpoints = []} = useApi('/api/inbound', {allPages: true});
+  const inbound = endpoints.find(e => values.name.trim().startsWith(e.name + '.'))?.name;
+  const schemaRule = inbound ? inboundRule(inbound) : 'Events whose data doesn’t satisfy it are refused.';
   const saveLabel = name ? 'Save changes' : 'Create Event Type';
 
   const jsonField = (
@@ -174,13 +185,13 @@ function TypeForm({t, onSave, onClose}) {
         hint="Up to eight fields by which events are found and erased, such as invoice_id, customer.email.">
         <input spellcheck=${false} ...${input('references')}/></>
       ${jsonField('sample', 'Sample (optional)', 'The data of test events and plugin tests, as a JSON object.')}
-      ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. Events whose data doesn’t satisfy it are refused.')}
+      ${jsonField('schema', 'Schema (optional)', 'A JSON Schema. ' + schemaRule)}
       <div class="field">
         <${Checkbox} checked=${values.hidden} onChange=${hidden => change({hidden})}>Hide from customers</>
         <span class="hint">Customers don’t see the type, and get no events of it, not even with *.</span>
       </div>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
-      ${preview && html`<${SchemaPreview} of=${preview}/>`}
+      ${preview && html`<${SchemaPreview} of=${preview} isInbound=${!!inbound}/>`}
       <div class="row"><${SubmitButton} form=${form}>${isRefusing ? 'Save anyway' : saveLabel}</>
         ${values.schema.trim() && html`<${ActionButton} action=${loadPreview}>Preview</>`}</div></form></>`;
 }
@@ -188,16 +199,20 @@ function TypeForm({t, onSave, onClose}) {
 /** @param {EventType} t */
 const deletion = t => (t.built_in ? 'Restore built-in type' : 'Delete event type');
 
+/** @param {EventType} t */
+function effectOfDeletion(t) {
+  if (t.built_in) return 'Your changes are deleted. Customers see the built-in type and can get its events.';
+  if (t.inbound)
+    return `Your changes are deleted. The inbound endpoint ${t.inbound} adds the type again with its next event.`;
+  return 'Publishing this type will be refused. Events that were accepted are still delivered.';
+}
+
 const Delete = ({
   t,
   onDelete,
   onClose,
 }) => html`<${Modal} title=${`${deletion(t)} ${t.name}?`} onClose=${onClose}>
-  <p>${
-    t.built_in
-      ? 'Your changes are deleted. Customers see the built-in type and can get its events.'
-      : 'Publishing this type will be refused. Events that were accepted are still delivered.'
-  }</p>
+  <p>${effectOfDeletion(t)}</p>
   <div class="row"><${ActionButton} class="danger" success=${t.built_in ? 'Restored' : 'Event type deleted'}
     action=${() => apiRequest('DELETE', pathOf(t.name)).then(onDelete)}>${deletion(t)}</></div></>`;
 
