@@ -135,10 +135,24 @@ test('a script for requests is written, tried, attached and removed', async ({pa
     await button('Retry kept requests').click();
     await expect(page.getByText('1 request failed again')).toBeVisible();
     await expectUsable('inbound-with-plugin');
-    await button('Erase …').click();
+    await expect(button('Delete endpoint …')).toBeDisabled();
+
+    await page.getByRole('link', {name: 'Inbound', exact: true}).first().click();
+    const number = page.getByRole('link', {name: '2 kept requests'});
+    await expect(number).toBeVisible();
+    await expectUsable('inbound-list-kept');
+    await number.click();
+    const row = /(now|ago).*shop\.orders\.create.*split@1 threw TypeError in line 2/s;
+    await expect(page.locator('tbody tr')).toHaveText([row, row]);
+    await expectUsable('inbound-kept');
+
+    await button('Retry kept requests').click();
+    await page.getByRole('status').getByRole('button', {name: 'Erase …'}).click();
     await button('Erase request').click();
     await expect(page.getByText('1 request could not become events')).toBeVisible();
+    await expect(page.locator('tbody tr')).toHaveCount(1);
 
+    await page.getByRole('link', {name: 'shop', exact: true}).click();
     await page.getByLabel('Config').fill('{"topics": ["a"]}');
     await saveSettings(page);
     await button('Retry kept requests').click();

@@ -285,6 +285,8 @@ func routes(opt *Options, s *resources) []route {
 			role: manage, body: eventBody + 2*opt.MaxModuleBytes, types: asJSON},
 		{method: "POST", path: "/api/inbound/{id}/retry", handler: s.inbounds.On(inbounds.Handler.Retry),
 			role: manage, body: web.SmallBody, types: asJSON, audit: "inbound.retry"},
+		{method: "GET", path: "/api/inbound/{id}/kept", handler: s.inbounds.On(inbounds.Handler.ListKept),
+			role: read, query: paged},
 		{method: "GET", path: "/api/inbound/{id}/requests", handler: s.inbounds.On(inbounds.Handler.ListRequests),
 			role: read},
 

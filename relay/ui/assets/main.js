@@ -75,7 +75,7 @@ const sections = [
 // pageAt returns the page at an address, its title, and the name of its section if that differs. The pages of a
 // webhook and of an event set a better title once they are loaded.
 function pageAt(path) {
-  const [, first, second] = partsOf(path);
+  const [, first, second, third] = partsOf(path);
   switch (first) {
     case undefined:
     case '':
@@ -93,7 +93,7 @@ function pageAt(path) {
       return [html`<${AllFailures}/>`, 'Failed deliveries'];
     case 'inbound':
       if (!second) return [html`<${InboundList}/>`, 'Inbound'];
-      return [html`<${InboundPage} key=${second} name=${second}/>`, second, 'Inbound'];
+      return [html`<${InboundPage} key=${second} name=${second} section=${third}/>`, second, 'Inbound'];
     case 'event-types':
       return [html`<${EventTypes}/>`, 'Event types'];
     case 'plugins':

@@ -6,7 +6,7 @@ import type {
   CreateTenantRequest, CustomerSummary, DeletedWebhook, Delivery, DismissAllFailuresRequest, DismissFailuresRequest,
   Dismissed, DismissedEvents, DryRun, EraseEventDataQuery, EraseEventsRequest, Erasure, Event, EventType, Expiry,
   Failure, FailureCause, FilterTrial, GetEventQuery, GetStatsQuery, GetTotalsQuery, GiveUpDeliveryRequest, Inbound,
-  InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job, Key, KeyWithKey,
+  InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job, KeptRequest, Key, KeyWithKey,
   ListAllFailureCausesQuery, ListAllFailuresQuery, ListAttemptsQuery, ListAuditQuery, ListConcernsQuery,
   ListCustomersQuery, ListDeletedWebhooksQuery, ListEventTypesQuery, ListEventsQuery, ListExpiriesQuery,
   ListFailureCausesQuery, ListFailuresQuery, ListOutagesQuery, ListPortalLinksQuery, ListProblemsQuery, ListQuery,
@@ -805,6 +805,16 @@ export class Routes extends Caller {
    */
   listInboundRequests(id: string, options?: CallOptions): Promise<InboundRequest[]> {
     return this.one('GET', path`/api/inbound/${id}/requests`, {}, options, Array.isArray);
+  }
+
+  /**
+   * List the kept requests of an inbound endpoint.
+   *
+   * Lists the requests that `kept_requests` counts, oldest first, without their contents. A page of large requests can
+   * have fewer rows than `limit`.
+   */
+  listKeptRequests(id: string, query?: ListQuery, options?: CallOptions): AsyncGenerator<KeptRequest> {
+    return this.list(path`/api/inbound/${id}/kept`, query, options);
   }
 
   /**

@@ -118,7 +118,8 @@ export interface Audit {
   /**
    * The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with
    * their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
-   * query, a token in its path, signing secrets and private keys.
+   * query, a token in its path, signing secrets and private keys. If such a secret was replaced, `new` ends with `
+   * (hidden part replaced)`. For a secret that nobody can read, that includes entering the same value again.
    */
   changes: AuditChange[];
   /** The client's IP address. Behind a proxy, it is the proxy's unless `--trusted-proxies` has that address. */
@@ -1150,6 +1151,18 @@ export interface Jwt {
    * Claims that add to the defaults or replace them, at most 4,096 bytes. Null removes a default. They are not secret.
    */
   claims?: Record<string, any>;
+}
+
+/** While a node of version 0.6.0 holds the request, only `event_id` may be set. */
+export interface KeptRequest {
+  /** The request's event `delivery.inbound_failed`. Erasing it deletes the request. */
+  event_id: string;
+  /** When the request arrived. */
+  at: string | null;
+  /** The event type of the request's topic. */
+  event: string | null;
+  /** Why the request was kept. A retry doesn't change it. */
+  reason: string | null;
 }
 
 export interface Key {

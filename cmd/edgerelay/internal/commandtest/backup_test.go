@@ -78,6 +78,7 @@ func allResponses(t testing.TB, n *servertest.Node, header string) map[string]an
 	}
 	for _, in := range get("/api/inbound", "/api/inbound") {
 		get("/api/inbound/{id}", "/api/inbound/"+in["id"].(string))
+		get("/api/inbound/{id}/kept", "/api/inbound/"+in["id"].(string)+"/kept")
 	}
 	for _, path := range []string{"/api/tenants", "/api/keys", "/api/audit", "/api/outages", "/api/portal-links", "/api/customers", "/api/failures", "/api/jobs"} {
 		get(path, path+"?limit=200")

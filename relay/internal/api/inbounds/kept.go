@@ -3,6 +3,7 @@ package inbounds
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -114,6 +115,51 @@ func (h Handler) checkNoneKept(e *inbound.Endpoint) error {
 	return nil
 }
 
+// keptJSON describes a kept request. It has only parts of the event about the request, which every reader may see.
+type keptJSON struct {
+	EventID string  `json:"event_id"`
+	At      any     `json:"at"`
+	Event   *string `json:"event"`
+	Reason  *string `json:"reason"`
+}
+
+// maxListedBytes ends a page of the list early, because the partitions send the encrypted requests too.
+const maxListedBytes = 8 << 20
+
+// ListKept serves GET /api/inbound/{id}/kept.
+func (h Handler) ListKept(e *inbound.Endpoint) error {
+	limit, cursor, err := h.Page()
+	if err != nil {
+		return err
+	}
+
+	var last keptPlace
+	if len(cursor) == 2 {
+		last = keptPlace{int(cursor[0]), cursor[1]}
+	}
+
+	items := []keptJSON{}
+	size := 0
+	for page, err := range keptPages(context.Background(), h.Node, e, last) {
+		if err != nil {
+			return err
+		}
+
+		for _, request := range page.requests {
+			if len(items) == limit || size > maxListedBytes {
+				return h.RespondPage(items, h.CursorOf(uint64(last.partition), last.sequence))
+			}
+
+			item := keptJSON{EventID: request.EventID, At: web.TimeOfMS(request.KeptAt)}
+			_ = json.Unmarshal(request.EventData, &item) // without the data, Event and Reason stay null
+			items = append(items, item)
+			size += len(request.Sealed)
+			last = keptPlace{page.partition, request.Sequence}
+		}
+	}
+	return h.RespondPage(items, "")
+}
+
 // keptPage has some requests of an endpoint, oldest first.
 type keptPage struct {
 	partition int
@@ -123,6 +169,9 @@ type keptPage struct {
 type keptRequest struct {
 	partitionstate.KeptRequest
 	EventID string
+	// Nodes of version 0.6.0 leave these out.
+	KeptAt    int64 // unix ms
+	EventData []byte
 }
 
 type keptPosition struct {
@@ -138,12 +187,12 @@ var keptQuery = query.Define("inbound.kept", func(s query.Source, at keptPositio
 	}
 
 	for _, request := range page {
-		e, err := partitionstate.LoadHeader(s, request.Sequence)
+		e, err := partitionstate.LoadEvent(s, request.Sequence)
 		if err != nil {
 			return nil, err
 		}
 		if e != nil {
-			all = append(all, keptRequest{request, e.ID})
+			all = append(all, keptRequest{request, e.ID, e.AcceptedAt, e.Data})
 		}
 	}
 	return all, nil

@@ -105,6 +105,21 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [success, data], additionalProperties: false, properties: {success: {const: true}, data: {type: array, items: {$ref: '#/components/schemas/InboundRequest'}}}}
+  /api/inbound/{id}/kept:
+    parameters:
+      - {name: id, in: path, required: true, description: "The endpoint's id or name.", schema: {type: string, minLength: 1}, example: shopify}
+    get:
+      operationId: listKeptRequests
+      tags: [Inbound endpoints]
+      summary: List the kept requests of an inbound endpoint
+      description: "Lists the requests that `kept_requests` counts, oldest first, without their contents. A page of large requests can have fewer rows than `limit`."
+      parameters: [{$ref: '#/components/parameters/Limit'}, {$ref: '#/components/parameters/Cursor'}]
+      responses:
+        "200":
+          description: One page of the list.
+          content:
+            application/json:
+              schema: {type: object, required: [success, data, next_cursor], additionalProperties: false, properties: {success: {const: true}, data: {type: array, items: {$ref: '#/components/schemas/KeptRequest'}}, next_cursor: {$ref: '#/components/schemas/NextCursor'}}}
   /api/inbound/{id}/retry:
     parameters:
       - {name: id, in: path, required: true, description: "The endpoint's id or name.", schema: {type: string, minLength: 1}, example: shopify}
@@ -191,6 +206,16 @@ components:
         name: {type: string, description: "`split` for the newest version, `split@3` for version 3.", examples: [split]}
         config: {type: [object, 'null'], description: 'At most 16 KiB, stored encrypted. Keys that can only read get `{"***": "***"}`. Sending that keeps the stored config.'}
         on_error: {enum: [refuse, keep, null], description: "What happens to a request on which the plugin fails. `keep`, the default, answers 200, and stores the request encrypted until it is retried or erased. `refuse` answers 503 and stores nothing, for data that must reach no disk. An update that leaves it out keeps the stored value."}
+    KeptRequest:
+      type: object
+      description: "While a node of version 0.6.0 holds the request, only `event_id` may be set."
+      required: [event_id, at, event, reason]
+      additionalProperties: false
+      properties:
+        event_id: {type: string, description: The request's event `delivery.inbound_failed`. Erasing it deletes the request.}
+        at: {type: [string, 'null'], format: date-time, description: When the request arrived.}
+        event: {type: [string, 'null'], description: "The event type of the request's topic.", examples: [shopify.orders.create]}
+        reason: {type: [string, 'null'], description: Why the request was kept. A retry doesn't change it.}
     InboundRetry:
       type: object
       required: [retried, events, failed, waiting, failures, next_cursor]

@@ -2,6 +2,7 @@ package routetest_test
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -99,6 +100,39 @@ func TestRequestThatFailsAgainHoldsBackOnlyItsOrder(t *testing.T) {
 		n.Must(t, 200, "DELETE", "/api/events/"+result.Failures[0].EventID+"/data", "")
 		wantParts(t, retryShop(t, n), `"retried":1,"events":1,"failed":0`)
 		wantKept(t, n, 0)
+	})
+}
+
+func TestKeptRequestsAreListedInPagesWithoutTheirContents(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		shop := addKeepingShop(t, n, needsPhone)
+		for _, topic := range []string{"create", "paid", "cancelled"} {
+			sendToShop(t, shop, "orders/"+topic, topic, `{"id":7,"email":"ada@example.com"}`)
+		}
+
+		first := n.Must(t, 200, "GET", "/api/inbound/shop/kept?limit=2", "")
+		arrival := `"at":"` + time.Now().UTC().Format(time.DateOnly)
+		wantParts(t, first.Raw, arrival, "shop.orders.create", "shop.orders.paid", "threw TypeError", "!cancelled", "!ada@")
+
+		var page struct {
+			Next string `json:"next_cursor"`
+			Data []struct {
+				EventID string `json:"event_id"`
+			}
+		}
+		if err := json.Unmarshal([]byte(first.Raw), &page); err != nil {
+			t.Fatal(err)
+		}
+		wantParts(t, n.Must(t, 200, "GET", "/api/inbound/shop/kept?limit=1&cursor="+page.Next, "").Raw,
+			"shop.orders.cancelled", "!paid", `"next_cursor":null`)
+
+		n.Must(t, 200, "DELETE", "/api/events/"+page.Data[0].EventID+"/data", "")
+		wantParts(t, n.Must(t, 200, "GET", "/api/inbound/shop/kept", "").Raw, "!create", "paid", "cancelled")
+
+		pushScript(t, n, "way-in", dropsPhone)
+		retryShop(t, n)
+		wantParts(t, n.Must(t, 200, "GET", "/api/inbound/shop/kept", "").Raw, `"data":[]`)
 	})
 }
 

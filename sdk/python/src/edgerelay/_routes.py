@@ -11,7 +11,7 @@ from ._types import (
     CreateTenantRequest, CustomerSummary, DeletedWebhook, Delivery, DismissAllFailuresRequest, DismissFailuresRequest,
     Dismissed, DismissedEvents, DryRun, EraseEventDataQuery, EraseEventsRequest, Erasure, Event, EventType, Expiry,
     Failure, FailureCause, FilterTrial, GetEventQuery, GetStatsQuery, GetTotalsQuery, GiveUpDeliveryRequest, Inbound,
-    InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job, Key, KeyWithKey,
+    InboundInput, InboundRequest, InboundRetry, InboundTest, InboundTestResult, Job, KeptRequest, Key, KeyWithKey,
     ListAllFailureCausesQuery, ListAllFailuresQuery, ListAttemptsQuery, ListAuditQuery, ListConcernsQuery,
     ListCustomersQuery, ListDeletedWebhooksQuery, ListEventTypesQuery, ListEventsQuery, ListExpiriesQuery,
     ListFailureCausesQuery, ListFailuresQuery, ListOutagesQuery, ListPortalLinksQuery, ListProblemsQuery, ListQuery,
@@ -677,6 +677,14 @@ class Routes(Runner):
         """
         return cast("list[InboundRequest]", self._run(self._one("GET", path("/api/inbound/{id}/requests", id), shape=list)))
 
+    def list_kept_requests(self, id: str, /, **query: Unpack[ListQuery]) -> Iterator[KeptRequest]:
+        """List the kept requests of an inbound endpoint.
+
+        Lists the requests that `kept_requests` counts, oldest first, without their contents. A page of large requests
+        can have fewer rows than `limit`.
+        """
+        return self._each(self._pages(path("/api/inbound/{id}/kept", id), query=query))
+
     def retry_inbound(self, id: str, /, **body: Unpack[RetryInboundRequest]) -> InboundRetry:
         """Retry the kept requests of an inbound endpoint.
 
@@ -1164,6 +1172,9 @@ class AsyncRoutes(AsyncRunner):
 
     async def list_inbound_requests(self, id: str, /) -> list[InboundRequest]:
         return cast("list[InboundRequest]", await self._run(self._one("GET", path("/api/inbound/{id}/requests", id), shape=list)))
+
+    def list_kept_requests(self, id: str, /, **query: Unpack[ListQuery]) -> AsyncGenerator[KeptRequest, None]:
+        return self._each(self._pages(path("/api/inbound/{id}/kept", id), query=query))
 
     async def retry_inbound(self, id: str, /, **body: Unpack[RetryInboundRequest]) -> InboundRetry:
         return cast("InboundRetry", await self._run(self._one("POST", path("/api/inbound/{id}/retry", id), body=body)))

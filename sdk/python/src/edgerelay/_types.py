@@ -14,8 +14,8 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "EventFilterError", "EventType", "ExceededShare", "Expiry", "Failure", "FailureCause", "FilterTrial", "GetEventQuery",
 "GetStatsQuery", "GetTotalsQuery", "GiveUpDeliveryRequest", "Inbound", "InboundInput", "InboundPlugin",
 "InboundRequest", "InboundRetry", "InboundRetryFailure", "InboundSample", "InboundTest", "InboundTestResult",
-"InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "Key", "KeyWithKey", "LatestOnly",
-"LatestOnlyInput", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
+"InboundTestResultEvent", "InboundTestResultResponse", "Job", "JobResults", "Jwt", "KeptRequest", "Key", "KeyWithKey",
+"LatestOnly", "LatestOnlyInput", "LeftOut", "LeftOutWebhook", "ListAllFailureCausesQuery", "ListAllFailuresQuery",
 "ListAttemptsQuery", "ListAuditQuery", "ListConcernsQuery", "ListCustomersQuery", "ListDeletedWebhooksQuery",
 "ListEventTypesQuery", "ListEventsQuery", "ListExpiriesQuery", "ListFailureCausesQuery", "ListFailuresQuery",
 "ListOutagesQuery", "ListPortalLinksQuery", "ListProblemsQuery", "ListQuery", "ListTenantsQuery", "ListWebhooksQuery",
@@ -173,7 +173,8 @@ class Audit(TypedDict):
     changes: list[AuditChange]
     """The changed fields. An action such as a resend has its parameters here, for example `event_id` or `since`, with
     their values in `new`. Long values are shortened. `***` replaces secrets: header values, plugin configs, the URL's
-    query, a token in its path, signing secrets and private keys.
+    query, a token in its path, signing secrets and private keys. If such a secret was replaced, `new` ends with `
+    (hidden part replaced)`. For a secret that nobody can read, that includes entering the same value again.
     """
     address: str
     """The client's IP address. Behind a proxy, it is the proxy's unless `--trusted-proxies` has that address."""
@@ -1162,6 +1163,19 @@ class Jwt(TypedDict):
     """Claims that add to the defaults or replace them, at most 4,096 bytes. Null removes a default. They are not
     secret.
     """
+
+
+class KeptRequest(TypedDict):
+    """While a node of version 0.6.0 holds the request, only `event_id` may be set."""
+
+    event_id: str
+    """The request's event `delivery.inbound_failed`. Erasing it deletes the request."""
+    at: str | None
+    """When the request arrived."""
+    event: str | None
+    """The event type of the request's topic."""
+    reason: str | None
+    """Why the request was kept. A retry doesn't change it."""
 
 
 class Key(TypedDict):

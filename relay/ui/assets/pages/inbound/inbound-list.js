@@ -14,6 +14,7 @@ import {
 import {basePath} from '../../frame/base-path.js';
 import {providerOf, ProviderField, SecretField} from './providers.js';
 import {Result, Reasons} from './requests.js';
+import {KeptCount} from './kept-requests.js';
 import {PluginFields, parsePlugin, pluginValues} from './endpoint-plugin.js';
 
 const pageOf = endpoint => '/webhooks/inbound/' + endpoint.name;
@@ -30,7 +31,8 @@ function LastRequest({endpoint}) {
 }
 
 const Row = ({endpoint}) => html`<tr class="go" onClick=${() => navigate(pageOf(endpoint))}>
-  <td><${Link} class="name" href=${pageOf(endpoint)} onClick=${e => e.stopPropagation()}>${endpoint.name}</></td>
+  <td><${Link} class="name" href=${pageOf(endpoint)} onClick=${e => e.stopPropagation()}>${endpoint.name}</>
+    ${endpoint.kept_requests > 0 && html`<p><${KeptCount} endpoint=${endpoint}/></p>`}</td>
   <td class="hide">${providerOf(endpoint.provider).label}
     ${endpoint.plugin && html`<p class="soft small wrap">Plugin: ${endpoint.plugin.name}</p>`}</td>
   <td><${LastRequest} endpoint=${endpoint}/></td></tr>`;

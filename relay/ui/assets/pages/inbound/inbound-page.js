@@ -7,12 +7,15 @@ import {LastRequests} from './requests.js';
 import {EndpointSecret} from './endpoint-secret.js';
 import {EndpointSettings} from './endpoint-settings.js';
 import {useTrialQuestion} from './endpoint-plugin.js';
-import {KeptRequests} from './kept-requests.js';
+import {KeptPage, KeptRequests} from './kept-requests.js';
 import {WooCommerceRetries} from './woocommerce.js';
 
-export function InboundPage({name}) {
+/** @param {{name: string, section?: string}} props the section "kept" is the list of kept requests */
+export function InboundPage({name, section}) {
   const loaded = useApi('/api/inbound/' + encodeURIComponent(name));
   useInterval(15000, loaded.reload);
+
+  if (section === 'kept') return html`<${KeptPage} name=${name} loaded=${loaded}/>`;
 
   return html`<div class="page">
     <${Head} name=${name} endpoint=${loaded.data}/>
@@ -89,8 +92,14 @@ function Delete({endpoint}) {
     <div class="row"><${ActionButton} class="danger" disabled=${name !== endpoint.name} action=${remove}
       success="Endpoint deleted">Delete endpoint</></div></>`;
 
+  const keepsRequests = endpoint.kept_requests > 0;
+  const hint = keepsRequests
+    ? 'First retry or erase the kept requests, because they would be lost.'
+    : 'The URL stops working permanently. Events, event types and webhooks stay.';
+
   return html`<${Panel} title="Delete"><div class="row spread">
-      <p class="soft">The URL stops working permanently. Events, event types and webhooks stay.</p>
-      <button class="danger" onClick=${() => setIsOpen(true)}>Delete endpoint …</button></div></>
+      <p class="soft">${hint}</p>
+      <button class="danger" disabled=${keepsRequests}
+        onClick=${() => setIsOpen(true)}>Delete endpoint …</button></div></>
     ${isOpen && dialog()}`;
 }
