@@ -154,6 +154,7 @@ slow-interop:
 	testdata/services/install
 	testdata/postfix/install
 	testdata/signatures/install
+	testdata/webserver/install
 	$(call suite,slow,Interop) -p 1
 
 slow-kubernetes:

@@ -81,6 +81,7 @@ func TestE2E_RabbitMQGetsSignedMessages(t *testing.T) {
 		"missing login":     {q.url, "", 401, "check auth"},
 		"no right":          {q.url, rabbitLogin("reader", kafkatest.Password), 403, "may not write"},
 		"missing TLS":       {"amqp://" + r.secure + "/%2F/" + q.name, q.login, 0, "amqps://"},
+		"missing CA":        {secure, q.login, 0, "unknown authority"},
 		"nothing listens":   {"amqp://127.0.0.1:1/%2F/orders", q.login, 0, "connection_refused"},
 		"not allowed":       {q.url, q.login + `,"ip_whitelist":["203.0.113.7"]`, 0, "destination_refused"},
 	})
