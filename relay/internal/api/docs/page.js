@@ -24,7 +24,8 @@ function prose(text = "") {
 
 function inline(text) {
   return text.split(/(`[^`]+`|\*\*[^*]+\*\*|\*[^*\s][^*]*\*)/).map((part) => {
-    if (/^`\/docs\/[\w#-]+`$/.test(part)) return h("a", { href: new URL("../.." + part.slice(1, -1), import.meta.url) }, part.slice(1, -1));
+    const page = /^`(\/docs\/[\w#-]+)`$/.exec(part)?.[1];
+    if (page) return h("a", { href: new URL("../.." + page, import.meta.url) }, page);
     if (part.length > 2 && part.startsWith("`")) return h("code", {}, part.slice(1, -1));
     if (part.length > 4 && part.startsWith("**")) return h("strong", {}, part.slice(2, -2));
     if (part.length > 2 && /^\*.+\*$/.test(part)) return h("em", {}, part.slice(1, -1));

@@ -24,9 +24,9 @@ import {Catalogue} from './type-catalogue.js';
 /** @param {string} name */
 const pathOf = name => '/api/event-types/' + encodeURIComponent(name);
 
-/** @param {string} endpoint */
-const inboundRule = endpoint =>
-  `Data from the inbound endpoint ${endpoint} that doesn’t match the schema is stored with a warning. ` +
+/** @param {string} name */
+const inboundRule = name =>
+  `Data from the inbound endpoint ${name} that doesn’t match the schema is stored with a warning. ` +
   'If you publish such data through the API, it is refused.';
 
 export function EventTypes() {
@@ -165,8 +165,8 @@ function TypeForm({t, onSave, onClose}) {
   const isRefusing = preview && preview.data.refused > 0;
 
   // An endpoint publishes all types that start with its name, also those that it has not sent yet.
-  const {data: endpoints = []} = useApi('/api/inbound', {allPages: true});
-  const inbound = endpoints.find(e => values.name.trim().startsWith(e.name + '.'))?.name;
+  const {data: senders = []} = useApi('/api/inbound', {allPages: true});
+  const inbound = senders.find(e => values.name.trim().startsWith(e.name + '.'))?.name;
   const schemaRule = inbound ? inboundRule(inbound) : 'Events whose data doesn’t satisfy it are refused.';
   const saveLabel = name ? 'Save changes' : 'Create Event Type';
 

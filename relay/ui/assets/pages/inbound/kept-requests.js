@@ -99,7 +99,8 @@ export function KeptRequests({endpoint, onChange, isListed}) {
     ${isListed && kept > 0 && html`<${List} endpoint=${endpoint} onErase=${onErase}/>`}`;
 }
 
-const heads = html`<th class="hide">Time</th><th>Topic and error on arrival</th><th><span class="unseen">Actions</span></th>`;
+const heads = html`<th class="hide">Time</th><th>Topic and error on arrival</th>
+  <th><span class="unseen">Actions</span></th>`;
 
 /** @param {{endpoint: Endpoint, onErase: (eventId: string) => Promise<any>}} props */
 function List({endpoint, onErase}) {
