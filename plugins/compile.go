@@ -196,7 +196,13 @@ func compileStdin() error {
 	if err != nil {
 		return err
 	}
-	err = compileTo(".", module)
+
+	if source, isTypeScript := bytes.CutPrefix(module, []byte(typeScriptMark)); isTypeScript {
+		err = writeStripped(source)
+	} else {
+		err = compileTo(".", module)
+	}
+
 	var disk *fs.PathError
 	if err == nil || errors.As(err, &disk) {
 		return err

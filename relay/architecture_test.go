@@ -69,7 +69,7 @@ var wrappers = map[string][]string{
 	"github.com/santhosh-tekuri": {"relay/events/schema", servertest + "/contract"},
 	"github.com/yuin/goldmark":   {"relay/docs"},
 	"cel.dev/cel-go":             {"relay/events/filter"},
-	"github.com/evanw/esbuild":   {program + "/internal/typescript"},
+	"github.com/evanw/esbuild":   {"plugins/typescript"},
 	"golang.org/x/text": { // messages; legacy encodings; normal forms of names
 		"relay/events/schema", api + "/web", api + "/plan", "relay/input/userinput", internal + "content",
 		program + "/internal/applycmd",

@@ -17,8 +17,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/cli"
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/typescript"
 	"github.com/omnisales/edgerelay/plugins/javascript"
+	"github.com/omnisales/edgerelay/plugins/typescript"
 	"github.com/omnisales/edgerelay/sdk/client"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/omnisales/edgerelay/cmd/edgerelay/internal/typescript"
+	"github.com/omnisales/edgerelay/plugins/typescript"
 	"github.com/omnisales/edgerelay/relay/input/userinput"
 )
 

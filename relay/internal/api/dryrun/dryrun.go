@@ -44,7 +44,9 @@ func (s *Service) For(r *web.Request) Runner { return Runner{r, s} }
 type PluginHost interface {
 	// Pack returns the module that runs a script in JavaScript. An error is a sentence for the script's author.
 	Pack(script []byte) (module []byte, err error)
-	// Unpack returns the script of such a module. ok is false for any other module.
+	// StripTypes returns the JavaScript of a script in TypeScript. It reads no imports.
+	StripTypes(ctx context.Context, tenant uint32, source []byte) (script []byte, err error)
+	// Unpack returns the script of a module from Pack. ok is false for any other module.
 	Unpack(module []byte) (script []byte, ok bool)
 	// Engine returns the SHA-256, in hex, of the engine that Pack gives to scripts.
 	Engine() string

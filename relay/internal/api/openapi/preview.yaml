@@ -60,6 +60,8 @@ paths:
             example: "export default function transform(event, ctx) { delete event.data.email; return event }"
           application/javascript:
             schema: {type: string}
+          text/typescript:
+            schema: {type: string}
       responses:
         "200":
           description: The result.

@@ -128,8 +128,10 @@ func ErrPluginName() error {
 // asScript has the media types of JavaScript.
 var asScript = []string{"text/javascript", "application/javascript"}
 
+const typeScriptType = "text/typescript"
+
 // AsModule has the media types of an upload.
-var AsModule = append([]string{web.ModuleType}, asScript...)
+var AsModule = slices.Concat([]string{web.ModuleType}, asScript, []string{typeScriptType})
 
 // uploadedModule returns the module in a request's body. A script becomes a module.
 func (h Handler) uploadedModule() ([]byte, error) {
@@ -140,10 +142,20 @@ func (h Handler) uploadedModule() ([]byte, error) {
 	if len(body) == 0 {
 		return nil, relay.InvalidBecause("module", "the request body is empty; send the plugin's .wasm or .js file")
 	}
-	if slices.Contains(asScript, mediaType) {
-		return dryrun.PackScript(h.Plugins, body, "module")
+
+	switch {
+	case mediaType == typeScriptType:
+		err := h.WhileConnected(func(ctx context.Context) (err error) {
+			body, err = h.Plugins.StripTypes(ctx, h.Tenant, body)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	case !slices.Contains(asScript, mediaType):
+		return body, nil
 	}
-	return body, nil
+	return dryrun.PackScript(h.Plugins, body, "module")
 }
 
 // followers returns the webhooks that use the next version of a plugin as soon as it exists, because they name none.

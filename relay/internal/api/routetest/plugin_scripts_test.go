@@ -37,3 +37,19 @@ func TestScripts(t *testing.T) {
 		}
 	})
 }
+
+func TestTypeScriptIsStoredWithoutItsTypes(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		const asTypeScript = "Content-Type: text/typescript"
+		const source = "type Event = {data: object};\nexport default (e: Event): object => e.data"
+
+		n.Must(t, 200, "POST", "/api/plugins/shape/preview", source, asTypeScript)
+		pushed := n.Must(t, 201, "POST", "/api/plugins?name=shape", source, asTypeScript)
+		wantParts(t, pushed.Raw, `"language":"javascript"`, `"decision":"output"`)
+		wantParts(t, string(download(t, n.URL+"/api/plugins/shape/module")), "\nexport default", "!Event")
+
+		refusal := n.Must(t, 400, "POST", "/api/plugins?name=shape", "\nconst a: = 1", asTypeScript)
+		wantParts(t, refusal.Raw, `"field":"module"`, "transform.ts:2:10")
+	})
+}
