@@ -28,12 +28,23 @@ type Plugin struct {
 	UsedByInbound []string `json:"used_by_inbound"`
 
 	Quarantined []PluginQuarantine `json:"quarantined"`
-	Failing     bool               `json:"failing"` // it keeps failing for one of its webhooks
+	Failing     bool               `json:"failing"` // it keeps failing for a webhook or an inbound endpoint
 	Trial       Trial              `json:"trial"`
 	Stats       PluginStats        `json:"stats"`
+	// Usage is set only by ListPlugins and GetPlugin, and not by nodes of release 0.6.0.
+	Usage *PluginUsage `json:"usage,omitempty"`
 	// CompileMS is set only in the response to PushPlugin.
 	CompileMS float64   `json:"compile_ms"`
 	CreatedAt time.Time `json:"created_at"`
+}
+
+// PluginUsage says how all versions of a plugin are used.
+type PluginUsage struct {
+	Status   string `json:"status"`   // unused, active, failing or stopped
+	Versions []int  `json:"versions"` // those in use, ascending
+	Users    int    `json:"users"`    // webhooks and inbound endpoints
+	Calls    uint64 `json:"calls"`    // of the versions in use
+	Errors   uint64 `json:"errors"`
 }
 
 // PluginStats counts a version's calls on the responding node since the node loaded it.
@@ -150,7 +161,7 @@ type CodeTest struct {
 
 // PushOptions are the options of PushPlugin.
 type PushOptions struct {
-	// MediaType is application/wasm for a module, which is the default, or text/javascript for a script.
+	// MediaType is application/wasm for a module, which is the default, or text/javascript or text/typescript.
 	MediaType string
 	// Event is the event type whose sample is used for the trial run.
 	Event string

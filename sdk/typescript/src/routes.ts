@@ -869,14 +869,15 @@ export class Routes extends Caller {
    * the newest version. Uploading the newest version again returns that version.
    * The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with
    * the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that
-   * will use the new version, or else of those that name a version, or else without a config. If the sample doesn't fit
-   * a webhook, because there is none or the webhook's current version fails on it too, a stored event that the new
-   * version delivers replaces it. At most ten combinations of config and event type are tried. `trial` has the result:
-   * the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
+   * will use the new version, or else of those that name a version, or else without a config. If it fails on the
+   * sample, a stored event that the new version delivers replaces the sample. At most ten combinations of config and
+   * event type are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning,
+   * unless you set `on_failed_trial`.
    * Webhooks that use the plugin without a version switch to the new one for every event that is published after this
    * response.
    *
-   * The .wasm file or a script in JavaScript, by default at most 8 MiB (flag `--plugin-module-bytes`).
+   * The .wasm file or a script without imports, by default at most 8 MiB (flag `--plugin-module-bytes`). TypeScript is
+   * stored as JavaScript, without its types and comments.
    */
   pushPlugin(file: Uint8Array | string, query: PushPluginQuery, options?: CallOptions): Promise<PluginWithCompileMs> {
     return this.one('POST', '/api/plugins', {file, query}, options);
@@ -913,7 +914,8 @@ export class Routes extends Caller {
   /**
    * Download a plugin.
    *
-   * Returns the newest version, or the one in the path, exactly as it was uploaded: a script or a module.
+   * Returns the newest version, or the one in the path, exactly as it was uploaded: a script or a module. TypeScript is
+   * returned as JavaScript.
    */
   pullPlugin(name: string, options?: CallOptions): Promise<Uint8Array> {
     return this.bytes(path`/api/plugins/${name}/module`, options);

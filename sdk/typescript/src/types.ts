@@ -2080,8 +2080,12 @@ export interface Plugin {
   old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
-  /** The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. */
+  /**
+   * The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. Also true
+   * if it has failed on the last request to one of its inbound endpoints.
+   */
   failing: boolean;
+  usage?: PluginUsage;
   /** The webhooks that use this version. */
   used_by: string[];
   /** The names of the inbound endpoints that use this version. */
@@ -2195,6 +2199,20 @@ export interface PluginTrial {
   memory_bytes: number;
 }
 
+/** How all versions of a plugin are used. Only in the list of plugins, and when you get one. */
+export interface PluginUsage {
+  /** The worst state of the versions in use. */
+  status: 'unused' | 'active' | 'failing' | 'stopped';
+  /** The versions in use, ascending. */
+  versions: number[];
+  /** The number of webhooks and inbound endpoints that use any version. */
+  users: number;
+  /** The sum of `stats.calls` of the versions in use. */
+  calls: number;
+  /** The sum of their `stats.errors`. */
+  errors: number;
+}
+
 export interface PluginUse {
   /**
    * The plugin's name. With a version (`redact@3`), always that version; without one, the newest version at the time an
@@ -2228,8 +2246,12 @@ export interface PluginWithCompileMs {
   old_engine?: boolean;
   /** The functions and memories that the module exports. */
   exports: string[];
-  /** The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. */
+  /**
+   * The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. Also true
+   * if it has failed on the last request to one of its inbound endpoints.
+   */
   failing: boolean;
+  usage?: PluginUsage;
   /** The webhooks that use this version. */
   used_by: string[];
   /** The names of the inbound endpoints that use this version. */

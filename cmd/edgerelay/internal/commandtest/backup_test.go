@@ -119,7 +119,7 @@ func stored(v any) any {
 			delete(v, "last_request")
 		}
 		for _, moment := range []string{"series", "since", "until", "last_used_at", "stats", "failed_deliveries", "waiting",
-			"seconds", "events_per_second", "deliveries_per_second", "deliveries_paused_since", "groups"} {
+			"seconds", "events_per_second", "deliveries_per_second", "deliveries_paused_since", "groups", "usage"} {
 			delete(v, moment)
 		}
 		for name := range v {

@@ -129,9 +129,33 @@ func TestStrictPushWithSampleThatDoesNotFit(t *testing.T) {
 	}
 }
 
-func TestStrictPushRefusesVersionThatNewlyFailsOnSample(t *testing.T) {
+func TestStoredEventsOverruleTheSample(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
-		pushShape(t, startWithShape(t).URL, "e.data.n.toFixed()", "--strict").Want(t, 1, "5 same", "failed its test")
+		n := startWithShape(t)
+		pushShape(t, n.URL, "e.data.n.toFixed()", "--strict").Want(t, 0, "5 same", "shape@2")
+		pushShape(t, n.URL, "e.data.n.toFixed()", "--strict", "--name=unused").Want(t, 0, "unused@1")
+
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.updated","data":{"sku":"a"}}`)
+		pushShape(t, n.URL, "e.data.sku.trim()", "--strict").Want(t, 1, "failed its test")
+		pushShape(t, n.URL, "e.data.sku += e.data.sku.trim()", "--strict", "--name=other").Want(t, 0, "order.updated: output")
+	})
+}
+
+func TestListShowsTheUseOfOlderVersions(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		pushShape(t, n.URL, "throw 1").Want(t, 0)
+		pushShape(t, n.URL, "return e").Want(t, 0)
+		clitest.Run(t, n.URL, "plugins", "list").Want(t, 0, "unused")
+
+		n.Subscribe(t, "http://127.0.0.1:1/", `,"plugins":[{"name":"shape@1","on_error":"drop"}]`)
+		clitest.Run(t, n.URL, "plugins", "list").Want(t, 0, "active")
+
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{}}`)
+		servertest.Eventually(t, "the plugin is failing", func() bool {
+			return strings.Contains(clitest.Run(t, n.URL, "plugins", "list").Out, "failing")
+		})
+		clitest.Run(t, n.URL, "plugins", "list", "shape").Want(t, 0, "unused", "failing")
 	})
 }
 

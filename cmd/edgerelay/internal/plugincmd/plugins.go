@@ -82,10 +82,31 @@ func (c *pluginListCmd) Run(ctx context.Context, s *cli.Session) error {
 	if c.Name != "" {
 		rows = s.ListPluginVersions(ctx, c.Name)
 	}
-	return cli.PrintList(s, rows, 0, func(p *client.Plugin) client.Answer { return p.Answer },
-		[]string{"PLUGIN", "SIZE", "CREATED", "TEST", "USED BY", "STOPPED", "SHA256"}, func(p *client.Plugin) []string {
-			return []string{ref(p), cli.Size(p.Size), cli.LocalTime(p.CreatedAt), p.Trial.Decision, cli.OrDash(len(usersOf(p))), cli.OrDash(len(p.Quarantined)), p.SHA256[:min(12, len(p.SHA256))]}
-		})
+
+	heads := []string{"PLUGIN", "SIZE", "CREATED", "TEST", "USED BY", "STOPPED", "SHA256", "STATUS"}
+	return cli.PrintList(s, rows, 0, func(p *client.Plugin) client.Answer { return p.Answer }, heads, rowOf)
+}
+
+// rowOf returns the row of a whole plugin, or of one version if p has no Usage.
+func rowOf(p *client.Plugin) []string {
+	users := len(usersOf(p))
+	status := "active"
+	switch {
+	case p.Usage != nil:
+		users = p.Usage.Users
+		status = p.Usage.Status
+	case len(p.Quarantined) > 0:
+		status = "stopped"
+	case p.Failing:
+		status = "failing"
+	case users == 0:
+		status = "unused"
+	}
+
+	return []string{
+		ref(p), cli.Size(p.Size), cli.LocalTime(p.CreatedAt), p.Trial.Decision, cli.OrDash(users),
+		cli.OrDash(len(p.Quarantined)), p.SHA256[:min(12, len(p.SHA256))], status,
+	}
 }
 
 type pluginGetCmd struct {

@@ -82,8 +82,7 @@ func (h Runner) Try(ctx context.Context, m *UploadedModule, trials []Trial) (res
 	return result, err
 }
 
-// TrySample runs a trial. If it fails with a sample that does not fit the webhook, a stored event can replace the
-// sample.
+// TrySample runs a trial. A failure with the sample counts only if no stored event shows that the plugin works.
 func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (relay.Trial, error) {
 	in := h.chainInput(newUnpublishedEvent(h.Request, t.sample.Name, eventtypes.TestData(t.sample)))
 	in.DryRun = true
@@ -101,7 +100,7 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 	event, s := t.sample.Name, out.Steps[0]
 	s.Reason = destination.Masker{}.With(destination.ConfigValues(t.Use.Config)...).PluginText(s.Reason)
 	if s.Decision == relay.DecisionError {
-		if found := h.findBetterInput(ctx, t, chain, in); found.event != "" {
+		if found := h.findBetterInput(ctx, t, chain); found.event != "" {
 			event = found.event
 			s = found.step
 		} else if t.sample.Sample == nil {
@@ -123,25 +122,21 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 	return result, nil
 }
 
-// findBetterInput looks for an event with which a failed trial passes, if the failure may be the sample's fault. A
-// provider's sample lacks the fields that a shop's extensions or the endpoint's plugin add.
-func (h Runner) findBetterInput(ctx context.Context, t Trial, chain []relay.ResolvedPlugin,
-	in *relay.ChainInput) foundDelivery {
-	stored, ok := h.Node.Types.Find(h.Tenant, t.sample.Name)
-	hasOwnSample := ok && stored.Sample != nil
-
-	switch {
-	case t.Webhook != nil && (!hasOwnSample || h.failsAlready(ctx, t, in)):
+// findBetterInput looks for an event with which a failed trial passes, because a sample may lack fields that real
+// events have.
+func (h Runner) findBetterInput(ctx context.Context, t Trial, chain []relay.ResolvedPlugin) foundDelivery {
+	if t.Webhook != nil {
 		return h.findDelivery(ctx, chain[0].Plugin, t)
-	case t.guessed:
-		if found := h.findInboundOutput(ctx, chain, "*"); found.event != "" {
-			return found
-		}
-		return h.findSampleOutput(ctx, chain)
-	case !hasOwnSample:
-		return h.findInboundOutput(ctx, chain, t.sample.Name)
 	}
-	return foundDelivery{}
+
+	found := h.findStoredOutput(ctx, chain, t.sample.Name)
+	if found.event == "" && t.guessed {
+		found = h.findStoredOutput(ctx, chain, "*")
+	}
+	if found.event == "" && t.guessed {
+		found = h.findSampleOutput(ctx, chain)
+	}
+	return found
 }
 
 // ChainDelivers reports whether the whole chain of a trial's webhook delivers the sample without an error. uploads
@@ -162,15 +157,6 @@ func (h Runner) ChainDelivers(ctx context.Context, t Trial, uploads map[string]*
 	return err == nil && o.Outcome == outcomeDelivered && o.errors == 0
 }
 
-// failsAlready reports whether the version that the trial's webhook uses now fails with an input.
-func (h Runner) failsAlready(ctx context.Context, t Trial, in *relay.ChainInput) bool {
-	name, version, _ := relay.SplitRef(t.Use.Name)
-	chain := []relay.ResolvedPlugin{{Use: t.Use, Plugin: h.Node.Registry.Plugin(h.Tenant, name, version)}}
-	var out relay.ChainResult
-	err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out)
-	return err == nil && len(out.Steps) > 0 && out.Steps[0].Decision == relay.DecisionError
-}
-
 // foundDelivery is a stored event that a webhook delivers with an uploaded module. It has none of the event's data,
 // because the result of a trial is stored.
 type foundDelivery struct {
@@ -178,7 +164,8 @@ type foundDelivery struct {
 	step  relay.PluginStep // of the module
 }
 
-// findDelivery previews the trial's webhook with an uploaded module until it delivers an event.
+// findDelivery previews the trial's webhook with an uploaded module until it delivers an event of the sample's type.
+// An event of another type counts only if the module has failed on none of the sample's type.
 func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial) (found foundDelivery) {
 	name, _, _ := relay.SplitRef(t.Use.Name)
 	changed := *t.Webhook
@@ -188,28 +175,41 @@ func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial)
 	})
 	changed.Plugins[i].Name = name
 	uploads := map[string]*relay.Plugin{name: plugin}
+
+	failsOnType := false
 	p := Previewer{Runner: h, Uploads: uploads, until: func(e *relay.Event, o *previewOutcome) bool {
-		if o.Outcome == outcomeDelivered && o.errors == 0 {
+		isOfType := e.Type == t.sample.Name
+		switch {
+		case o.errors > 0 && isOfType:
+			failsOnType = true
+			found = foundDelivery{}
+		case o.errors == 0 && o.Outcome == outcomeDelivered && (isOfType || !failsOnType):
 			found = foundDelivery{e.Type, o.chain.Steps[i]}
 		}
-		return found.event != ""
+		return found.event == t.sample.Name
 	}}
 	_, _ = p.CompareAll(ctx, []*relay.Webhook{t.Webhook}, []*relay.Webhook{&changed}) // after an error, the sample counts
 	return found
 }
 
-// outputFor runs a module with an event, and has a result if the module returns a body. Other decisions don't count,
-// because a plugin may pass on or drop the events that it is not meant for.
-func (h Runner) outputFor(ctx context.Context, chain []relay.ResolvedPlugin, e *relay.Event) foundDelivery {
+// outputFor runs a module with an event, and has a result if the module returns a body. An unchanged event counts only
+// with isMeant, because a plugin may pass on or drop the events that it is not meant for.
+func (h Runner) outputFor(ctx context.Context, chain []relay.ResolvedPlugin, e *relay.Event,
+	isMeant bool) foundDelivery {
 	in := h.chainInput(e)
 	in.DryRun = true
 
 	var out relay.ChainResult
 	err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out)
-	if err != nil || out.Steps[0].Decision != relay.DecisionOutput {
+	if err != nil {
 		return foundDelivery{}
 	}
-	return foundDelivery{e.Type, out.Steps[0]}
+
+	step := out.Steps[0]
+	if step.Decision == relay.DecisionOutput || isMeant && step.Decision == relay.DecisionUnchanged {
+		return foundDelivery{e.Type, step}
+	}
+	return foundDelivery{}
 }
 
 // findSampleOutput runs a module with the sample of each inbound type until it returns a body.
@@ -220,7 +220,7 @@ func (h Runner) findSampleOutput(ctx context.Context, chain []relay.ResolvedPlug
 	visible := eventtypes.Of(h.Request)
 	for _, t := range visible.WithExpected() {
 		if t.Sample != nil && visible.Expected(t.Name) {
-			found = h.outputFor(ctx, chain, newUnpublishedEvent(h.Request, t.Name, t.Sample))
+			found = h.outputFor(ctx, chain, newUnpublishedEvent(h.Request, t.Name, t.Sample), false)
 		}
 		if found.event != "" || ctx.Err() != nil {
 			break
@@ -229,13 +229,12 @@ func (h Runner) findSampleOutput(ctx context.Context, chain []relay.ResolvedPlug
 	return found
 }
 
-// findInboundOutput runs a module with the newest event of each matching inbound type until it returns a body.
-func (h Runner) findInboundOutput(ctx context.Context, chain []relay.ResolvedPlugin,
+// findStoredOutput runs a module with the newest event of each matching type until it returns a body.
+func (h Runner) findStoredOutput(ctx context.Context, chain []relay.ResolvedPlugin,
 	pattern string) (found foundDelivery) {
-	visible := eventtypes.Of(h.Request)
 	untried := map[string]bool{}
-	visible.Types.FindFirst(h.Tenant, func(t *catalogue.Type) bool {
-		if visible.Expected(t.Name) && catalogue.PatternMatches(pattern, t.Name) {
+	eventtypes.Of(h.Request).Types.FindFirst(h.Tenant, func(t *catalogue.Type) bool {
+		if catalogue.PatternMatches(pattern, t.Name) {
 			untried[t.Name] = true
 		}
 		return false
@@ -255,7 +254,7 @@ func (h Runner) findInboundOutput(ctx context.Context, chain []relay.ResolvedPlu
 		}
 		delete(untried, e.Type)
 
-		found = h.outputFor(ctx, chain, e)
+		found = h.outputFor(ctx, chain, e, e.Type == pattern)
 		return found.event != ""
 	})
 	return found

@@ -54,13 +54,18 @@ func (t Tester) Try(ctx context.Context, e *inbound.Endpoint, p *relay.Plugin, o
 
 // runAll returns the worst result, which has no decision if no request says anything about the plugin.
 func (t *trial) runAll(ctx context.Context, requests []trialRequest) (worst relay.Trial, anyPassed bool, _ error) {
-	var onEvent relay.Trial // the first error with a stored event
+	var onEvent relay.Trial          // the first error with a stored event
+	passedTypes := map[string]bool{} // with a stored event, which the sample of its type can't overrule
 	began := time.Now()
 
 	for _, request := range requests {
 		if time.Since(began) > trialTime {
 			worst = skipped("there was no time for all topics of the inbound endpoint " + t.endpoint.Name)
 			break
+		}
+
+		if request.origin == sampled && passedTypes[request.eventType] {
+			continue
 		}
 
 		result, err := t.runOne(ctx, request)
@@ -72,6 +77,9 @@ func (t *trial) runAll(ctx context.Context, requests []trialRequest) (worst rela
 			onEvent = cmp.Or(onEvent, result)
 		case result.Decision != relay.DecisionSkipped:
 			anyPassed = true
+			if request.origin == stored {
+				passedTypes[request.eventType] = true
+			}
 			worst = cmp.Or(worst, result)
 		case request.origin != translated && worst.Decision != relay.DecisionSkipped:
 			worst = result
@@ -97,7 +105,7 @@ func (t *trial) runGuessed(ctx context.Context) (worst relay.Trial, _ error) {
 			return relay.Trial{}, err
 		}
 
-		result, err := t.runOne(ctx, trialRequest{call, guessed, "a sample request"})
+		result, err := t.runOne(ctx, trialRequest{call: call, origin: guessed, name: "a sample request"})
 		if err != nil || result.Decision != relay.DecisionError && result.Decision != relay.DecisionSkipped {
 			return result, err
 		}

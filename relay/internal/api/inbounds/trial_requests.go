@@ -35,9 +35,10 @@ const (
 
 // trialRequest is a request with which a plugin is tried.
 type trialRequest struct {
-	call   *inbound.Call
-	origin origin
-	name   string // continues "with"
+	call      *inbound.Call
+	origin    origin
+	name      string // continues "with"
+	eventType string
 }
 
 // requestsOfTopics returns requests for the types that the endpoint has received, and its oldest kept request.
@@ -51,25 +52,15 @@ func (t *trial) requestsOfTopics(ctx context.Context, only string) (all []trialR
 	add := func(eventType string, body []byte, from origin, name string) error {
 		s := sample{headers: e.SampleHeaders(eventType), body: body}
 		call, err := s.call(e, t.Node.Now())
-		all = append(all, trialRequest{call, from, name + eventType})
+		all = append(all, trialRequest{call, from, name + eventType, eventType})
 		return err
 	}
 
 	// A stored event has what real requests vary in. But after a plugin, the sample is closer to a request.
 	hasPlugin := t.current != nil && t.current.Plugin != nil
-	var needEvents []string
-	for _, eventType := range types {
-		body := e.Sample(eventType)
-		if body == nil || !hasPlugin {
-			needEvents = append(needEvents, eventType)
-		}
-		if body == nil {
-			continue
-		}
-		if err := add(eventType, body, sampled, "the sample of "); err != nil {
-			return nil, err
-		}
-	}
+	needEvents := slices.DeleteFunc(slices.Clone(types), func(eventType string) bool {
+		return hasPlugin && e.Sample(eventType) != nil
+	})
 
 	from := stored
 	if hasPlugin {
@@ -81,9 +72,17 @@ func (t *trial) requestsOfTopics(ctx context.Context, only string) (all []trialR
 		}
 	}
 
+	for _, eventType := range types {
+		if body := e.Sample(eventType); body != nil {
+			if err := add(eventType, body, sampled, "the sample of "); err != nil {
+				return nil, err
+			}
+		}
+	}
+
 	// If the cluster can't be read, the other requests must do.
 	if call, _ := oldestKept(ctx, t.Node, e); call != nil && slices.Contains(types, call.Usual.Type) {
-		all = append(all, trialRequest{call, kept, "a kept request of " + call.Usual.Type})
+		all = append(all, trialRequest{call, kept, "a kept request of " + call.Usual.Type, call.Usual.Type})
 	}
 	return all, nil
 }

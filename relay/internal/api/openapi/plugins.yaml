@@ -14,7 +14,7 @@ paths:
       summary: Upload a plugin
       description: |
         Creates the next version of a plugin. Versions never change: `redact@3` is always the same module, and `redact` is the newest version. Uploading the newest version again returns that version.
-        The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that will use the new version, or else of those that name a version, or else without a config. If the sample doesn't fit a webhook, because there is none or the webhook's current version fails on it too, a stored event that the new version delivers replaces it. At most ten combinations of config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
+        The module is first checked, compiled and started. If that fails, nothing is created, and the response is 400 with the field `module` and the reason. Then the plugin is tried on a sample event with the configs of the webhooks that will use the new version, or else of those that name a version, or else without a config. If it fails on the sample, a stored event that the new version delivers replaces the sample. At most ten combinations of config and event type are tried. `trial` has the result: the first failure, or else the last run. A failure is only a warning, unless you set `on_failed_trial`.
         Webhooks that use the plugin without a version switch to the new one for every event that is published after this response.
       parameters:
         - {name: name, in: query, required: true, description: "The plugin's name: up to 64 characters of `a-z`, `0-9`, `_` and `-`, starting with a letter or digit.", schema: {$ref: '#/components/schemas/PluginName'}, example: redact}
@@ -22,7 +22,7 @@ paths:
         - {name: on_failed_trial, in: query, description: "With `reject`, no version is created if the test fails and webhooks would use the version at once, because they name none. The response is then 409 with the code `trial_failed`. Ask the user, and send the request again without this parameter.", schema: {enum: [create, reject], default: create}}
       requestBody:
         required: true
-        description: "The .wasm file or a script in JavaScript, by default at most 8 MiB (flag `--plugin-module-bytes`)."
+        description: "The .wasm file or a script without imports, by default at most 8 MiB (flag `--plugin-module-bytes`). TypeScript is stored as JavaScript, without its types and comments."
         content:
           application/wasm:
             schema: {type: string, format: binary}
@@ -30,6 +30,8 @@ paths:
             schema: {type: string}
             example: "export default function transform(event, ctx) { event.data.total = event.data.total.toFixed(2) }"
           application/javascript:
+            schema: {type: string}
+          text/typescript:
             schema: {type: string}
       responses:
         "201":
@@ -86,7 +88,7 @@ paths:
       operationId: pullPlugin
       tags: [Plugins]
       summary: Download a plugin
-      description: "Returns the newest version, or the one in the path, exactly as it was uploaded: a script or a module."
+      description: "Returns the newest version, or the one in the path, exactly as it was uploaded: a script or a module. TypeScript is returned as JavaScript."
       responses:
         "200":
           description: The script or module.
@@ -235,7 +237,8 @@ components:
         language: {const: javascript, description: "The language, if the plugin is a script."}
         old_engine: {type: boolean, description: "True if the script runs with the JavaScript engine of another release. Upload it again to get the current one."}
         exports: {type: array, items: {type: string}, description: The functions and memories that the module exports.}
-        failing: {type: boolean, description: "The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details."}
+        failing: {type: boolean, description: "The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. Also true if it has failed on the last request to one of its inbound endpoints."}
+        usage: {$ref: '#/components/schemas/PluginUsage'}
         used_by: {type: array, items: {type: string, format: uuid}, description: The webhooks that use this version.}
         used_by_inbound: {type: array, items: {type: string}, description: The names of the inbound endpoints that use this version.}
         quarantined:
@@ -263,6 +266,17 @@ components:
             memory_bytes: {type: integer, minimum: 0, description: "The memory that the plugin uses on a node, including code and idle instances; the highest value of all nodes. 0 if it is not loaded."}
         created_at: {$ref: '#/components/schemas/Seconds'}
         compile_ms: {type: number, minimum: 0, description: How long the module took to compile. Only in the response to an upload.}
+    PluginUsage:
+      type: object
+      description: How all versions of a plugin are used. Only in the list of plugins, and when you get one.
+      required: [status, versions, users, calls, errors]
+      additionalProperties: false
+      properties:
+        status: {enum: [unused, active, failing, stopped], description: The worst state of the versions in use.}
+        versions: {type: array, items: {type: integer, minimum: 1}, description: "The versions in use, ascending."}
+        users: {type: integer, minimum: 0, description: The number of webhooks and inbound endpoints that use any version.}
+        calls: {type: integer, minimum: 0, description: The sum of `stats.calls` of the versions in use.}
+        errors: {type: integer, minimum: 0, description: The sum of their `stats.errors`.}
     PluginTrial:
       type: object
       description: The result of running the plugin on a sample event when it was uploaded.

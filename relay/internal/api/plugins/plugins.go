@@ -12,6 +12,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/attention"
+	"github.com/omnisales/edgerelay/relay/internal/inbound"
 )
 
 // Service has what the handlers need besides the request.
@@ -51,6 +52,7 @@ type pluginJSON struct {
 	UsedByInbound []string               `json:"used_by_inbound"`
 	Quarantined   []pluginQuarantineJSON `json:"quarantined"`
 	Failing       bool                   `json:"failing"`
+	Usage         *usageJSON             `json:"usage,omitempty"` // only from Get and List
 	Trial         relay.Trial            `json:"trial"`
 	Stats         pluginStatsJSON        `json:"stats"`
 	CreatedAt     string                 `json:"created_at"`
@@ -108,16 +110,23 @@ func (h Handler) toJSON() func(*relay.Plugin) *pluginJSON {
 func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *pluginJSON {
 	s := &pluginJSON{
 		Name: p.Name, Version: p.Version, SHA256: p.SHA256, Size: p.Size, Exports: web.OrEmpty(p.Exports),
-		UsedBy: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
+		UsedBy: []string{}, UsedByInbound: []string{}, Quarantined: []pluginQuarantineJSON{}, Trial: p.Trial,
 		Stats: newPluginStatsJSON(h.Plugins.StatsOf(p)), CreatedAt: relay.FormatTime(p.CreatedAt),
 	}
 	if p.Engine != "" {
 		s.Language, s.OldEngine = "javascript", p.Engine != h.Plugins.Engine()
 	}
-	s.UsedByInbound = h.inboundUsers(p)
 
+	endpoints := h.inboundUsers(p)
+	for _, e := range endpoints {
+		s.UsedByInbound = append(s.UsedByInbound, e.Name)
+	}
 	users := h.Node.Registry.UsedBy(p.Tenant, p.Name, p.Version)
-	s.Failing = len(users) > 0 && failsForAny(p.Ref(), users, facts())
+
+	failsForWebhooks := len(users) > 0 && failsForAny(p.Ref(), users, facts())
+	// Without errors of its own, the version was not the one that has failed at an endpoint.
+	s.Failing = failsForWebhooks || s.Stats.Errors > 0 && h.failsAtAny(endpoints)
+
 	for _, w := range users {
 		s.UsedBy = append(s.UsedBy, w.ID)
 		for _, q := range w.Quarantined {
@@ -129,18 +138,12 @@ func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *plugin
 	return s
 }
 
-// inboundUsers returns the names of the inbound endpoints that run a version.
-func (h Handler) inboundUsers(p *relay.Plugin) []string {
+// inboundUsers returns the inbound endpoints that run a version.
+func (h Handler) inboundUsers(p *relay.Plugin) []*inbound.Endpoint {
 	newest := h.Node.Registry.Plugin(p.Tenant, p.Name, 0)
 	isNewest := newest != nil && newest.Version == p.Version
 
-	names := []string{}
-	for _, e := range h.Node.Inbound.Of(p.Tenant) {
-		if e.Uses(p, isNewest) {
-			names = append(names, e.Name)
-		}
-	}
-	return names
+	return slices.DeleteFunc(h.Node.Inbound.Of(p.Tenant), func(e *inbound.Endpoint) bool { return !e.Uses(p, isNewest) })
 }
 
 // failsForAny reports whether a plugin version keeps failing for one of the webhooks.
@@ -172,13 +175,13 @@ func (h Handler) Get() error {
 		return err
 	}
 	h.SetETag(web.PluginTag(p))
-	return h.Succeed(200, h.toJSON()(p))
+	return h.Succeed(200, h.withUsage()(p))
 }
 
 // List lists the newest version of each plugin.
 func (h Handler) List() error {
 	read := func(after string, limit int) []*relay.Plugin { return h.Node.Registry.Plugins(h.Tenant, after, limit) }
-	return web.ListNamed(h.Request, read, func(p *relay.Plugin) string { return p.Name }, h.toJSON())
+	return web.ListNamed(h.Request, read, func(p *relay.Plugin) string { return p.Name }, h.withUsage())
 }
 
 // ListVersions lists the versions of a plugin, newest first, or only the version in the path.

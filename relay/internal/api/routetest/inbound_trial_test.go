@@ -84,3 +84,33 @@ func TestPluginIsTriedOnTopicsThatTheCurrentOneRenamesOrDrops(t *testing.T) {
 		})
 	}
 }
+
+func TestStoredEventOverrulesTheSampleOfItsTopic(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		shop := n.AddShop(t)
+		sendToShop(t, shop, "orders/create", "1", `{"id":1,"extra":"a"}`)
+
+		pushScript(t, n, "extra", "export default request => { request.body.extra.trim() }")
+		const attach = `{"plugin":{"name":"extra@1"},"on_failed_trial":"reject"}`
+		wantParts(t, n.Must(t, 200, "PATCH", "/api/inbound/shop", attach).Raw, "!plugin_trial")
+	})
+}
+
+func TestPluginIsFailingWhileItsEndpointFails(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		shop := addShopWithScript(t, n, "export default request => { if (request.body?.id === 2) throw 1 }")
+		wantStatus := func(status string) {
+			t.Helper()
+			wantParts(t, n.Must(t, 200, "GET", "/api/plugins", "").Raw, `"status":"`+status+`","versions":[1],"users":1`)
+		}
+
+		sendToShop(t, shop, "orders/create", "1", `{"id":1}`)
+		wantStatus("active")
+		sendToShop(t, shop, "orders/create", "2", `{"id":2}`)
+		wantStatus("failing")
+		sendToShop(t, shop, "orders/create", "3", `{"id":3}`)
+		wantStatus("active")
+	})
+}

@@ -22,10 +22,10 @@ __all__ = ["Attempt", "AttemptBatch", "AttemptPhases", "Audit", "AuditChange", "
 "LostPartition", "Message", "NewEvent", "NewWebhook", "Node", "NodeProblem", "NodeUsage", "NotSent", "OAuth2", "Outage",
 "Partition", "Payload", "Plan", "PlanConfigurationRequest", "PlanStep", "PlanStepChange", "PlannedEventType",
 "PlannedInbound", "PlannedPlugin", "Plugin", "PluginDecision", "PluginLog", "PluginPreview", "PluginQuarantined",
-"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUse", "PluginUseInput", "PluginWithCompileMs",
-"PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome", "PreviewPluginQuery",
-"Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt", "Reference",
-"RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
+"PluginRun", "PluginStats", "PluginStatsDuration", "PluginTrial", "PluginUsage", "PluginUse", "PluginUseInput",
+"PluginWithCompileMs", "PortalLink", "PortalLinkWithUrl", "Preview", "PreviewEventTypeRequest", "PreviewOutcome",
+"PreviewPluginQuery", "Problem", "PushPluginQuery", "PutEventTypeRequest", "RateLimit", "RateLimitWithBurst", "Receipt",
+"Reference", "RefusedEvents", "RefusedEventsReason", "RemoveNodeQuery", "Repair", "RepairClusterRequest",
 "RepartitionClusterRequest", "ReplayAllFailuresRequest", "ReplayFailuresRequest", "Replayed", "ReplayedByStatus",
 "ResendEventsRequest", "ResendUnsentEventsRequest", "Retention", "Retry", "RetryInboundRequest", "RetryInput",
 "RetryPreset", "Role", "RotateSecretKeyRequest", "RotateSecretRequest", "SaslAuth", "SchemaPreview",
@@ -2037,7 +2037,10 @@ class Plugin(TypedDict):
     exports: list[str]
     """The functions and memories that the module exports."""
     failing: bool
-    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details."""
+    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. Also
+    true if it has failed on the last request to one of its inbound endpoints.
+    """
+    usage: NotRequired[PluginUsage]
     used_by: list[str]
     """The webhooks that use this version."""
     used_by_inbound: list[str]
@@ -2141,6 +2144,21 @@ class PluginTrial(TypedDict):
     memory_bytes: int
 
 
+class PluginUsage(TypedDict):
+    """How all versions of a plugin are used. Only in the list of plugins, and when you get one."""
+
+    status: Literal["unused", "active", "failing", "stopped"]
+    """The worst state of the versions in use."""
+    versions: list[int]
+    """The versions in use, ascending."""
+    users: int
+    """The number of webhooks and inbound endpoints that use any version."""
+    calls: int
+    """The sum of `stats.calls` of the versions in use."""
+    errors: int
+    """The sum of their `stats.errors`."""
+
+
 class PluginUse(TypedDict):
     name: str
     """The plugin's name. With a version (`redact@3`), always that version; without one, the newest version at the time
@@ -2173,7 +2191,10 @@ class PluginWithCompileMs(TypedDict):
     exports: list[str]
     """The functions and memories that the module exports."""
     failing: bool
-    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details."""
+    """The version fails on every call, or was stopped, for one of its webhooks. Their `state` has the details. Also
+    true if it has failed on the last request to one of its inbound endpoints.
+    """
+    usage: NotRequired[PluginUsage]
     used_by: list[str]
     """The webhooks that use this version."""
     used_by_inbound: list[str]
