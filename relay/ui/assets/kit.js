@@ -132,8 +132,15 @@ export function navigate(page, replace) {
   dispatchEvent(new Event('navigated'));
 }
 
+/**
+ * backGuards has a function for each open dialog. One that undoes Back returns true.
+ * @type {Set<() => boolean>}
+ */
+export const backGuards = new Set();
+
 /** mayGoBack is for Back, which has changed the address already: if the page stays, so does its address. */
 export function mayGoBack() {
+  if ([...backGuards].some(undoBack => undoBack())) return false;
   if (!leaveQuestion || confirm(leaveQuestion)) return true;
   history.pushState(null, '', askingAddress);
   return false;

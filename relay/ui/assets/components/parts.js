@@ -16,6 +16,7 @@ import {
 } from '../kit.js';
 import {toast, announce, Toasts} from './toasts.js';
 import {errorAtField} from '../text/error-text.js';
+import {useTypedInput} from './typed-input.js';
 
 export {toast, Toasts};
 export {TimeRange, timeFilter} from './time-range.js';
@@ -151,8 +152,8 @@ export const SubmitButton = ({form, formId, children, ...rest}) =>
 
 /**
  * Modal is the browser's dialog, which keeps the focus inside and closes with Escape, or with a click
- * beside it unless it has a form. With confirm, such as "I have saved it", only the button of that name
- * closes it.
+ * beside it unless it has a form. It asks before that, or Back, discards typed text. With confirm, such as
+ * "I have saved it", only the button of that name closes it.
  * @param {{title: string, onClose: () => void, drawer?: boolean, confirm?: string, children?: any}} props
  */
 export function Modal({title, onClose, drawer, confirm, children}) {
@@ -160,6 +161,19 @@ export function Modal({title, onClose, drawer, confirm, children}) {
   const isConfirmed = useRef(false);
   const pressed = useRef(); // a selection of text may end beside the dialog
   const close = () => dialog.current.close();
+
+  const [isAsking, setAsking] = useState(false);
+  const hasTyped = useTypedInput(dialog, () => setAsking(true));
+  const closeOrAsk = () => (hasTyped() ? setAsking(true) : close());
+  // Browsers let a dialog refuse only one cancel event in a row, so the key is handled before it becomes one.
+  const onEscape = e => {
+    const isOwn = e.target.closest('dialog') === dialog.current;
+    if (!isOwn || e.defaultPrevented || e.isComposing || !hasTyped()) return;
+
+    e.preventDefault();
+    if (!e.repeat) setAsking(!isAsking);
+  };
+
   const onConfirm = e => {
     if (isRepeatedClick(e)) return;
     isConfirmed.current = true;
@@ -167,7 +181,7 @@ export function Modal({title, onClose, drawer, confirm, children}) {
   };
   const onClick = e => {
     const isBeside = e.target === dialog.current && pressed.current === dialog.current;
-    if (isBeside && !confirm && !dialog.current.querySelector('form')) close();
+    if (isBeside && !confirm && !dialog.current.querySelector('form')) closeOrAsk();
   };
   const onClosed = () => {
     if (!confirm || isConfirmed.current) return onClose();
@@ -178,9 +192,11 @@ export function Modal({title, onClose, drawer, confirm, children}) {
   }, []); // before anyone can press Escape
   return html`<dialog ref=${dialog} class=${drawer ? 'drawer' : ''} aria-label=${title}
       closedby=${confirm ? 'none' : undefined} onClose=${onClosed} onClick=${onClick}
+      onKeyDown=${e => e.key === 'Escape' && onEscape(e)} onCancel=${e => e.target === dialog.current && onEscape(e)}
       onPointerDown=${e => (pressed.current = e.target)}>
     <header><h2><${Text}>${title}</></h2>
-      ${!confirm && html`<button type="button" aria-label="Close" onClick=${close}>✕</button>`}</header>
+      ${!confirm && html`<button type="button" aria-label="Close" onClick=${closeOrAsk}>✕</button>`}
+      ${isAsking && html`<${DiscardQuestion} onKeep=${() => setAsking(false)} onDiscard=${close}/>`}</header>
     <div class="in">${children}
       ${
         confirm &&
@@ -193,6 +209,24 @@ export function Modal({title, onClose, drawer, confirm, children}) {
 }
 
 /**
+ * DiscardQuestion takes the focus, and gives it back when it goes. It is not the browser's confirm(), which a frame
+ * around the portal may forbid.
+ * @param {{onKeep: () => void, onDiscard: () => void}} props
+ */
+function DiscardQuestion({onKeep, onDiscard}) {
+  const keep = useRef();
+  useLayoutEffect(() => {
+    const before = /** @type {HTMLElement} */ (document.activeElement);
+    keep.current.focus();
+    return () => before.focus();
+  }, []);
+
+  return html`<div class="note warn row question" role="alert"><span class="grow">Discard what you typed?</span>
+    <button type="button" class="main" ref=${keep} onClick=${onKeep}>Keep editing</button>
+    <button type="button" onClick=${e => isRepeatedClick(e) || onDiscard()}>Discard</button></div>`;
+}
+
+/**
  * showDialog draws a Modal outside the page, because the row or note that opens it may disappear meanwhile. It returns
  * the answer that was passed to close, or '' if the dialog was closed in another way.
  * @param {(props: {close: (answer: string) => void, onClose: (value?: any) => void}) => any} draw
@@ -202,8 +236,12 @@ export async function showDialog(draw) {
   const container = document.body.appendChild(document.createElement('div'));
   const close = answer => container.querySelector('dialog').close(answer);
   const listeners = new AbortController();
-  for (const name of ['popstate', 'navigated', 'signedout'])
-    addEventListener(name, () => close(''), {signal: listeners.signal});
+  const options = {signal: listeners.signal};
+  for (const name of ['navigated', 'signedout']) addEventListener(name, () => close(''), options);
+
+  // If the dialog has typed text, Back was undone before this listener runs.
+  const address = location.href;
+  addEventListener('popstate', () => location.href === address || close(''), options);
 
   await new Promise(onClose => render(draw({close, onClose}), container));
   const answer = container.querySelector('dialog').returnValue;
