@@ -4,7 +4,7 @@ import {expectAccessible} from './fixtures/axe.js';
 import {addQuarantinedWebhook, addRedactingWebhook} from './fixtures/data.js';
 import {resultOf, showView, write} from './fixtures/editor.js';
 import {pluginFile} from './fixtures/node.js';
-import {recordChanges} from './fixtures/page.js';
+import {expectNoDialog, expectUsableAtBothSizes, recordChanges} from './fixtures/page.js';
 import {expect, test} from './fixtures/test.js';
 
 test('the upload checks its fields, and a double click uploads once', async ({page, guard}) => {
@@ -13,7 +13,7 @@ test('the upload checks its fields, and a double click uploads once', async ({pa
   await page.getByRole('button', {name: 'Upload plugin'}).click();
   const upload = page.getByRole('dialog').getByRole('button', {name: 'Upload'});
   await upload.click();
-  await expect(page.getByText('Choose a .wasm or .js file')).toBeVisible();
+  await expect(page.getByText('Choose a .wasm, .js or .ts file')).toBeVisible();
   await page.getByLabel('Name').fill('Not A Name');
   await page.getByLabel('File (.wasm').setInputFiles(pluginFile('large_orders'));
   await upload.click();
@@ -26,6 +26,121 @@ test('the upload checks its fields, and a double click uploads once', async ({pa
   await expect(page.getByRole('heading', {name: 'orders', exact: true})).toBeVisible();
   const uploads = changes.filter(request => !request.endsWith('/test'));
   expect(uploads).toEqual([expect.stringContaining('/preview'), expect.stringContaining('/api/plugins?')]);
+
+  await test.step('the editor has no source for it', async () => {
+    await page.goto('/webhooks/editor/orders');
+    await expect(page.getByText('It has no source here')).toBeVisible();
+    await expectUsableAtBothSizes(page, 'compiled-editor');
+    await page.getByRole('link', {name: 'Open the plugin'}).click();
+  });
+
+  await test.step('it can be deleted, because nothing uses it', async () => {
+    await page.getByRole('button', {name: 'Delete plugin …'}).click();
+    await expectUsableAtBothSizes(page, 'delete-plugin');
+    await page.getByRole('dialog').getByRole('button', {name: 'Delete plugin'}).click();
+    await expect(page.getByText('No plugins yet')).toBeVisible();
+  });
+});
+
+test('a dialog asks before it discards typed text', async ({page}) => {
+  const name = page.getByLabel('Name');
+  const question = page.getByText('Discard what you typed?');
+  const open = () => page.getByRole('button', {name: 'Upload plugin'}).click();
+  await page.goto('/webhooks');
+  await page.getByRole('link', {name: 'Plugins', exact: true}).click();
+
+  await open();
+  await name.focus();
+  await page.keyboard.press('Escape');
+  await expectNoDialog(page);
+
+  await open();
+  await name.fill('cents');
+  for (let presses = 0; presses < 5; presses++) await page.keyboard.press('Escape');
+  await expect(question).toBeVisible();
+  await expectUsableAtBothSizes(page, 'discard-question');
+  await page.keyboard.press('Enter');
+  await expect(name).toBeFocused();
+
+  for (const leave of [() => page.getByRole('button', {name: 'Close'}).click(), () => page.goBack()]) {
+    await leave();
+    await page.getByRole('button', {name: 'Keep editing'}).click();
+    await expect(name).toHaveValue('cents');
+    await expect(page).toHaveURL('/webhooks/plugins');
+  }
+
+  await page.keyboard.press('Escape');
+  await page.getByRole('button', {name: 'Discard'}).click();
+  await expectNoDialog(page);
+  await page.goBack();
+  await expect(page).toHaveURL('/webhooks');
+});
+
+test('the result of a test goes when its input changes', async ({page, node, receiver, guard}) => {
+  guard.allowErrors('status of 400');
+  const hook = await node.addWebhook({url: receiver.url});
+  await page.goto(`/webhooks/${hook}/settings#events`);
+  const results = {
+    'data.total > 1': page.getByText('sample matches'),
+    'data.total >': page.getByRole('alert'),
+  };
+  for (const [filter, result] of Object.entries(results)) {
+    await page.getByLabel('Filter').fill(filter);
+    await page.getByRole('button', {name: 'Test filter'}).click();
+    await expect(result).toBeVisible();
+    await page.getByLabel('Filter').fill('false');
+    await expect(result).toHaveCount(0);
+  }
+
+  await page.goto('/webhooks/' + hook);
+  await page.getByRole('button', {name: 'Send Test'}).first().click();
+  await expect(page.locator('[data-result]')).toBeVisible();
+  await page.getByLabel('Event', {exact: true}).selectOption('ticket.closed');
+  await expect(page.locator('[data-result]')).toHaveCount(0);
+});
+
+test('after a rollback, one button resends to all webhooks', async ({
+  page,
+  node,
+  receiver,
+  expectMessage,
+}) => {
+  const arrived = [];
+  receiver.respond = ({path}) => void arrived.push(path);
+  const push = file =>
+    node.must(201, 'POST', '/api/plugins?name=shape', readFileSync(pluginFile(file)), {
+      'Content-Type': 'application/wasm',
+    });
+  const add = (name, plugin) =>
+    node.addWebhook({
+      name,
+      url: `${receiver.url}/${name}`,
+      plugins: [{name: plugin, config: {do: 'return', code: 3, reason: 'no luck'}, on_error: 'drop'}],
+    });
+  await push('echo');
+  await push('probe');
+  const hooks = [await add('ERP', 'shape'), await add('CRM', 'shape'), await add('Pinned', 'shape@2')];
+  await node.publish();
+  for (const hook of hooks) await node.waitForFailures(hook, 1);
+  await expect.poll(async () => (await node.get('/api/plugins/shape')).failing).toBe(true);
+
+  await page.goto('/webhooks/plugins/shape');
+  await page.getByRole('button', {name: 'Roll back'}).click();
+  await page.getByRole('dialog').getByRole('button', {name: 'Roll back'}).click();
+  const offer = page.getByRole('region', {name: 'Rollback of shape'});
+  await expect(offer).toContainText('2 events will be sent to 2 webhooks');
+  await expect(page.getByRole('row', {name: /shape@2/})).toContainText('Failing');
+  await expect(page.getByRole('button', {name: 'Delete plugin'})).toHaveCount(0);
+  await expectUsableAtBothSizes(page, 'plugin-pinned');
+
+  await page.goto('/webhooks/plugins');
+  await expect(page.getByRole('row', {name: /shape/})).toContainText(/Failing\s+@2 in use/);
+  await offer.getByText('2 events will be sent').click();
+  await expectUsableAtBothSizes(page, 'rollback-offer');
+  await offer.getByRole('button', {name: 'Resend 2 events'}).click();
+  await expectMessage(/Resending to 2 webhooks/);
+  await expect.poll(() => arrived.toSorted()).toEqual(['/CRM', '/ERP']);
+  await expect(offer).toHaveCount(0);
 });
 
 test('a test with a past event shows what the plugin changes', async ({page, node, receiver, guard}) => {

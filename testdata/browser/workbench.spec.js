@@ -199,7 +199,7 @@ test('from an order number to a script on its webhook, and back to its previous 
     await expectMessage(/erp-berlin@3 has the code of erp-berlin@1/);
     expect(clicks.count).toBe(2);
 
-    const offer = page.getByRole('region', {name: 'Earlier events'});
+    const offer = page.getByRole('region', {name: 'Rollback of erp-berlin'});
     await expect(offer).toContainText('didn’t get since erp-berlin@2');
     await expect(offer).toContainText('1 event will be sent');
     await expect(page.getByRole('row', {name: /erp-berlin@3 same as @1/})).toBeVisible();
@@ -216,5 +216,43 @@ test('from an order number to a script on its webhook, and back to its previous 
     await expect(script).toContainText('event.data.shop');
     await expect(page.getByText('These name erp-berlin@3')).toContainText('Pinned');
     await expect(page.getByRole('button', {name: 'Discard changes'})).toHaveCount(0);
+
+    const offer = page.getByRole('region', {name: 'Rollback of erp-berlin'});
+    await screenshots(page, 'workbench-rolled-back');
+    await offer.getByRole('button', {name: 'Dismiss'}).click();
+    await page.reload();
+    await expect(script).toBeVisible();
+    await expect(offer).toHaveCount(0);
+  });
+
+  await test.step('real events decide, and not the sample', async () => {
+    await page.goto('/webhooks/editor?webhook=' + hook);
+    await expect(input).toContainText('4714');
+    await write(page, 'Script', scriptWith('event.data.note = event.data.note.trim();'));
+    await page.getByLabel('Name').fill('notes');
+    await node.must(200, 'PATCH', '/api/webhooks/' + hook, {plugins: []}, {'Edgerelay-Ask-First': 'false'});
+    await page.getByRole('button', {name: 'Save and attach to ERP Berlin'}).click();
+    await expectMessage(/Attached to ERP Berlin/);
+
+    await write(page, 'Script', scriptWith('event.data.note = event.data.note.trimEnd();'));
+    await write(page, 'Config', '{"limit": 1}');
+    await page.getByRole('button', {name: 'Save', exact: true}).click();
+    await page.getByRole('button', {name: 'Use this version'}).click();
+    await expectMessage(/Saved as notes@2/);
+  });
+
+  await test.step('the page says that Config was not saved', async () => {
+    await expect(page.getByText('Config is only for')).toContainText('To save it in ERP Berlin');
+    await expectUsable('workbench-config');
+  });
+
+  await test.step('TypeScript is uploaded without its types', async () => {
+    const buffer = Buffer.from('export default (event: {data: object}): object => event.data');
+    await page.goto('/webhooks/plugins');
+    await page.getByRole('button', {name: 'Upload plugin'}).click();
+    await page.getByLabel('Name').fill('typed');
+    await page.getByLabel('File (.wasm').setInputFiles({name: 'typed.ts', mimeType: 'video/mp2t', buffer});
+    await page.getByRole('button', {name: 'Upload', exact: true}).click();
+    await expect(page.getByRole('textbox', {name: 'Code of typed@1'})).toHaveText(/event\s*=>\s*event.data/);
   });
 });

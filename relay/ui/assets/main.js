@@ -23,6 +23,7 @@ import {Webhooks} from './pages/webhooks/webhooks.js';
 import {Webhook} from './pages/webhook/webhook.js';
 import {ConnectionNotice} from './frame/connection.js';
 import {PausedNotice} from './frame/paused.js';
+import {RollbackOffers} from './pages/resend/rollback-offers.js';
 import {SearchField, SearchPage, isSearching} from './pages/search/search.js';
 import {useSession, useAddress, partsOf} from './frame/frame.js';
 import {TenantSwitch, useTenantNotice} from './frame/tenant-switch.js';
@@ -187,6 +188,7 @@ function App() {
       <div class="content">
         <${SearchField} address=${address}/>
         <main id="main" tabindex="-1" aria-label=${title} ref=${main}><${ConnectionNotice}/><${PausedNotice}/>
+          <${RollbackOffers}/>
           ${hasRole(needs) ? page : html`<${AdminsOnly} title=${title}/>`}</main>
       </div>
     </div>

@@ -31,7 +31,7 @@ import {useEditForm} from '../../components/edit-form.js';
 import {examples as webhookExamples, inboundExamples} from '../../lib/examples.js';
 import {basePath} from '../../frame/base-path.js';
 import {PreviewButton, useFailureQuestion, usePush} from '../plugins/plugin-push.js';
-import {loadSource, takenNames, unusedName} from '../plugins/plugin-source.js';
+import {loadSource, nameOf, takenNames, unusedName} from '../plugins/plugin-source.js';
 import {AfterChange, RollBackButton} from '../plugins/roll-back.js';
 import {useBench} from '../trial/bench.js';
 import {TargetField, TargetNote, isInboundChoice} from '../trial/target.js';
@@ -51,12 +51,23 @@ export function TransformationPage({reference}) {
   if (!canEdit) return html`<${NotAllowed}/>`;
   if (!reference)
     return html`<${Editor} reference="" openedSource=${examples[firstExample(inbound)].source}/>`;
+  if (script.data instanceof Blob) return html`<${Compiled} reference=${reference}/>`;
   return html`<${Loaded} of=${script}>${source => html`
     <${Editor} reference=${reference} openedSource=${source.replaceAll('\r\n', '\n')}/>`}</>`;
 }
 
 const NotAllowed = () => html`<${Panel}><${Empty} title="Your key can only read">
   <p>Writing a script needs a key with the role Manage. Ask an admin for one.</p></></>`;
+
+const Compiled = ({reference}) => html`<div class="page"><h1><${Text}>${reference}</></h1>
+  <${Panel}><${Empty} title="This plugin is compiled">
+    <p>It has no source here. To change it, build it again and upload the module.</p>
+    <${Link} class="button" href=${'/webhooks/plugins/' + nameOf(reference)}>Open the plugin</></></></div>`;
+
+// ConfigNote follows a save, because a version has no config.
+const ConfigNote = ({title}) => html`<p class="note warn" role="status">
+  The script is saved, but Config is only for the test.
+  ${' '}To save it in <${Text}>${title ?? 'a webhook'}</>, attach the plugin there.</p>`;
 
 const examples = [...webhookExamples, ...inboundExamples];
 const fits = (example, inbound) => inboundExamples.includes(example) === Boolean(inbound);
@@ -95,7 +106,7 @@ function useUnloadQuestion(isChanged) {
 function Editor({reference, openedSource}) {
   const [params] = useParams();
   const [exampleIndex, setExampleIndex] = useState(firstExample(params.inbound));
-  const [name, setName] = useState(reference.split('@')[0]); // empty until the first version is saved
+  const [name, setName] = useState(nameOf(reference)); // empty until the first version is saved
   const [draft, setDraft] = useState(reference || 'new ' + exampleIndex); // each version and kind has its own
   const [savedSource, setSavedSource] = useState(openedSource);
   const [change, setChange] = useState(); // the last save or rollback
@@ -219,6 +230,7 @@ function Editor({reference, openedSource}) {
         ${saveButton(false, !isAttachMain, 'Save')}${bench.canAttach && attachButton()}</div>
     </div>
     ${change && html`<${AfterChange} change=${change}/>`}
+    ${change && !change.firstBad && !form.isBusy && bench.hasOwnConfig && html`<${ConfigNote} title=${target.title}/>`}
     ${form.error && html`<${ErrorNote} error=${form.error}/>`}
     <div class="bench">
       <form id="transformation" class="writing" novalidate onSubmit=${form.onSubmit}>

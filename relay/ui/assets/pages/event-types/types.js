@@ -13,6 +13,7 @@ import {
 } from '../../kit.js';
 import {Panel, ErrorNote, Warnings, Modal, Field, Checkbox, toast} from '../../components/parts.js';
 import {useEditForm, sourceOf} from '../../components/edit-form.js';
+import {useResult} from '../../components/use-result.js';
 import {ActionButton, SubmitButton, useForm} from '../../components/parts.js';
 import {Code, indented} from '../../components/code.js';
 import {parseJSON} from '../../api/exact-json.js';
@@ -153,15 +154,12 @@ function TypeForm({t, onSave, onClose}) {
   const form = useEditForm(name ? sourceOf(pathOf(name), t, formOf) : {values: formOf(t)}, save, {check});
   const {values, change, input, errorOf} = form;
 
-  const [lastPreview, setLastPreview] = useState();
-  const loadPreview = async () => {
-    const body = {name: values.name.trim(), ...changesOf(values, form.initial)};
-    const response = await apiRequest('POST', '/api/event-types/preview', body);
-    setLastPreview({name: values.name, schema: values.schema, response});
-    return response;
-  };
-  const preview =
-    lastPreview?.name === values.name && lastPreview.schema === values.schema && lastPreview.response;
+  const [preview, loadPreview] = useResult([values.name, values.schema], () =>
+    apiRequest('POST', '/api/event-types/preview', {
+      name: values.name.trim(),
+      ...changesOf(values, form.initial),
+    }),
+  );
   const isRefusing = preview && preview.data.refused > 0;
 
   // An endpoint publishes all types that start with its name, also those that it has not sent yet.

@@ -1,6 +1,6 @@
 // @ts-check
 // The test of a plugin at an inbound endpoint: its sample requests, and the events and the response that they cause.
-import {html, apiRequest, count, plural, Text, Time} from '../../kit.js';
+import {html, apiRequest, count, plural, query, useApi, useState, Text, Time} from '../../kit.js';
 import {Warnings} from '../../components/parts.js';
 import {Code, Json} from '../../components/code.js';
 import {Result} from './requests.js';
@@ -32,13 +32,20 @@ function fieldsOf(request) {
 
 /**
  * RequestTrial runs a source or a plugin. The first request is that of the script's example, or else the oldest kept
- * one, or the provider's sample. The other properties are those of Trial.
- * @param {{source?: string, plugin?: string, inbound: {id: string, name: string, kept_requests?: number},
+ * one, the newest stored one, or the provider's sample. The other properties are those of Trial.
+ * @param {{source?: string, plugin?: string,
+ *   inbound: {id: string, name: string, kept_requests?: number, plugin?: object},
  *   example?: {title: string, request: Sample | null}, [prop: string]: any}} props
  */
 export function RequestTrial({source, plugin, inbound: endpoint, example, ...rest}) {
   const path = `/api/inbound/${endpoint.id}/test`;
   const loadExact = async exact => ({value: (await apiRequest('POST', path, exact)).data.input, exact});
+
+  // After a plugin, an event no longer shows what the request was.
+  const [hasPlugin] = useState(Boolean(endpoint.plugin));
+  const stored = useApi(hasPlugin ? null : '/api/events' + query({event: endpoint.name + '.*', limit: 10}));
+  const newest = stored.data?.find(e => e.data);
+  const loadEvent = e => loadExact({event_id: e.id, ordering_key: e.ordering_key ?? undefined});
 
   const samples = [
     example?.request && {
@@ -51,13 +58,14 @@ export function RequestTrial({source, plugin, inbound: endpoint, example, ...res
       label: 'Oldest kept request',
       load: () => loadExact({kept: true}),
     },
+    newest && {key: 'newest', label: 'Newest request', load: () => loadEvent(newest)},
     {key: 'sample', label: 'Sample request', load: () => loadExact({})},
   ].filter(Boolean);
 
   const kind = {
     samples,
-    firstSample: samples[0],
-    loadEvent: e => loadExact({event_id: e.id, ordering_key: e.ordering_key ?? undefined}),
+    firstSample: hasPlugin || !stored.loading ? samples[0] : undefined,
+    loadEvent,
     search: {filter: {event: endpoint.name + '.*'}},
     fieldsOf,
     requestOf: fields => ({path, body: {...fields, source, plugin}}),

@@ -2,6 +2,7 @@
 import {html, useState, apiRequest, query, plural, Text} from '../../kit.js';
 import {ActionButton, Modal, Warnings} from '../../components/parts.js';
 import {Preview} from '../../components/preview.js';
+import {useResult} from '../../components/use-result.js';
 
 /**
  * useFailureQuestion returns a function that asks whether a version may go live, and the question's dialog. reason says
@@ -47,14 +48,14 @@ export const requestPreview = (name, file) =>
 
 /** PreviewButton shows what a script would change as the next version of a plugin, without saving it. */
 export function PreviewButton({name, source}) {
-  const [preview, setPreview] = useState();
-  const load = async () =>
-    setPreview(await requestPreview(name, new Blob([source], {type: 'text/javascript'})));
+  const [preview, load, close] = useResult([name, source], () =>
+    requestPreview(name, new Blob([source], {type: 'text/javascript'})),
+  );
   const {trial, webhooks} = preview?.data ?? {};
   return html`<${ActionButton} action=${load}>Preview</>
     ${
       preview &&
-      html`<${Modal} title="What this version would change" drawer onClose=${() => setPreview()}>
+      html`<${Modal} title="What this version would change" drawer onClose=${close}>
       <p>Nothing was saved or sent.${!webhooks.some(hasResult) && ' There are no events to compare.'}</p>
       ${
         trial.decision === 'error' &&

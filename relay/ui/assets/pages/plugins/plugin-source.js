@@ -2,7 +2,7 @@
 // The code of a plugin's versions, and names for new plugins.
 import {apiRequest, fetchAll} from '../../kit.js';
 
-/** @typedef {{name: string, version: number, sha256: string, language?: string}} Version */
+/** @typedef {{name: string, version: number, sha256: string, created_at: string, language?: string}} Version */
 
 /** @param {Version} version */
 export const refOf = ({name, version}) => `${name}@${version}`;

@@ -1,5 +1,5 @@
 // @ts-check
-// The durations of a plugin's calls.
+// The use of a plugin, and the durations of its calls.
 
 /** @param {number} us microseconds */
 const shortDuration = us =>
@@ -18,4 +18,17 @@ export function durationBars(durations) {
   return durations
     .map((d, i) => ({label: label(d.up_to_us, i), calls: d.calls}))
     .slice(Math.max(0, durations.findIndex(hasCalls)), durations.findLastIndex(hasCalls) + 1);
+}
+
+/**
+ * usageOf returns how all versions of a plugin are used. A node of release 0.6.0 describes only the newest one.
+ * @param {any} p
+ * @returns {{status: string, versions: number[], users: number, calls: number, errors: number}}
+ */
+export function usageOf(p) {
+  if (p.usage) return p.usage;
+
+  const users = p.used_by.length + (p.used_by_inbound?.length ?? 0);
+  const whenUsed = p.quarantined.length > 0 ? 'stopped' : p.failing ? 'failing' : 'active';
+  return {...p.stats, status: users > 0 ? whenUsed : 'unused', versions: [], users};
 }

@@ -17,15 +17,18 @@ import {
   plural,
   duration,
   hasRole,
+  etagOf,
+  navigate,
 } from '../../kit.js';
-import {Cards, ActionButton, Panel, Loaded} from '../../components/parts.js';
+import {Badge, Cards, ActionButton, Modal, Panel, Loaded} from '../../components/parts.js';
 import {Table} from '../../lists/table.js';
 import {useBench} from '../trial/bench.js';
 import {TargetField, TargetNote} from '../trial/target.js';
 import {PluginCode} from './plugin-code.js';
 import {PluginErrors} from './plugin-errors.js';
-import {refOf} from './plugin-source.js';
-import {durationBars} from './plugin-usage.js';
+import {nameOf, refOf} from './plugin-source.js';
+import {PluginStatus} from './plugin-status.js';
+import {durationBars, usageOf} from './plugin-usage.js';
 import {AfterChange, RollBackButton} from './roll-back.js';
 
 const maxUsers = 20; // that are listed
@@ -43,6 +46,10 @@ export function PluginPage({name}) {
   ];
   const found = useWebhooks(userIds);
 
+  const settings = useApi('/api/settings');
+  const rules = settings.data?.customers.plugins.filter(use => nameOf(use.name) === name) ?? [];
+  const isUnused = plugin.data && settings.data && usageOf(plugin.data).users + rules.length === 0;
+
   const reload = () => Promise.all([plugin.reload(), list.reload()]);
   useInterval(10000, plugin.reload);
   useInterval(10000, list.reload);
@@ -58,8 +65,10 @@ export function PluginPage({name}) {
   const editorOf = reference =>
     canEdit(versions.find(v => refOf(v) === reference)) ? editor + reference : undefined;
 
-  const stopped = q =>
-    html`<${Stopped} name=${name} q=${q} webhook=${found[q.webhook_id]} onChange=${reload}/>`;
+  const stopped = v =>
+    v.quarantined.map(
+      q => html`<${Stopped} name=${refOf(v)} q=${q} webhook=${found[q.webhook_id]} onChange=${reload}/>`,
+    );
   const restore =
     shown?.sha256 !== versions[0]?.sha256 &&
     html`<${RollBackButton} versions=${versions} to=${shown} onDone=${onRolledBack}>Roll back to this version</>`;
@@ -71,24 +80,41 @@ export function PluginPage({name}) {
   return html`<div class="page">
     <div class="head">
       <div class="grow"><p class="crumbs"><${Link} href="/webhooks/plugins">Plugins</> /</p>
-        <h1><${Text}>${name}</></h1></div>
+        <div class="row"><h1><${Text}>${name}</></h1>
+          ${plugin.data && html`<${PluginStatus} p=${plugin.data}/>`}</div></div>
       <div class="row">
+        ${hasRole('manage') && isUnused && html`<${DeleteButton} plugin=${plugin.data}/>`}
         ${hasRole('manage') && html`<${RollBackButton} versions=${versions} onDone=${onRolledBack}/>`}
         ${canEdit(plugin.data) && html`<${Link} class="button main" href=${editor + name}>Edit script</>`}</div>
     </div>
     ${change && html`<${AfterChange} change=${change}/>`}
     <${Loaded} of=${{...plugin, data: list.rows && plugin.data, error: plugin.error ?? list.error}}>${p => html`
-      ${p.quarantined.map(stopped)}
+      ${versions.flatMap(stopped)}
       <div class="two">
         <${PluginErrors} name=${name} webhooks=${userIds.map(id => found[id])} editorOf=${editorOf}
           hasEndpoints=${versions.some(v => v.used_by_inbound.length > 0)}
           errorCount=${versions.reduce((sum, v) => sum + v.stats.errors, 0)}/>
-        <div class="stack top"><${Users} name=${name} versions=${versions} webhooks=${found}/>
+        <div class="stack top"><${Users} name=${name} versions=${versions} webhooks=${found} rules=${rules}/>
           <${Versions} list=${list} shown=${shown}/></div></div>
       ${hasRole('manage') && shown && inspection()}
       <${Usage} stats=${p.stats}/>
       <${Details} p=${shown ?? p}/>`}</>
   </div>`;
+}
+
+function DeleteButton({plugin}) {
+  const [isOpen, setOpen] = useState(false);
+  const remove = async () => {
+    await apiRequest('DELETE', '/api/plugins/' + plugin.name, undefined, {ifMatch: etagOf(plugin)});
+    navigate('/webhooks/plugins');
+  };
+  const dialog = () => html`<${Modal} title="Delete this plugin?" onClose=${() => setOpen(false)}>
+    <p>This deletes all versions of <b class="wrap">${plugin.name}</b> with their code. It can’t be undone.</p>
+    <div class="row"><${ActionButton} class="danger" action=${remove} success="Plugin deleted">
+      Delete plugin</></div></>`;
+
+  return html`<button type="button" class="danger" onClick=${() => setOpen(true)}>Delete plugin …</button>
+    ${isOpen && dialog()}`;
 }
 
 function Stopped({name, q, webhook, onChange}) {
@@ -103,8 +129,9 @@ function Stopped({name, q, webhook, onChange}) {
   </div>`;
 }
 
-// Users lists the webhooks and inbound endpoints, each with the version that it runs.
-function Users({name, versions, webhooks}) {
+// Users lists the webhooks and inbound endpoints, each with the version that it runs. rules are the plugin's entries
+// in the settings for all customers.
+function Users({name, versions, webhooks, rules}) {
   const ofEndpoint = (v, inbound) => html`<li class="row spread">
     <${Link} href=${'/webhooks/inbound/' + inbound}>inbound endpoint ${inbound}</><code>${refOf(v)}</code></li>`;
   const ofWebhook = (v, id) => {
@@ -117,9 +144,8 @@ function Users({name, versions, webhooks}) {
   const ofCustomers = use => html`<li class="row spread">
     <${Link} href="/webhooks/settings">all webhooks of customers</><code>${use.name}</code></li>`;
 
-  const rules = useApi('/api/settings').data?.customers.plugins ?? [];
   const all = [
-    ...rules.filter(use => use.name.split('@')[0] === name).map(ofCustomers),
+    ...rules.map(ofCustomers),
     ...versions.flatMap(v => [
       ...v.used_by_inbound.map(inbound => ofEndpoint(v, inbound)),
       ...v.used_by.map(id => ofWebhook(v, id)),
@@ -139,6 +165,7 @@ function Versions({list, shown}) {
   const row = v => html`<tr key=${v.version}>
     <td><${Link} href=${'/webhooks/plugins/' + v.name + query({version: refOf(v)})} onClick=${toCode}
       aria-current=${v === shown ? 'true' : undefined}><code>${refOf(v)}</code></>
+      ${v.failing && html` <${Badge} is="failing"/>`}
       ${originOf(v) !== v && html` <span class="soft small">same as @${originOf(v).version}</span>`}</td>
     <td class="num">${count(v.stats.calls)}</td>
     <td class="num">${count(v.stats.errors)}</td>
@@ -175,7 +202,7 @@ const Details = ({p}) => html`<${Panel} title=${'Details of ' + refOf(p)}><dl>
   <dt>SHA-256</dt><dd class="mono">${p.sha256}</dd>
   <dt>Size</dt><dd>${bytes(p.size)}</dd>
   <dt>Exports</dt><dd class="mono">${p.exports.join(', ')}</dd>
-  <dt>Test at upload</dt><dd>${trialTexts[p.trial.decision]}, with a sample <code>${p.trial.event}</code>
+  <dt>Test at upload</dt><dd>${trialTexts[p.trial.decision]}, with <code>${p.trial.event}</code>
     ${p.trial.reason && html`: <${Text}>${p.trial.reason}</>`}</dd>
 </dl></>`;
 

@@ -14,7 +14,6 @@ import {
   hasRole,
 } from '../../kit.js';
 import {
-  Badge,
   Panel,
   Empty,
   Loaded,
@@ -28,29 +27,24 @@ import {
 } from '../../components/parts.js';
 import {Table} from '../../lists/table.js';
 import {usePush} from './plugin-push.js';
-
-const userCount = p => p.used_by.length + (p.used_by_inbound?.length ?? 0);
-
-// PluginStatus says whether a plugin is in use, and whether it fails or was stopped for a webhook.
-const PluginStatus = ({p}) =>
-  p.quarantined.length > 0
-    ? html`<${Badge} is="quarantined"/>`
-    : userCount(p) > 0
-      ? html`<${Badge} is=${p.failing ? 'failing' : 'active'}/>`
-      : html`<span class="badge">Not used</span>`;
+import {PluginStatus} from './plugin-status.js';
+import {usageOf} from './plugin-usage.js';
 
 const heads = html`<th>Plugin</th><th>Status</th><th class="num hide">Version</th><th class="num hide">Used by</th>
   <th class="num">Calls</th><th class="num">Errors</th><th class="num hide">Size</th><th class="hide">Uploaded</th>`;
 
 function Row({p}) {
   const href = '/webhooks/plugins/' + p.name;
+  const usage = usageOf(p);
+  const older = usage.versions.filter(version => version !== p.version).map(version => '@' + version);
   return html`<tr class="go" onClick=${() => navigate(href)}>
     <td><${Link} class="name" href=${href} onClick=${e => e.stopPropagation()}><${Text}>${p.name}</></></td>
-    <td><${PluginStatus} p=${p}/></td>
+    <td><${PluginStatus} p=${p}/>
+      ${older.length > 0 && html` <span class="soft small">${older.join(', ')} in use</span>`}</td>
     <td class="num hide">${p.version}</td>
-    <td class="num hide">${count(userCount(p))}</td>
-    <td class="num">${count(p.stats.calls)}</td>
-    <td class="num">${count(p.stats.errors)}</td>
+    <td class="num hide">${count(usage.users)}</td>
+    <td class="num">${count(usage.calls)}</td>
+    <td class="num">${count(usage.errors)}</td>
     <td class="num hide">${bytes(p.size)}</td>
     <td class="hide"><${Time} at=${p.created_at}/></td></tr>`;
 }
@@ -80,12 +74,17 @@ const FirstPlugin = () => html`<${Panel}><${Empty} title="No plugins yet">
   <p>A plugin can change the payload, add headers, or skip the event. Write one in JavaScript here, or upload a
     WebAssembly module.</p></></>`;
 
+/** typeOf returns the media type of a plugin's file, by the same endings as the CLI. @param {File} file */
+function typeOf({name}) {
+  if (/\.[cm]?js$/i.test(name)) return 'text/javascript';
+  return /\.[cm]?ts$/i.test(name) ? 'text/typescript' : 'application/wasm';
+}
+
 function Upload({onClose}) {
   const [push, question] = usePush();
   const upload = async ({name, file}) => {
-    requireFields({name, file}, {name: 'Enter a name.', file: 'Choose a .wasm or .js file.'});
-    const type = file.name.endsWith('.js') ? 'text/javascript' : 'application/wasm';
-    const {data, warnings} = await push(name.trim(), new Blob([file], {type}));
+    requireFields({name, file}, {name: 'Enter a name.', file: 'Choose a .wasm, .js or .ts file.'});
+    const {data, warnings} = await push(name.trim(), new Blob([file], {type: typeOf(file)}));
     toast(warnings?.[0] ? errorText(warnings[0]) : `${data.name}@${data.version} uploaded`);
     navigate('/webhooks/plugins/' + data.name);
   };
@@ -95,8 +94,10 @@ function Upload({onClose}) {
     <form class="stack" novalidate onSubmit=${form.onSubmit}>
       <${Field} label="Name" error=${errorOf('name')} hint="Using an existing name uploads a new version.">
         <input placeholder="redact" ...${input('name')}/></>
-      <${Field} label="File (.wasm or .js)" error=${errorOf('file')}>
-        <input type="file" accept=".wasm,.js" onChange=${e => change({file: e.target.files[0]})}/></>
+      <${Field} label="File (.wasm, .js or .ts)" error=${errorOf('file') ?? errorOf('module')}
+        hint="TypeScript is stored as JavaScript, so keep your source. For imports, use edgerelay plugins push.">
+        <input type="file" accept=".wasm,.js,.mjs,.cjs,.ts,.mts,.cts"
+          onChange=${e => change({file: e.target.files[0]})}/></>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
       <div class="row"><${SubmitButton} form=${form}>Upload</></div></form>
     ${question}</>`;

@@ -3,6 +3,7 @@
 import {html, apiRequest, etagOf, query, useWebhooks, Link, Text} from '../../kit.js';
 import {ActionButton, Modal, Warnings, isRepeatedClick, showDialog, toast} from '../../components/parts.js';
 import {CorrectionOffer} from '../resend/resend-offers.js';
+import {offerResend} from '../resend/rollback-offers.js';
 import {Previews, failsNewly, hasResult, requestPreview} from './plugin-push.js';
 import {previousOf, refOf} from './plugin-source.js';
 
@@ -59,6 +60,8 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
 
     // Every version since the target may have failed.
     const firstBad = versions.findLast(v => v.version > target.version);
+    offerResend(firstBad, saved.data.used_by);
+
     const left = await apiRequest('GET', '/api/plugins/' + refOf(replaced)).catch(() => ({})); // it may be deleted
     toast(`${refOf(saved.data)} has the code of ${refOf(target)}`);
     onDone({...saved, firstBad, replaced: left.data}, target.language && code.replaceAll('\r\n', '\n'));
@@ -72,8 +75,8 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
  * @param {{change: {data: any, warnings?: any[], firstBad?: any, replaced?: any}}} props
  */
 export function AfterChange({change: {data: saved, warnings, firstBad, replaced}}) {
-  const found = useWebhooks([...saved.used_by, ...(replaced?.used_by ?? [])]);
-  const webhooks = saved.used_by.map(id => found[id]).filter(Boolean);
+  const found = useWebhooks(replaced?.used_by);
+  const offer = () => html`<${CorrectionOffer} key=${saved.version} ids=${saved.used_by}/>`;
 
   const pinned = [
     ...(replaced?.used_by ?? []).map(id => [`/webhooks/${id}/settings#plugins`, found[id]?.name ?? id]),
@@ -88,5 +91,5 @@ export function AfterChange({change: {data: saved, warnings, firstBad, replaced}
     Failed requests may be kept for a retry at ${inbounds.map(link)}.</p>`;
 
   return html`<${Warnings} all=${warnings}/>${pinned.length > 0 && kept()}${inbounds.length > 0 && retry()}
-    <${CorrectionOffer} key=${saved.version} webhooks=${webhooks} firstBad=${firstBad}/>`;
+    ${!firstBad && offer()}`;
 }

@@ -1,7 +1,19 @@
 // @ts-check
 // The notes that offer the Resend dialog.
-import {html, useApi, useEffect, useInterval, useState, apiRequest, hasRole, query, Text} from '../../kit.js';
-import {ActionButton, Select} from '../../components/parts.js';
+import {
+  html,
+  useApi,
+  useEffect,
+  useInterval,
+  useState,
+  apiRequest,
+  hasRole,
+  plural,
+  query,
+  Text,
+} from '../../kit.js';
+import {ActionButton} from '../../components/parts.js';
+import {ResendAll} from './resend-all.js';
 import {Confirmation, lastDayOf, requestOf, ResendButton, Started, useDryRun} from './resend.js';
 
 const countingTime = 2000; // ms until the server's count has followed a change
@@ -41,37 +53,27 @@ export function UnsentOffer({w}) {
 
 /**
  * CorrectionOffer follows a saved change that may let events pass which have failed, wait or were skipped.
- * firstBad is the oldest version of a plugin that a rollback has undone.
- * @param {{webhooks: {id: string, name: string, created_at: string}[],
- *   firstBad?: {name: string, version: number, created_at: string}}} props
+ * @param {{ids: string[]}} props of the changed webhooks
  */
-export function CorrectionOffer({webhooks, firstBad}) {
-  const [chosen, setChosen] = useState('');
-  const w = webhooks.find(({id}) => id === chosen) ?? webhooks[0];
-  if (!w) return null;
+export function CorrectionOffer({ids}) {
+  const {data: w} = useApi(ids.length === 1 ? '/api/webhooks/' + ids[0] : null);
+  if (!w && ids.length < 2) return null;
 
-  const choice = html`<${Select} aria-label="Resend to" value=${w.id} onChange=${setChosen}
-    options=${webhooks.map(({id, name}) => [id, name])}/>`;
-  const name = html`<b><${Text}>${w.name}</></b>`;
-  const advice = firstBad
-    ? html`Resend the events that ${name} didn’t get since ${firstBad.name}@${firstBad.version}.`
-    : html`If this corrects a mistake, resend the events that ${name} didn’t get.`;
+  const subject = w ? html`<b><${Text}>${w.name}</></b>` : plural(ids.length, 'webhook');
   return html`<section class="note stack tight" aria-label="Earlier events">
-    <div class="row spread">
-      <p>${advice}${webhooks.length > 1 && ` The change affects ${webhooks.length} webhooks, so check each.`}</p>
-      <div class="filters">${webhooks.length > 1 && choice}</div></div>
-    <${Repair} key=${w.id} w=${w} start=${firstBad?.created_at}/></section>`;
+    <p>If this corrects a mistake, resend the events that ${subject} didn’t get.</p>
+    ${w ? html`<${Repair} w=${w}/>` : html`<${ResendAll} ids=${ids}/>`}</section>`;
 }
 
 /**
  * Repair resends the recent events of a webhook with one click.
- * @param {{w: {id: string, created_at: string}, start?: string}} props
+ * @param {{w: {id: string, created_at: string}}} props
  */
-function Repair({w, start}) {
+function Repair({w}) {
   const [job, setJob] = useState();
   const problems = useApi(hasRole('read') ? '/api/problems' + query({webhook_id: w.id, limit: 1}) : null);
   const problem = problems.data?.[0];
-  const selection = lastDayOf(w, problem, start);
+  const selection = lastDayOf(w, problem);
   const dryRun = useDryRun(job || problems.loading ? null : requestOf(w.id, selection));
   if (job) return html`<${Started} job=${job} close=${() => setJob()}/>`;
 

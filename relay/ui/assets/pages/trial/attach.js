@@ -6,6 +6,7 @@ import {useInboundAttach} from '../inbound/attach-plugin.js';
 import {nameOf} from '../plugins/plugin-source.js';
 import {useFailureQuestion} from '../plugins/plugin-push.js';
 import {parseConfig} from './json-text.js';
+import {newestEvent} from './newest-event.js';
 
 /**
  * canAttach reports whether attaching would change the target.
@@ -39,7 +40,7 @@ export function useAttach(target, test) {
     if (!tested) plugins.push({name, config, on_error: 'retry'});
     else if (test.config !== target.config) tested.config = config;
 
-    const failure = await failureOfSample(plugins.filter(isThis), sampleFor(types, webhook.events));
+    const failure = await failureOf(plugins.filter(isThis), webhook, sampleFor(types, webhook.events));
     const {data: compared} = await apiRequest('POST', path + '/preview', {plugins});
     const preview = compared.events > 0 ? {data: {webhooks: [compared]}} : undefined;
     const fails = failure || compared.newly_failing > 0;
@@ -57,10 +58,18 @@ export function useAttach(target, test) {
   return [attach, html`${question}${inboundQuestion}`];
 }
 
-// failureOfSample returns why one of a chain's entries fails on the sample of an event type, or ''.
-async function failureOfSample(uses, event) {
+// failureOf returns why one of a chain's entries fails on the sample of a type, unless a real event passes.
+async function failureOf(uses, webhook, type) {
+  const failure = await failureWith(uses, {event: type});
+  const real = failure && (await newestEvent(webhook, type));
+  if (!real) return failure;
+
+  return failureWith(uses, {event_id: real.id, ordering_key: real.ordering_key ?? undefined});
+}
+
+async function failureWith(uses, input) {
   for (const {name, config} of uses) {
-    const {data} = await apiRequest('POST', `/api/plugins/${name}/test`, {event, config});
+    const {data} = await apiRequest('POST', `/api/plugins/${name}/test`, {...input, config});
     if (data.decision === 'error') return data.reason;
   }
   return '';

@@ -1,6 +1,6 @@
 // @ts-check
 // What the editor and the page of a compiled plugin share: a target, its test, and attaching the plugin to it.
-import {html, useState} from '../../kit.js';
+import {html, useDraft, useState} from '../../kit.js';
 import {indented} from '../../components/code.js';
 import {canAttach, useAttach} from './attach.js';
 import {DeliveryTrial} from './delivery-trial.js';
@@ -15,7 +15,7 @@ import {useTarget} from './target.js';
  */
 export function useBench(name, versions, example) {
   const [state, setState] = useState({});
-  const [entered, setEntered] = useState({}); // the configs, by the choice of the target
+  const [entered = {}, setEntered] = useDraft(name ? 'configs ' + name : undefined); // by the choice of the target
 
   // Of several webhooks, the wrong one would be too easy to change.
   const deliveries = state.event?.deliveries ?? [];
@@ -25,7 +25,8 @@ export function useBench(name, versions, example) {
   const exampleConfig = target.isInbound ? example?.request?.config : undefined;
   const firstConfig = target.isInbound ? indented(exampleConfig ?? '') : (entered[''] ?? '');
   const config = entered[target.choice] ?? (target.uses.length > 0 ? target.config : firstConfig);
-  const enter = text => setEntered(now => ({...now, [target.choice]: text}));
+  const enter = text => setEntered({...entered, [target.choice]: text});
+  const hasOwnConfig = config.trim() !== target.config;
 
   const [attachTo, dialogs] = useAttach(target, {config, fields: state.fields, exampleConfig});
   const attach = async saved => {
@@ -34,7 +35,8 @@ export function useBench(name, versions, example) {
     if (!isAttached) return false;
 
     target.choose(choice);
-    setEntered(now => ({...now, '': undefined, [choice]: undefined}));
+    const others = Object.entries(entered).filter(([key]) => key !== '' && key !== choice);
+    setEntered(others.length > 0 ? Object.fromEntries(others) : undefined);
     versions.reload();
     return true;
   };
@@ -50,5 +52,14 @@ export function useBench(name, versions, example) {
     );
   };
 
-  return {target, state, config, canAttach: canAttach(target, name, config), attach, dialogs, drawTrial};
+  return {
+    target,
+    state,
+    config,
+    hasOwnConfig,
+    canAttach: canAttach(target, name, config),
+    attach,
+    dialogs,
+    drawTrial,
+  };
 }

@@ -1,9 +1,10 @@
 // @ts-check
 // The test of a plugin with an event: its samples, and the request that a webhook would send.
-import {html, apiRequest, query, useEventTypes, Text} from '../../kit.js';
+import {html, apiRequest, query, useApi, useEventTypes, Text} from '../../kit.js';
 import {Badge} from '../../components/parts.js';
 import {Code, Diff, Json} from '../../components/code.js';
 import {canTest, sampleFor} from '../../components/samples.js';
+import {newestEvent} from './newest-event.js';
 import {Trial} from './trial.js';
 
 /** @typedef {import('./trial.js').Input} Input */
@@ -36,6 +37,17 @@ function sourceOf({name, sample}) {
   return {key: name, label: sample ? name : `${name} (newest event)`, load};
 }
 
+/** @param {string} key the JSON of newestEvent's arguments */
+async function loadNewest(key) {
+  const {subscriber, type} = JSON.parse(key);
+  const e = await newestEvent(subscriber, type).catch(() => undefined); // then the sample will do
+  if (!e) return {data: []};
+
+  // The user has not chosen this event, so it must not suggest a webhook.
+  const load = async () => ({...inputOf(e), event: undefined});
+  return {data: [{key: 'newest ' + e.id, label: `Newest event (${e.event})`, load}]};
+}
+
 // fieldsOf refuses fields that would change more than the event.
 function fieldsOf(value) {
   const known = ['event', 'data', 'ordering_key', 'customer', 'channels'];
@@ -48,18 +60,27 @@ function fieldsOf(value) {
 
 /**
  * DeliveryTrial runs a source or a plugin, such as cents@2. The webhook gives the URL and the headers, and the first
- * sample fits it. The other properties are those of Trial.
- * @param {{source?: string, plugin?: string, webhook?: {id: string, events: string[]}, [prop: string]: any}} props
+ * input fits it: a real event, or else a sample. The other properties are those of Trial.
+ * @param {{source?: string, plugin?: string, webhook?: import('./newest-event.js').Subscriber & {id: string},
+ *   [prop: string]: any}} props
  */
 export function DeliveryTrial({source, plugin, webhook, ...rest}) {
-  const [types = []] = useEventTypes({expected: true});
+  const [loadedTypes] = useEventTypes({expected: true});
+  const types = loadedTypes ?? [];
   const samples = types.filter(canTest).map(sourceOf);
   const first = sampleFor(types, webhook?.events ?? []) ?? sampleFor(types, ['*']);
 
+  const {events, channels, customer} = webhook ?? {events: ['*']};
+  const search = {subscriber: {events, channels, customer}, type: first};
+  const {data: newest} = useApi(loadedTypes ? JSON.stringify(search) : null, {
+    get: loadNewest,
+    keepOld: true,
+  });
+
   const path = plugin ? `/api/plugins/${plugin}/test` : '/api/plugins/test';
   const kind = {
-    samples,
-    firstSample: samples.find(sample => sample.key === first),
+    samples: [...(newest ?? []), ...samples],
+    firstSample: newest && (newest[0] ?? samples.find(sample => sample.key === first)),
     loadEvent,
     search: {preferred: webhook?.events},
     fieldsOf,

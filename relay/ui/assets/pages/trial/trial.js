@@ -144,7 +144,8 @@ function InputPanel({kind, input, config, onConfig}) {
     ${
       onConfig &&
       html`<div class="pane" hidden=${tab !== 'config'}>
-      <p class="choosers soft small">Optional JSON, which a script reads as ctx.config.</p>
+      <p class="choosers soft small">
+        JSON for this test, which a script reads as ctx.config. Only Attach saves it.</p>
       <${CodeEditor} label="Config" isJSON value=${config} onInput=${onConfig}/></div>`
     }
   </section>`;
@@ -154,6 +155,7 @@ function ResultPanel({kind, run: {result, error: runError, isOld}, inputError, c
   const [chosen, choose] = useState(kind.views[0][0]);
   const [, , View] = kind.views.find(([id]) => id === chosen);
 
+  // While the next result is on its way, the old one is grey. Removing it would make the page jump with each key.
   const error = inputError ?? runError;
   const failure = !error && result && kind.failureOf(result);
   const isRunning = isOld && !inputError;
@@ -166,14 +168,15 @@ function ResultPanel({kind, run: {result, error: runError, isOld}, inputError, c
       ${failure && html`<p class="note bad wrap"><${Text}>${failure}</></p>`}`;
   };
   const log = () => html`<div class="logs" role="group" aria-label="Log"><${Logs} all=${result.logs}/></div>`;
-  const details = () => html`<div class=${'stack tight' + (error ? ' outdated' : '')}>
+  const details = () => html`<div class=${'stack tight' + (error || isOld ? ' outdated' : '')}>
     ${result.logs.length > 0 && log()}<${View} result=${result}/></div>`;
 
   return html`<section class="panel pane" aria-label="Result" aria-busy=${isRunning}>
     <header><h2>Result</h2><span class="soft small">${isRunning ? 'Running …' : 'Nothing is sent.'}</span>
       <${Choices} label="View" options=${kind.views} value=${chosen} onChange=${choose}/></header>
     <div class="output" tabindex="0" role="group" aria-label="Output">
-      <div class="stack tight" role="status">${status()}</div>${children}${result && details()}</div>
+      <div class=${'stack tight' + (isRunning ? ' outdated' : '')} role="status">${status()}</div>
+      ${children}${result && details()}</div>
   </section>`;
 }
 

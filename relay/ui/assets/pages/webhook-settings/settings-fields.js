@@ -12,6 +12,7 @@ import {
 } from '../../kit.js';
 import {Panel, Fault, Field, Checkbox, Select, ActionButton, Loaded} from '../../components/parts.js';
 import {sampleFor} from '../../components/samples.js';
+import {useResult} from '../../components/use-result.js';
 import {TypePicker} from '../../components/typepicker.js';
 import {RetryPreset} from './retries.js';
 import {kindOf, kinds, numbers, simpleSettings} from './settings-table.js';
@@ -277,19 +278,12 @@ function filterExample(types = [], patterns) {
 
 // Filter edits the filter expression, and tests it with a sample event before it is saved.
 function Filter({w, value, error, example, onInput}) {
-  const [result, setResult] = useState(),
-    [testError, setTestError] = useState();
-  const test = async () => {
-    setResult();
-    setTestError();
-    try {
-      const path = `/api/webhooks/${w.id}/filter/test`;
-      setResult((await apiRequest('POST', path, {filter: value.trim()})).data);
-    } catch (error) {
+  const [{data: result, testError} = {}, test] = useResult([value.trim(), w.events], () =>
+    apiRequest('POST', `/api/webhooks/${w.id}/filter/test`, {filter: value.trim()}).catch(error => {
       if (error.field !== 'filter') throw error;
-      setTestError(error.message);
-    }
-  };
+      return {testError: error.message};
+    }),
+  );
   const text =
     result && (result.error || `The ${result.event} sample ${result.matches ? 'matches' : 'doesn’t match'}.`);
   const hint = `A CEL expression, for example ${example}. Leave empty to receive all subscribed events.`;

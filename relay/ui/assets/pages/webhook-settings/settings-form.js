@@ -8,6 +8,7 @@ import {formOf, changedFields, parseForm} from './settings-fields.js';
 import {kindOf} from './settings-table.js';
 import {Panels, shownSections} from './sections.js';
 import {Preview} from '../../components/preview.js';
+import {useResult} from '../../components/use-result.js';
 import {SecretRotation} from './rotate.js';
 import {Verification} from '../create-webhook/secret.js';
 import {DeleteWebhook} from './delete-webhook.js';
@@ -133,15 +134,13 @@ function useSection(first) {
 
 // PreviewButton shows what the unsaved changes would do with the newest events.
 function PreviewButton({w, form}) {
-  const [preview, setPreview] = useState();
-  const load = async () =>
-    setPreview(
-      await apiRequest('POST', `/api/webhooks/${w.id}/preview`, changedFields(form.initial, form.values)),
-    );
+  const [preview, load, close] = useResult(form.values, () =>
+    apiRequest('POST', `/api/webhooks/${w.id}/preview`, changedFields(form.initial, form.values)),
+  );
   return html`<${ActionButton} action=${load}>Preview</>
     ${
       preview &&
-      html`<${Modal} drawer title="What the changes would do" onClose=${() => setPreview()}>
+      html`<${Modal} drawer title="What the changes would do" onClose=${close}>
         <${Warnings} all=${preview.warnings}/><${Preview} of=${preview.data}/></>`
     }`;
 }
@@ -158,5 +157,5 @@ export const SaveBar = ({w, form}) => html`<div class="bar stack tight">
 
 // NotesBar takes the place of the SaveBar after saving, so that the notes are in sight.
 const NotesBar = ({w, warnings, offersResend, onClose}) => html`<div class="bar stack tight">
-  <${Warnings} all=${warnings}/>${offersResend && html`<${CorrectionOffer} webhooks=${[w]}/>`}
+  <${Warnings} all=${warnings}/>${offersResend && html`<${CorrectionOffer} ids=${[w.id]}/>`}
   <div class="row"><button type="button" onClick=${onClose}>Hide</button></div></div>`;

@@ -13,6 +13,7 @@ import {
 import {Panel, Select, ActionButton} from '../../components/parts.js';
 import {matchesType} from '../../components/typepicker.js';
 import {canTest, sampleFor} from '../../components/samples.js';
+import {useResult} from '../../components/use-result.js';
 import {Attempt} from '../attempts/attempt.js';
 import {kindOf} from '../webhook-settings/settings-table.js';
 import {failureText} from '../../text/delivery-error.js';
@@ -30,8 +31,7 @@ const resultText = ({status, response_code: code, rule}, url) => {
  */
 export function SendTest({w, clicks, onClose}) {
   const [types, typesError] = useEventTypes({expected: true}),
-    [event, setEvent] = useState(''),
-    [result, setResult] = useState();
+    [event, setEvent] = useState('');
   const button = useRef(),
     header = useHeaderName('Test');
   const isReady = Boolean(types || typesError);
@@ -46,10 +46,11 @@ export function SendTest({w, clicks, onClose}) {
   const order = name => (matchesType(w.events, name) ? 0 : 1);
   const options = samples.toSorted((a, b) => order(a) - order(b)).map(name => [name, label(name)]);
   if (!initial) options.unshift(['', 'Default']); // the node chooses
-  const send = async () => {
-    setResult();
-    setResult((await apiRequest('POST', `/api/webhooks/${w.id}/test`, {event: event || initial})).data);
-  };
+  const body = {event: event || initial};
+  const [result, send] = useResult(
+    [body, w.url, w.plugins],
+    async () => (await apiRequest('POST', `/api/webhooks/${w.id}/test`, body)).data,
+  );
   return html`<${Panel} title="Send a test event"
       actions=${html`<button class="mini" onClick=${onClose}>Close</button>`}><div class="stack">
     <div class="row">
