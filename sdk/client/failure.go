@@ -24,6 +24,8 @@ type Failure struct {
 	LastError        string `json:"last_error"`
 	Status           string `json:"status"`      // dead replaying replayed dismissed
 	WillResend       bool   `json:"will_resend"` // edgerelay will resend it by itself
+	// DeliveryStatus says how a replayed delivery has ended, such as succeeded or filtered. It may be empty.
+	DeliveryStatus string `json:"delivery_status"`
 	// References has up to three references of the event, unless its data is gone or hidden.
 	References []Reference `json:"references"`
 	// Payload is the request body that was not delivered.

@@ -120,8 +120,10 @@ func newResources(opt *Options) *resources {
 		MaxEventBytes: opt.MaxEventBytes,
 		DryRuns:       opt.Plugins,
 	}
-	s.events = &events.Service{Partitions: opt.Partitions, Jobs: s.jobs, Judge: opt.Judge, Waits: s.waits}
 	s.attempts = &attempts.Service{Chains: dryRuns}
+	s.events = &events.Service{
+		Partitions: opt.Partitions, Jobs: s.jobs, Judge: opt.Judge, Waits: s.waits, Attempts: s.attempts,
+	}
 	s.failures = &failures.Service{Partitions: opt.Partitions, Jobs: s.jobs}
 	s.live = &live.Service{Streams: opt.Streams, Health: opt.Health, Authenticator: opt.Authenticator}
 	s.stats = &stats.Service{Judge: opt.Judge, Backlogs: opt.Backlogs}

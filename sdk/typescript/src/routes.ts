@@ -610,7 +610,8 @@ export class Routes extends Caller {
    * null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the
    * search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these
    * deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its
-   * requests searches all fields in the `data` of the next `limit` events in its list.
+   * requests searches up to `limit` events of its list: all fields in their `data`, and the bodies that plugins made in
+   * their last attempts. It gets 429 if it has used up its time for plugins.
    */
   listEvents(query?: ListEventsQuery, options?: CallOptions): AsyncGenerator<Event> {
     return this.list('/api/events', query, options);

@@ -79,6 +79,8 @@ export interface Attempt {
   next_attempt_at: string | null;
   /** Present if the delivery has failed and an automatic resend was scheduled after this attempt. */
   will_resend?: true;
+  /** Present if the event was erased, so it can't be resent. */
+  erased?: true;
 }
 
 export interface AttemptBatch {
@@ -646,6 +648,8 @@ export interface Event {
    * same `ordering_key`. Only if there is one.
    */
   response_to?: string;
+  /** The request body in which `ref` was found. Only for the key of a portal link, if plugins made the body. */
+  sent_body?: string;
   /** The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one. */
   traceparent?: string;
   ordering_key: string | null;
@@ -750,6 +754,11 @@ export interface Failure {
   last_response_code: number | null;
   last_error: string | null;
   status: 'dead' | 'replaying' | 'replayed' | 'dismissed';
+  /**
+   * With the status `replayed`: how the delivery has ended, if that is still stored. `skipped` replaces `superseded`
+   * for the key of a portal link if the webhook has plugins.
+   */
+  delivery_status?: 'succeeded' | 'filtered' | 'superseded' | 'cancelled' | 'skipped';
   /** Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`. */
   will_resend?: true;
   /** The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins. */
@@ -1305,7 +1314,10 @@ export interface ListAttemptsQuery {
   event_id?: string;
   /** Only attempts with this response status. */
   response_code?: number;
-  /** Search in the events' data, ignoring case. At most 200 bytes. */
+  /**
+   * Search in the events' data, ignoring case. At most 200 bytes. If plugins may have changed an event, the key of a
+   * portal link searches the request's body instead.
+   */
   text?: string;
   /** Only rows from this time on, as RFC 3339 or Unix seconds. */
   since?: string | Date | number;

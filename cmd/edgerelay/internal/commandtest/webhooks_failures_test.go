@@ -40,3 +40,25 @@ func TestFailuresOfAllWebhooks(t *testing.T) {
 		clitest.Run(t, n.URL, "jobs", "list").Want(t, 0, results)
 	})
 }
+
+func TestFailuresSayHowTheirResendsEnded(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		rc := servertest.ReceiveOnceRepaired(t)
+		w := n.Subscribe(t, rc.URL, `,"auto_replay":false,"max_retries":1`)
+		for _, key := range []string{"same", "same", "other"} {
+			n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","ordering_key":"`+key+`","data":{}}`)
+		}
+		count := func(text string) int {
+			return strings.Count(clitest.Run(t, n.URL, "webhooks", "failures").Want(t, 0).Out, text)
+		}
+		servertest.Eventually(t, "the failures", func() bool { return count("fail_") == 3 })
+
+		rc.Repaired.Store(true)
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"ordered":true,"latest_only":{"events":["order.*"]}}`)
+		n.Must(t, 200, "POST", "/api/webhooks/"+w.ID+"/replay", `{"all":true}`, servertest.Confirmed)
+		servertest.Eventually(t, "the outcomes", func() bool {
+			return count(" delivered ") == 2 && count(" skipped for a newer event ") == 1
+		})
+	})
+}

@@ -16,7 +16,7 @@ import (
 type webhookFailuresCmd struct {
 	ID           string   `arg:"" optional:"" name:"webhook" help:"Name or id of the webhook. Without it: all webhooks."`
 	Causes       bool     `help:"Count the failed deliveries by HTTP status and error."`
-	Status       string   `enum:"failed,waiting,delivered,dismissed," default:"" placeholder:"STATUS" help:"Only those that are still failed, were dismissed, or are waiting or delivered after a resend."`
+	Status       string   `enum:"failed,waiting,delivered,dismissed," default:"" placeholder:"STATUS" help:"Only those that are still failed, were dismissed, or are waiting or delivered (or skipped) after a resend."`
 	Event        string   `placeholder:"TYPE" help:"Only events of this type, or order.*."`
 	ResponseCode int      `placeholder:"CODE" help:"Only deliveries whose last attempt got this HTTP status."`
 	Error        string   `placeholder:"ERROR" help:"Only deliveries that failed with this error, such as timeout."`
@@ -27,6 +27,9 @@ type webhookFailuresCmd struct {
 
 // failureStatuses has the API's values for those of --status.
 var failureStatuses = map[string]string{"waiting": "replaying", "delivered": "replayed"}
+
+// skipReasons has what follows the status of a failure whose resend was skipped.
+var skipReasons = map[string]string{"filtered": " by the filter or a plugin", "superseded": " for a newer event"}
 
 // Run lists the failed deliveries, or their causes.
 func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
@@ -51,7 +54,8 @@ func (c *webhookFailuresCmd) Run(ctx context.Context, s *cli.Session) error {
 		failures, columns = s.FindAllFailures(ctx, f), slices.Insert(columns, 1, "WEBHOOK")
 	}
 	return cli.PrintList(s, failures, c.Limit, func(f *client.Failure) client.Answer { return f.Answer }, columns, func(f *client.Failure) []string {
-		status := cli.DeliveryStatus(f.Status) + cli.WillResend(f.WillResend)
+		status := cli.DeliveryStatus(cmp.Or(f.DeliveryStatus, f.Status)) + skipReasons[f.DeliveryStatus] +
+			cli.WillResend(f.WillResend)
 		cells := []string{f.ID, status, cli.LocalTime(f.FailedAt), strconv.Itoa(f.Attempts), cli.OrDash(f.LastResponseCode), f.Event, f.EventID, cli.OrDash(f.LastError), dataLine(f)}
 		if id == "" {
 			return slices.Insert(cells, 1, f.WebhookName)

@@ -8,6 +8,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Service has what the handlers need besides the request.
@@ -49,6 +50,8 @@ func (h Handler) List(w *relay.Webhook) error {
 		return err
 	}
 	defer bodies.stop()
+	bodies.isSearch = f.ForCustomer && f.Text != ""
+	text := partitionstate.NewTextMatcher(f.Text)
 
 	list := web.PagedList[relay.Attempt, evidenceKey, evidence]{
 		Read: func(window web.Window) (query.Results[web.Rows[relay.Attempt]], error) {
@@ -63,6 +66,11 @@ func (h Handler) List(w *relay.Webhook) error {
 			s, err := bodies.newJSON(a, stored)
 			if err != nil {
 				return nil, err
+			}
+
+			inBody := bodies.isSearch && !a.Test && (stored.Event == nil || f.hidesData(h.Node.Registry, stored.Event))
+			if inBody && !text.In([]byte(s.requestText())) {
+				return nil, nil
 			}
 			return s.HideInternals(h.Request), nil
 		},

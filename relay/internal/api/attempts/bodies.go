@@ -40,6 +40,7 @@ type bodies struct {
 	Handler
 	webhook   *relay.Webhook
 	steps     bool // the input and output of each plugin were requested
+	isSearch  bool // a body must not be left out for lack of time
 	until     time.Time
 	clientCtx context.Context // from ClientContext
 	stop      func()
@@ -77,6 +78,7 @@ func (b *bodies) newJSON(a *relay.Attempt, stored evidence) (*JSON, error) {
 		return s, nil
 	}
 
+	s.Erased = e != nil && e.ErasedAt != 0
 	revision, chained := ChainOf(b.Node.Registry, a, v, e)
 	if b.webhook.Deleted && v == nil && s.Request != nil && e != nil && e.Data != nil {
 		// The chains are gone with the webhook, so only the proof can tell that no plugin has changed the request.
@@ -165,11 +167,13 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 	switch {
 	case errors.Is(err, context.Canceled):
 		return web.ErrClientGone
+	case b.isSearch && errors.Is(err, context.DeadlineExceeded):
+		return relay.Overloaded(1, "the node is busy; wait a moment, then search again")
 	case errors.Is(err, context.DeadlineExceeded):
 		b.explainNotRebuilt(s, "running the plugins of this page again took longer than 1 s; "+
 			"request fewer attempts, for example with event_id")
 		return nil
-	case ok && busy.Code == relay.CodeOverloaded:
+	case ok && busy.Code == relay.CodeOverloaded && !b.isSearch:
 		b.explainNotRebuilt(s, busy.Message)
 		return nil
 	case err != nil:

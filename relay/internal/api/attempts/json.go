@@ -67,6 +67,7 @@ type JSON struct {
 	CreatedAt           any               `json:"created_at"`
 	NextAttemptAt       any               `json:"next_attempt_at"`
 	WillResend          bool              `json:"will_resend,omitempty"`
+	Erased              bool              `json:"erased,omitempty"`
 }
 
 func attemptStatus(s relay.State) string {

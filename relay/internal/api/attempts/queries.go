@@ -11,6 +11,7 @@ import (
 	"github.com/omnisales/edgerelay/relay/internal/query"
 	"github.com/omnisales/edgerelay/relay/internal/state"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
+	"github.com/omnisales/edgerelay/relay/webhooks/registry"
 )
 
 // logFilter selects attempts of a webhook.
@@ -33,6 +34,12 @@ func (f *logFilter) passes(a *relay.Attempt) bool {
 
 func (f *logFilter) passesNamed(a *relay.Attempt) bool {
 	return (f.Event == "" || a.EventType == f.Event) && (f.EventID == "" || a.EventID == f.EventID)
+}
+
+// hidesData reports whether the sender's search must not read an event's data, because plugins may have removed some.
+func (f *logFilter) hidesData(webhooks *registry.Registry, e *relay.Event) bool {
+	return f.ForCustomer &&
+		(f.HasPlugins || hadPlugins(webhooks, f.Webhook, e) || webhooks.LastPluginRemoval(f.Webhook).Follows(e))
 }
 
 // eventHeaderRows is the cost of loading an attempt's event, in rows.

@@ -19,7 +19,8 @@ const (
 type textSearch struct {
 	text   *partitionstate.TextMatcher // nil: everything matches
 	reader state.Reader
-	// visible reports whether the sender may search the data of an event. nil: that of all events.
+	// visible reports whether the sender may search the data of an event. nil: that of all events. The attempts of other
+	// events all pass, and Handler.List searches their request bodies.
 	visible func(*relay.Event) bool
 	events  map[uint64]bool // by sequence
 	rows    int             // cost of the search so far
@@ -30,8 +31,8 @@ func newTextSearch(source query.Source, f *logFilter) *textSearch {
 	if f.Text != "" {
 		s.text = partitionstate.NewTextMatcher(f.Text)
 	}
-	if f.ForCustomer { // otherwise it could confirm a guess of data that a plugin has removed
-		s.visible = func(e *relay.Event) bool { return !f.HasPlugins && !hadPlugins(source.Registry(), f.Webhook, e) }
+	if f.ForCustomer {
+		s.visible = func(e *relay.Event) bool { return !f.hidesData(source.Registry(), e) }
 	}
 	return s
 }
@@ -41,6 +42,13 @@ func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
 	if s.text == nil || known && !a.Test {
 		return found || !known, nil
 	}
+	if s.visible != nil && !a.Test {
+		s.rows += eventHeaderRows
+		if e, err := partitionstate.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
+			return e != nil, err
+		}
+	}
+
 	data, err := s.data(a)
 	if err != nil {
 		return false, err
@@ -54,15 +62,10 @@ func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
 	return found, nil
 }
 
-// data returns the data of an attempt's event, or nil if it was deleted or is not visible. Events of tests are not
-// stored, so for a test it returns the request body.
+// data returns the data of an attempt's event, or nil if it was deleted. Events of tests are not stored, so
+// for a test it returns the request body.
 func (s *textSearch) data(a *relay.Attempt) ([]byte, error) {
 	if !a.Test {
-		if s.visible != nil {
-			if e, err := partitionstate.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
-				return nil, err
-			}
-		}
 		return partitionstate.LoadData(s.reader, a.Sequence)
 	}
 

@@ -36,18 +36,29 @@ func (f *eventFilter) limitToCustomer(r *web.Request) error {
 }
 
 // customerSearch is a customer's search by reference. It leaves out rows of the customer's list, and reads only the
-// data that these rows show. The partitions never get the value, because their index has all events of the tenant:
-// the place at which a page ends would confirm a guess of data that the customer was not sent.
+// data that these rows show, and the request bodies that the customer's logs show.
+//
+// The value decides nothing else, or the end of a page or the time that it takes would confirm a guess of data that the
+// customer was not sent. So the partitions never get the value, and bodies are rebuilt even if the event lacks it.
 type customerSearch struct {
 	spellings []reference.Value
 	fields    map[string][]string // by event type
 	anywhere  *regexp.Regexp      // the customer can't know the references, so a whole value in any field counts too
+	word      *regexp.Regexp      // plugins can make any format, so a whole word in a body counts
+	bodies    *attempts.SentBodies
 }
 
-func newCustomerSearch(wanted *partitionstate.Reference) *customerSearch {
-	spellings := append(reference.OtherSpellings(wanted.Value), reference.NewValue(wanted.Value))
+func newCustomerSearch(wanted *partitionstate.Reference, bodies *attempts.SentBodies) *customerSearch {
 	value := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(wanted.Value, "#"), "?"))
-	return &customerSearch{spellings, wanted.Fields, regexp.MustCompile(`(?i)":"?#?` + value + `"?[,}]`)}
+	const edge = `[^\pL\pN_.@-]`
+
+	return &customerSearch{
+		spellings: append(reference.OtherSpellings(wanted.Value), reference.NewValue(wanted.Value)),
+		fields:    wanted.Fields,
+		anywhere:  regexp.MustCompile(`(?i)":"?#?` + value + `"?[,}]`),
+		word:      regexp.MustCompile(`(?i)(^|` + edge + `)` + value + `\.?($|` + edge + `)`),
+		bodies:    bodies,
+	}
 }
 
 // finds reports whether a result of customerEvent has the reference.
@@ -55,6 +66,23 @@ func (s *customerSearch) finds(shown *relay.Event) bool {
 	return s.anywhere.Match(shown.Data) || slices.ContainsFunc(s.spellings, func(v reference.Value) bool {
 		return v.FieldIn(s.fields[shown.Type], shown.Data) != ""
 	})
+}
+
+// findSent returns the body with the reference that one of an event's last attempts has sent, or "".
+func (s *customerSearch) findSent(webhooks *registry.Registry, l *listed, loaded listedEvent) (string, error) {
+	for _, d := range l.Deliveries {
+		last, attempted := loaded.Last[d.Webhook]
+		w := webhooks.Webhook(d.Webhook)
+		if !attempted || w == nil {
+			continue
+		}
+
+		body, err := s.bodies.Of(w, loaded.Event, last)
+		if err != nil || s.word.MatchString(body) {
+			return body, err
+		}
+	}
+	return "", nil
 }
 
 // customerDeliveries returns the deliveries of an event that the customer may see.

@@ -24,6 +24,7 @@ type Service struct {
 	Jobs       *jobs.Service
 	Judge      *attention.Judge
 	Waits      *waits.Service
+	Attempts   *attempts.Service
 }
 
 // Finder finds events by their ids. partition.Events implements it.
@@ -78,6 +79,8 @@ type HeadJSON struct {
 	FailedFilters int `json:"failed_filters,omitempty"`
 	// ResponseTo is the id of the event whose delivery had this event as its response.
 	ResponseTo string `json:"response_to,omitempty"`
+	// SentBody is the request body in which a customer's search has found its value.
+	SentBody string `json:"sent_body,omitempty"`
 }
 
 // NewHeadJSON returns the JSON of an event that has matched some webhooks. A new event has no known deliveries.

@@ -110,7 +110,9 @@ func (h Handler) List() error {
 
 	var search *customerSearch
 	if f.Viewer != "" && f.Reference != nil {
-		search = newCustomerSearch(f.Reference)
+		bodies, stop := h.Attempts.For(h.Request).SentBodies()
+		defer stop()
+		search = newCustomerSearch(f.Reference, bodies)
 		f.Reference = nil
 	}
 
@@ -118,7 +120,7 @@ func (h Handler) List() error {
 	list := web.PagedList[listed, listedKey, listedEvent]{
 		Read:     func(w web.Window) (query.Results[web.Rows[listed]], error) { return f.read(h.Node.Partitions, w) },
 		Position: func(l *listed) (uint64, int64) { return l.Sequence, l.AcceptedAt },
-		Key:      func(l *listed) listedKey { return l.key(&lookups) },
+		Key:      func(l *listed) listedKey { return l.key(&lookups, search != nil) },
 		Loader:   listedLoader,
 		Show:     func(l *listed, loaded listedEvent) (any, error) { return h.newListedJSON(l, loaded, search) },
 		IsSearch: f.isSearch(),
@@ -131,9 +133,12 @@ func (h Handler) List() error {
 const maxCodeLookups = 500
 
 // key returns what must be loaded to show the event. Only unfinished deliveries lack their response code.
-func (l *listed) key(lookups *int) listedKey {
+func (l *listed) key(lookups *int, withBodies bool) listedKey {
 	key := listedKey{Sequence: l.Sequence}
 	for _, d := range l.Deliveries {
+		if withBodies {
+			key.BodiesOf = append(key.BodiesOf, d.Webhook)
+		}
 		if !d.State.Terminal() && d.Attempts > 0 && d.StatusCode == 0 && *lookups > 0 {
 			key.CodesOf = append(key.CodesOf, d.Webhook)
 			*lookups--
@@ -158,12 +163,18 @@ func (h Handler) newListedJSON(l *listed, loaded listedEvent, search *customerSe
 		}
 		shown = h.customerEvent(e, l.Deliveries)
 	}
+
+	head := NewHeadJSON(h.Node.Types, h.Node.Registry, shown, l.Matched, l.Deliveries...)
 	if search != nil && !search.finds(shown) {
-		return nil, nil
+		body, err := search.findSent(h.Node.Registry, l, loaded)
+		if body == "" {
+			return nil, err
+		}
+		head.SentBody = body
 	}
 
 	for i, d := range l.Deliveries {
 		l.Deliveries[i].StatusCode = cmp.Or(d.StatusCode, loaded.Codes[d.Webhook])
 	}
-	return h.newJSON(NewHeadJSON(h.Node.Types, h.Node.Registry, shown, l.Matched, l.Deliveries...), e, l.Deliveries)
+	return h.newJSON(head, e, l.Deliveries)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/api/attempts"
 	"github.com/omnisales/edgerelay/relay/internal/api/eventtypes"
 	"github.com/omnisales/edgerelay/relay/internal/api/web"
 	"github.com/omnisales/edgerelay/relay/internal/query"
@@ -85,11 +86,13 @@ var listQuery = query.Define("events", func(s query.Source, f *eventFilter) (par
 type listedKey struct {
 	Sequence uint64
 	CodesOf  []uint32 // webhooks
+	BodiesOf []uint32 `json:",omitempty"` // webhooks whose last attempts are wanted, if plugins may have handled them
 }
 
 type listedEvent struct {
 	Event *relay.Event
-	Codes map[uint32]int // of the last attempts, by webhook
+	Codes map[uint32]int             // of the last attempts, by webhook
+	Last  map[uint32]attempts.Logged `json:",omitempty"` // see listedKey.BodiesOf
 }
 
 var listedLoader = query.DefineLoader("events.listed", func(s query.Source, key listedKey) (listedEvent, int, error) {
@@ -98,23 +101,41 @@ var listedLoader = query.DefineLoader("events.listed", func(s query.Source, key 
 		return listedEvent{}, 0, err
 	}
 
-	codes, err := lastCodes(s, key)
-	return listedEvent{e, codes}, eventtypes.SizeOf(e), err
+	key.BodiesOf = slices.DeleteFunc(slices.Clone(key.BodiesOf), func(webhook uint32) bool {
+		w := s.Registry().Webhook(webhook)
+		return w == nil || !attempts.HasOrHadPlugins(s.Registry(), w, e)
+	})
+	loaded := listedEvent{Event: e}
+	size, err := loaded.loadLastAttempts(s, key)
+	return loaded, eventtypes.SizeOf(e) + size, err
 })
 
-func lastCodes(s query.Source, key listedKey) (map[uint32]int, error) {
-	if len(key.CodesOf) == 0 {
-		return nil, nil
+// loadLastAttempts sets Codes and Last, and returns their approximate size.
+func (l *listedEvent) loadLastAttempts(s query.Source, key listedKey) (size int, err error) {
+	webhooks := slices.Concat(key.CodesOf, key.BodiesOf)
+	if len(webhooks) == 0 {
+		return 0, nil
 	}
 	newest, err := partitionstate.LatestDetails(s, key.Sequence)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 
-	last, err := partitionstate.LastAttempts(s, key.Sequence, newest, key.CodesOf)
-	codes := map[uint32]int{}
+	last, err := partitionstate.LastAttempts(s, key.Sequence, newest, webhooks)
+	l.Codes = map[uint32]int{}
+	l.Last = map[uint32]attempts.Logged{}
 	for webhook, a := range last {
-		codes[webhook] = a.StatusCode
+		l.Codes[webhook] = a.StatusCode
+		if !slices.Contains(key.BodiesOf, webhook) {
+			continue
+		}
+
+		logged, bytes, err := attempts.LoadLogged(s, a)
+		if err != nil {
+			return 0, err
+		}
+		l.Last[webhook] = logged
+		size += bytes
 	}
-	return codes, err
+	return size, err
 }

@@ -58,6 +58,7 @@ type failureJSON struct {
 	LastResponseCode *int              `json:"last_response_code"`
 	LastError        *string           `json:"last_error"`
 	Status           string            `json:"status"`
+	DeliveryStatus   string            `json:"delivery_status,omitempty"`
 	WillResend       bool              `json:"will_resend,omitempty"`
 	Payload          json.RawMessage   `json:"payload"`
 	References       []reference.Shown `json:"references,omitempty"`
@@ -78,7 +79,7 @@ func failureStatus(f *relay.Failure) string {
 }
 
 // newJSON returns nil if the failure's webhook was just deleted.
-func (h Handler) newJSON(f *relay.Failure, ev *relay.Event) (any, error) {
+func (h Handler) newJSON(f *listed, ev *relay.Event) (any, error) {
 	w := h.Node.Registry.Webhook(f.Webhook)
 	if w == nil {
 		return nil, nil
@@ -87,9 +88,16 @@ func (h Handler) newJSON(f *relay.Failure, ev *relay.Event) (any, error) {
 		ID: f.ID, EventID: f.EventID, Event: f.EventType, Webhook: w.ID, WebhookName: w.Name, Attempts: f.Attempts,
 		LastResponseCode: web.OrNull(f.StatusCode),
 		LastError:        web.OrNull(h.ShownError(f.Error)),
-		Status:           failureStatus(f),
+		Status:           failureStatus(&f.Failure),
 		WillResend:       f.AwaitsResend() && w.AutoReplay,
 		CreatedAt:        relay.FormatTime(f.CreatedAt), FailedAt: web.TimeOfMS(f.FailedAt),
+	}
+
+	switch {
+	case f.Delivery == relay.Superseded && (ev == nil || !attempts.SeesPayload(h.Request, w, ev)):
+		s.DeliveryStatus = "skipped" // a plugin may have kept the newer event from the customer
+	case f.Delivery.Terminal() && f.Delivery != relay.Dead: // a delivery that failed again has another row
+		s.DeliveryStatus = f.Delivery.String()
 	}
 
 	// The filter may be meant to keep the event from the customer.
@@ -110,12 +118,12 @@ func (h Handler) List(w *relay.Webhook) error {
 		return err
 	}
 
-	list := web.PagedList[relay.Failure, uint64, *relay.Event]{
-		Read: func(window web.Window) (query.Results[web.Rows[relay.Failure]], error) {
+	list := web.PagedList[listed, uint64, *relay.Event]{
+		Read: func(window web.Window) (query.Results[web.Rows[listed]], error) {
 			return listQuery.All(context.Background(), h.Node.Partitions, listArgs{filter, window})
 		},
-		Position: func(f *relay.Failure) (uint64, int64) { return f.QueueIndex, f.FailedAt },
-		Key:      func(f *relay.Failure) uint64 { return f.Sequence },
+		Position: func(f *listed) (uint64, int64) { return f.QueueIndex, f.FailedAt },
+		Key:      func(f *listed) uint64 { return f.Sequence },
 		Loader:   eventtypes.EventLoader,
 		Show:     h.newJSON,
 		Needs:    web.OfData, // failures that are deleted for space lose the data of their events too

@@ -16,8 +16,28 @@ type listArgs struct {
 	Window web.Window
 }
 
-var listQuery = query.Define("failures", func(s query.Source, args listArgs) (page web.Rows[relay.Failure], err error) {
-	page.Rows, page.Rest, err = args.Filter.newest(s, args.Window.Before(s.Index()), args.Window.Limit)
+// listed is a failure in a list.
+type listed struct {
+	relay.Failure
+	// Delivery is the state of the delivery if a resend has ended the failure. Failure.State is then always Succeeded.
+	Delivery relay.State `json:",omitempty"`
+}
+
+var listQuery = query.Define("failures", func(s query.Source, args listArgs) (web.Rows[listed], error) {
+	found, rest, err := args.Filter.newest(s, args.Window.Before(s.Index()), args.Window.Limit)
+	page := web.Rows[listed]{Rest: rest}
+	for _, f := range found {
+		row := listed{Failure: f}
+		if f.State == relay.Succeeded {
+			e := &relay.Event{Sequence: f.Sequence, Targets: []relay.Target{{Webhook: f.Webhook}}}
+			deliveries, err := partitionstate.Deliveries(s, e)
+			if err != nil {
+				return page, err
+			}
+			row.Delivery = deliveries[0].State
+		}
+		page.Rows = append(page.Rows, row)
+	}
 	return page, err
 })
 

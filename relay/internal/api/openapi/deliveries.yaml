@@ -13,7 +13,7 @@ paths:
         - {name: event, in: query, description: Only this event type., schema: {type: string, minLength: 1}, example: order.created}
         - {name: event_id, in: query, description: Only attempts of this event., schema: {type: string, minLength: 1}, example: evt_550e8400e29b41d4a716446655440000}
         - {name: response_code, in: query, description: Only attempts with this response status., schema: {type: integer, minimum: 100, maximum: 999}, example: 500}
-        - {name: text, in: query, description: "Search in the events' data, ignoring case. At most 200 bytes.", schema: {type: string, maxLength: 200}, example: ord_789}
+        - {name: text, in: query, description: "Search in the events' data, ignoring case. At most 200 bytes. If plugins may have changed an event, the key of a portal link searches the request's body instead.", schema: {type: string, maxLength: 200}, example: ord_789}
         - {$ref: '#/components/parameters/Since'}
         - {$ref: '#/components/parameters/Until'}
         - {name: plugin_bodies, in: query, description: "Also return the `input` and `output` of each plugin. For this the plugins run again, for at most 1 s per response, so request only a few attempts.", schema: {type: boolean, default: false}}
@@ -716,6 +716,7 @@ components:
         created_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         next_attempt_at: {anyOf: [{$ref: '#/components/schemas/Milliseconds'}, {type: 'null'}]}
         will_resend: {const: true, description: Present if the delivery has failed and an automatic resend was scheduled after this attempt.}
+        erased: {const: true, description: "Present if the event was erased, so it can't be resent."}
     Message:
       type: object
       required: [headers, body]
@@ -786,6 +787,7 @@ components:
         last_response_code: {type: [integer, 'null']}
         last_error: {type: [string, 'null']}
         status: {enum: [dead, replaying, replayed, dismissed]}
+        delivery_status: {enum: [succeeded, filtered, superseded, cancelled, skipped], description: "With the status `replayed`: how the delivery has ended, if that is still stored. `skipped` replaces `superseded` for the key of a portal link if the webhook has plugins."}
         will_resend: {const: true, description: "Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`."}
         payload: {anyOf: [{$ref: '#/components/schemas/Payload'}, {type: 'null'}], description: "The body before plugins change it. Null if it was erased, and for customers if the webhook has plugins."}
         created_at: {$ref: '#/components/schemas/Seconds'}

@@ -4,7 +4,7 @@ paths:
       operationId: listEvents
       tags: [Events]
       summary: List events
-      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its requests searches all fields in the `data` of the next `limit` events in its list."
+      description: "Lists the tenant's events, newest first. Filtered pages may be short or even empty; continue until `next_cursor` is null. With `text`, each request searches a limited amount of data, and `searched_since` says how far back the search has come. The key of a portal link gets the events that went to its customer's webhooks, with only these deliveries. It gets `data` only if one of them passed no plugins, and can't use `text`. With `ref`, each of its requests searches up to `limit` events of its list: all fields in their `data`, and the bodies that plugins made in their last attempts. It gets 429 if it has used up its time for plugins."
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -304,6 +304,7 @@ components:
         matched: {type: integer, minimum: 0, description: "The number of webhooks that the event matched. Lists return the first 100 deliveries of an event; a request for the event returns all."}
         failed_filters: {type: integer, minimum: 1, description: "The number of webhooks that lack the event because their filter failed. Only if there are any."}
         response_to: {type: string, description: "The id of the event whose delivery had this event as its response (`response_event` of a webhook). Both have the same `ordering_key`. Only if there is one."}
+        sent_body: {type: string, description: "The request body in which `ref` was found. Only for the key of a portal link, if plugins made the body."}
         traceparent: {type: string, description: "The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."}
         ordering_key: {type: [string, 'null']}
         references: {$ref: '#/components/schemas/References'}

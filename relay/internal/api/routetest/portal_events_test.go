@@ -186,6 +186,50 @@ func TestCustomerFindsAWholeValueInAnyField(t *testing.T) {
 	})
 }
 
+func TestCustomerFindsWhatPluginsHaveSent(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t, servertest.AllowLoopback...)
+		pushScript(t, n, "redact", "export default ({data}) => { delete data.cost; data.note = `Order ${data.n}.` }")
+		const settings = `,"customer":"green","plugins":[{"name":"redact"}]`
+		path := "/api/webhooks/" + n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, settings).ID
+		admin, customer := signIn(t, n)
+		publish := func(id, order string) {
+			const event = `{"event":"order.created","customer":"green","id":%q,"data":{"order_id":%q,"n":"N7","cost":"k99"}}`
+			n.Must(t, 202, "POST", "/api/events", fmt.Sprintf(event, id, order), admin)
+		}
+		publish("sent", "ord_1")
+		servertest.Eventually(t, "the delivery", func() bool {
+			return len(n.Must(t, 200, "GET", path+"/logs", "", admin).IDs(t)) == 1
+		})
+		n.Must(t, 200, "PATCH", path, `{"paused":true}`, admin)
+		publish("waiting", "ord_2") // the plugin may still drop it
+
+		check := func() {
+			t.Helper()
+			for _, search := range []string{"/api/events?ref=", path + "/logs?text="} {
+				for _, sent := range []string{"ord_1", "ORD_1", "order%20n7"} {
+					found := n.Must(t, 200, "GET", search+sent, "", customer)
+					if len(found.IDs(t)) != 1 || strings.Contains(found.Raw, "k99") {
+						t.Errorf("%s%s finds %s", search, sent, found.Raw)
+					}
+				}
+
+				absent := n.Must(t, 200, "GET", search+"absent", "", customer).Raw
+				for _, hidden := range []string{"k99", "cost", "ord_2"} {
+					if got := n.Must(t, 200, "GET", search+hidden, "", customer).Raw; got != absent {
+						t.Errorf("%s%s gets %s, want %s", search, hidden, got, absent)
+					}
+				}
+			}
+		}
+		check()
+
+		// A version that would send the value doesn't change what was sent.
+		n.Must(t, 201, "POST", "/api/plugins?name=redact", "export default () => {}", "Content-Type: text/javascript", admin)
+		check()
+	})
+}
+
 func TestCustomerLearnsWhichBuiltInTypesAreUnused(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, servertest.AllowLoopback...)

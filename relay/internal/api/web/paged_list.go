@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
 )
 
@@ -19,7 +20,8 @@ type PagedList[T, K, V any] struct {
 	Position func(row *T) (number uint64, at int64)
 	Key      func(row *T) K
 	Loader   query.Loader[K, V]
-	Show     func(row *T, value V) (any, error) // nil leaves the row out
+	// Show returns nil to leave the row out. With relay.CodeOverloaded, it leaves the row for the next page.
+	Show func(row *T, value V) (any, error)
 	// IsSearch is set if a partition may read for long before it finds a row. No page then has rows that are newer than
 	// those of the page before, and the response says how far the search has come.
 	IsSearch bool
@@ -124,6 +126,10 @@ func (p *PagedList[T, K, V]) take(r *Request, pages []Rows[T], keys []query.Key[
 	err := p.Loader.Load(context.Background(), r.Node.Partitions, keys, func(i int, value V) (bool, error) {
 		page := &pages[keys[i].Partition]
 		item, err := p.Show(&page.Rows[0], value)
+		if busy, ok := relay.AsError(err); ok && busy.Code == relay.CodeOverloaded && i > 0 {
+			return false, nil
+		}
+
 		page.Rows = page.Rows[1:]
 		if item == nil || err != nil {
 			return true, err

@@ -180,3 +180,45 @@ func TestPageOfLargeRowsEndsEarly(t *testing.T) {
 		t.Errorf("the page has %d MiB and ends with %s, want two rows and a cursor", len(body)>>20, body[len(body)-80:])
 	}
 }
+
+func TestPageEndsBeforeARowThatOverloadsTheNode(t *testing.T) {
+	room := 0
+	rows := webtest.List[uint64]{
+		Read: func(_ state.Reader, before uint64, _ int) ([]uint64, uint64, error) {
+			return slices.DeleteFunc([]uint64{3, 2, 1}, func(n uint64) bool { return before != 0 && n >= before }), 0, nil
+		},
+		Position: func(row *uint64) (uint64, int64) { return *row, int64(*row) },
+		Show: func(_ state.Reader, row *uint64) (any, error) {
+			room--
+			if room < 0 {
+				return nil, relay.Overloaded(1, "busy")
+			}
+			return *row, nil
+		},
+	}
+
+	var page struct {
+		Data []int
+		Next string `json:"next_cursor"`
+	}
+	next := func(rowsToShow int) error {
+		room = rowsToShow
+		r := webtest.NewRequest(t)
+		r.Node.Partitions = webtest.Readers{numbered{}}
+		r.Request.SetRequestURI("/list?cursor=" + page.Next)
+		if err := rows.Respond(r); err != nil {
+			return err
+		}
+		return json.Unmarshal(r.Response.Body(), &page)
+	}
+
+	if err := next(1); err != nil || !slices.Equal(page.Data, []int{3}) {
+		t.Fatal(page, err)
+	}
+	if next(0) == nil {
+		t.Error("a page without progress has no error")
+	}
+	if err := next(5); err != nil || !slices.Equal(page.Data, []int{2, 1}) {
+		t.Error(page, err)
+	}
+}

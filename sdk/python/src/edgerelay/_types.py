@@ -136,6 +136,8 @@ class Attempt(TypedDict):
     next_attempt_at: str | None
     will_resend: NotRequired[Literal[True]]
     """Present if the delivery has failed and an automatic resend was scheduled after this attempt."""
+    erased: NotRequired[Literal[True]]
+    """Present if the event was erased, so it can't be resent."""
 
 
 class AttemptBatch(TypedDict):
@@ -676,6 +678,8 @@ class Event(TypedDict):
     """The id of the event whose delivery had this event as its response (`response_event` of a webhook). Both have the
     same `ordering_key`. Only if there is one.
     """
+    sent_body: NotRequired[str]
+    """The request body in which `ref` was found. Only for the key of a portal link, if plugins made the body."""
     traceparent: NotRequired[str]
     """The trace that the event belongs to (W3C Trace Context); its id is the second part. Only if there is one."""
     ordering_key: str | None
@@ -776,6 +780,10 @@ class Failure(TypedDict):
     last_response_code: int | None
     last_error: str | None
     status: Literal["dead", "replaying", "replayed", "dismissed"]
+    delivery_status: NotRequired[Literal["succeeded", "filtered", "superseded", "cancelled", "skipped"]]
+    """With the status `replayed`: how the delivery has ended, if that is still stored. `skipped` replaces `superseded`
+    for the key of a portal link if the webhook has plugins.
+    """
     will_resend: NotRequired[Literal[True]]
     """Present if edgerelay will resend the delivery by itself, because the webhook has `auto_replay`."""
     payload: Payload | None
@@ -1311,7 +1319,9 @@ class ListAttemptsQuery(TypedDict):
     response_code: NotRequired[int]
     """Only attempts with this response status."""
     text: NotRequired[str]
-    """Search in the events' data, ignoring case. At most 200 bytes."""
+    """Search in the events' data, ignoring case. At most 200 bytes. If plugins may have changed an event, the key of a
+    portal link searches the request's body instead.
+    """
     since: NotRequired[str | datetime | int]
     """Only rows from this time on, as RFC 3339 or Unix seconds."""
     until: NotRequired[str | datetime | int]
