@@ -114,7 +114,7 @@ test('deliveries that run out of retries are listed and resent', async ({
     await confirmResend(page, '1 event');
     await expect(page.getByText('No failed deliveries', {exact: true})).toBeVisible();
     await page.getByRole('combobox', {name: 'Status'}).selectOption('any');
-    await expect(page.getByText('Resent', {exact: true})).toHaveCount(3);
+    await expect(page.getByText('Delivered', {exact: true})).toHaveCount(3);
     await page.goto(`/webhooks/${hook}/attempts?status=succeeded`);
     await expect(page.locator('tbody tr')).toHaveCount(3);
   });

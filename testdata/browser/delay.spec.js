@@ -5,7 +5,7 @@ import {expect, test} from './fixtures/test.js';
 
 test.use({nodeFlags: {'allow-destinations': '127.0.0.0/8'}});
 
-test('a delay is set, and a waiting event is sent now', async ({page, node, receiver}) => {
+test('a delay is set, and a waiting event is sent now or skipped', async ({page, node, receiver}) => {
   const hook = await node.addWebhook({url: receiver.url});
   await page.goto(`/webhooks/${hook}/settings`);
   await openSection(page, 'Delivery');
@@ -23,4 +23,10 @@ test('a delay is set, and a waiting event is sent now', async ({page, node, rece
 
   await page.getByRole('button', {name: 'Send now'}).click();
   await expect(page.locator('.delivery')).toContainText('Delivered');
+
+  await node.must(202, 'POST', '/api/events', {id: 'paid', event: 'order.created', data: {}});
+  await page.goto('/webhooks/events');
+  await page.getByRole('row', {name: 'Waiting: not due yet'}).click();
+  await page.getByRole('button', {name: 'Skip', exact: true}).click();
+  await expect(page.locator('.delivery')).toContainText(/Skipped by \w/);
 });

@@ -6,6 +6,7 @@ import {
   expectLive,
   expectLoaded,
   expectNoSidewaysScrolling,
+  expectUsableAtBothSizes,
   phone,
   screenshots,
 } from './fixtures/page.js';
@@ -200,6 +201,39 @@ async function eraseAddressAnywhere(page, node) {
   await dialog.getByRole('button', {name: 'Erase 2 events'}).click();
   await expect(dialog).toContainText('Erased 2 events.');
 }
+
+test(
+  'results name their field, and follow their events until these are erased',
+  {tag: '@screenshots'},
+  async ({page, node, receiver}) => {
+    receiver.respond = () => ({status: 422});
+    const hook = await node.addWebhook({url: receiver.url, max_retries: 1});
+    const order = await node.publish('order.created', {total_cents: 10010, order_id: 1001});
+    await node.publish('order.created', {order_id: 1002, total_cents: 1001});
+    await node.publish('order.created', {order_id: 1003, customer_id: 1001});
+    await node.waitForFailures(hook, 3);
+
+    await page.clock.install();
+    await page.goto('/webhooks/search?text=1001&in=payloads');
+    await expect(results(page)).toHaveText([/order_id 1001/, /customer_id 1001/, /total_cents 1001/]);
+    receiver.respond = () => {};
+    await node.must(200, 'POST', `/api/webhooks/${hook}/resend`, {event_id: order});
+    await node.waitForAttempts(hook, 4);
+    await page.clock.fastForward(5000);
+    await expect(results(page)).toHaveText([/Delivered/, /Failed/, /Failed/]);
+    await expectUsableAtBothSizes(page, 'search-fields');
+
+    await results(page).first().click();
+    await expect(page.getByRole('button', {name: 'Resend'})).toBeVisible();
+    await node.must(200, 'DELETE', `/api/events/${order}/data`);
+    await page.clock.fastForward(5000);
+    await expect(page.getByText('Erased', {exact: true})).toBeVisible();
+    await expect(page.getByRole('button', {name: 'Resend'})).toHaveCount(0);
+    await expectUsableAtBothSizes(page, 'event-erased');
+    await page.getByRole('main').getByRole('link', {name: 'Events'}).click();
+    await expect(page.getByRole('row', {name: order})).toContainText('Erased');
+  },
+);
 
 test('an event shows what happened at each webhook', async ({page, node, receiver}) => {
   const event = await addOrders(node, receiver);

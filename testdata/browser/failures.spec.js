@@ -7,6 +7,7 @@ import {
   countClicks,
   desktop,
   expectNoDialog,
+  expectUsableAtBothSizes,
   phone,
   screenshots,
 } from './fixtures/page.js';
@@ -51,7 +52,7 @@ test.describe(() => {
     const statuses = async () => (await node.get(`/api/webhooks/${hook}/replay`)).map(f => f.status);
     await expect.poll(statuses).toEqual(Array(17).fill('replayed'));
     await page.getByRole('combobox', {name: 'Status'}).selectOption('any');
-    await expect(page.getByRole('row', {name: /Resent/})).toHaveCount(17);
+    await expect(page.getByRole('row', {name: /Delivered/})).toHaveCount(17);
     await page.getByLabel('Time range').selectOption('15m');
     await expect(page.getByText('No failed deliveries match')).toBeVisible();
   });
@@ -294,3 +295,36 @@ test('the focus stays in the list when a resent row leaves it', async ({page, no
   await expect(page.locator('tr[data-row]')).toHaveCount(1);
   await expect(page.getByRole('button', {name: 'order.created'})).toBeFocused();
 });
+
+test(
+  'a resend that is skipped says so, with the reason',
+  {tag: '@screenshots'},
+  async ({page, node, receiver}) => {
+    receiver.respond = () => ({status: 422});
+    const publish = (id, ordering_key, data = {}) =>
+      node.must(202, 'POST', '/api/events', {id, event: 'order.created', ordering_key, data});
+    await publish('older', 'a');
+    await publish('newer', 'a');
+    await publish('internal', 'b', {internal: true});
+    await node.waitForFailures(hook, 3);
+
+    const script = 'export default ({data}, ctx) => data.internal ? ctx.drop("internal") : undefined';
+    await node.must(201, 'POST', '/api/plugins?name=public', script, {'Content-Type': 'text/javascript'});
+    const changes = {plugins: [{name: 'public'}], ordered: true, latest_only: {events: ['order.*']}};
+    await node.must(200, 'PATCH', '/api/webhooks/' + hook, changes);
+    receiver.respond = () => {};
+
+    await page.goto(failures + '?status=any');
+    await page.getByRole('button', {name: 'Resend all 3'}).click();
+    await confirmResend(page, '3 events');
+    const row = id => page.getByRole('row').filter({has: page.getByText(id, {exact: true})});
+    await expect(row('newer')).toContainText('Delivered');
+    await expect(row('older')).toContainText(/A newer event replaced it.*Skipped/s);
+    await expect(row('internal')).toContainText(/left the event out.*Skipped/s);
+    await expectUsableAtBothSizes(page, 'failures-skipped');
+
+    await row('older').getByRole('button').click();
+    await expect(page.getByRole('dialog')).toContainText(/Skipped.*A newer event replaced it/s);
+    await screenshots(page, 'failure-skipped');
+  },
+);

@@ -411,3 +411,80 @@ test('the portal says that nothing was sent if a plugin failed, and hides the pa
     await expectNoDialog(portal);
   }
 });
+
+test(
+  'a search finds what a plugin has sent, with orders first, and follows a resend',
+  {tag: '@screenshots'},
+  async ({page, node, receiver, guard}) => {
+    await serveLogo(page, guard);
+    const script = 'export default ({data}) => { delete data.cost }';
+    await node.must(201, 'POST', '/api/plugins?name=redact', script, {'Content-Type': 'text/javascript'});
+    const plugins = [{name: 'redact'}];
+    const hook = await node.addWebhook({url: receiver.url, customer, plugins, auto_replay: false});
+    receiver.respond = () => databaseDown;
+    const publish = (id, data) =>
+      node.must(202, 'POST', '/api/events', {id, event: 'order.created', customer, data});
+    await publish('wanted', {order_id: '1001', cost: 555});
+    await publish('same-total', {order_id: '1002', total_cents: 1001});
+    await publish('same-cost', {order_id: '1003', cost: 1001});
+    await node.waitForFailures(hook, 3);
+
+    await page.goto(await newLink(node));
+    await page.getByRole('link', {name: 'Events', exact: true}).click();
+    const field = page.getByLabel('Order number or event ID');
+    const rows = page.getByRole('row', {name: /order\./});
+    await field.fill('555');
+    await expect(page.getByText('No events match')).toBeVisible();
+    await field.fill('1001');
+    await expect(rows).toHaveText([
+      /wanted.*order_id 1001.*Failed/s,
+      /same-total.*total_cents 1001.*Failed/s,
+    ]);
+
+    receiver.respond = () => {};
+    await rows.first().getByRole('button').click();
+    await page.getByRole('button', {name: 'Resend'}).click();
+    await page.keyboard.press('Escape');
+    await expect(rows).toHaveText([/order_id 1001.*Delivered/s, /Failed/]);
+    await expectUsableAtBothSizes(page, 'portal-plugin-found');
+  },
+);
+
+test('a delivery says what it waits for, and offers only what can work', async ({
+  page,
+  node,
+  receiver,
+  guard,
+}) => {
+  await serveLogo(page, guard);
+  const add = (name, more) => node.addWebhook({name, url: receiver.url, customer, ...more});
+  receiver.respond = () => databaseDown;
+  const held = await add('Held', {max_retries: 5, retry: {initial_delay_ms: 600_000, max_delay_ms: 600_000}});
+  await add('Delayed', {delay_ms: 7_200_000});
+  const {id} = (await publishOrder(node)).data;
+  await node.waitForAttempts(held, 1);
+
+  await page.clock.install();
+  await page.goto(await newLink(node));
+  await page.getByRole('link', {name: 'Events', exact: true}).click();
+  await page.getByRole('button', {name: 'order.created'}).click();
+  const drawer = page.getByRole('dialog');
+  const delivery = name => drawer.getByRole('group', {name});
+  await expect(delivery('Held')).toContainText(/Next attempt in \d+ min\s*Try now/);
+  await expect(delivery('Delayed')).toContainText(/The sender delays this event.\s*It is due in 2 hours/);
+  await expect(delivery('Delayed').getByRole('button')).toHaveCount(0);
+  await screenshots(page, 'portal-waiting');
+
+  await node.must(200, 'PATCH', '/api/webhooks/' + held, {paused: true});
+  await page.clock.fastForward('30:00');
+  await expect(delivery('Held')).toContainText('The webhook is paused.');
+  await expect(drawer).not.toContainText('Next attempt');
+
+  await node.must(200, 'DELETE', `/api/events/${id}/data`);
+  await expect(delivery('Held')).toContainText('The event was erased before it arrived.');
+  await expect(drawer.getByRole('button', {name: /Resend|Try now/})).toHaveCount(0);
+  await delivery('Held').getByRole('link', {name: 'View attempts'}).click();
+  await page.locator('tbody').getByRole('button', {name: 'order.created'}).click();
+  await expect(drawer).toContainText('A retry was scheduled for');
+  await expect(drawer.getByRole('button', {name: 'Resend'})).toHaveCount(0);
+});

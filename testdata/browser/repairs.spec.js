@@ -40,6 +40,18 @@ test('failures are dismissed, and can still be resent', async ({page, node, rece
   await closeDialog(page);
   await expect(page.getByRole('heading', {name: '1 failed delivery'})).toBeVisible();
 
+  await test.step('the number of failures in the statistics leads to as many events', async () => {
+    await node.addWebhook({name: 'Other', url: receiver.url, max_retries: 1, events: ['product.*']});
+    await node.publish('product.updated', {});
+    await page.goto('/webhooks/' + hook);
+    await page.getByRole('link', {name: 'failed', exact: true}).click();
+    await expect(page.locator('tbody tr')).toHaveCount(5);
+    await expect(page.getByRole('row', {name: /Failed, dismissed/})).toHaveCount(4);
+    await expect(page.getByLabel('Webhook', {exact: true})).toContainText('Warehouse Rotterdam');
+    await expectToFit(page, 'repairs-counted');
+    await page.goto('/webhooks/failures');
+  });
+
   receiver.respond = () => {};
   await page.getByRole('combobox', {name: 'Status'}).selectOption('dismissed');
   await button('Resend these 3 …').click();

@@ -37,4 +37,12 @@ test('a response and its request lead to each other', async ({page, node, receiv
   await screenshots(page, 'response-event', {fullPage: true});
   await page.getByRole('link', {name: 'notice'}).click();
   await expect(link).toBeVisible();
+
+  await node.must(200, 'PUT', '/api/event-types/order.fetched', {
+    schema: {type: 'object', required: ['absent']},
+  });
+  await node.must(200, 'PATCH', '/api/webhooks/' + hook, {response_event: 'order.fetched'});
+  await page.goto('/webhooks/events/' + (await node.publish()));
+  await expect(page.locator('.delivery')).toContainText(/Response not stored.*A resend repeats it/s);
+  await screenshots(page, 'response-lost');
 });

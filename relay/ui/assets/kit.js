@@ -73,7 +73,7 @@ export function useInterval(ms, callback, enabled = true) {
       clearInterval(timer);
       document.removeEventListener('visibilitychange', run);
     };
-  }, [callback, enabled]);
+  }, [ms, callback, enabled]);
 }
 
 /**

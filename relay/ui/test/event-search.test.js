@@ -1,5 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
+import {mostOverdue} from '../assets/pages/search/current-events.js';
 import {searchPages} from '../assets/pages/search/event-search.js';
 
 // endless returns a list whose pages have some rows each and never end, and the cursors it was asked for.
@@ -53,4 +54,25 @@ test('a search stops when its results are no longer wanted', async () => {
   const {cursors, load} = endless(0);
   await searchPages(load, '', () => cursors.length < 3);
   assert.equal(cursors.length, 3);
+});
+
+test('a search that has used up its share stops, and fails only if it has no page', async () => {
+  const refuse = async () => Promise.reject({status: 429});
+  const {load} = endless(0);
+  await searchPages(
+    cursor => (cursor ? refuse() : load(cursor)),
+    '',
+    () => true,
+  );
+  await assert.rejects(searchPages(refuse, '', () => true));
+});
+
+test('few results are loaded again at once, and those that are likely to change first', () => {
+  const event = status => ({id: status, deliveries: [{status}]});
+  const events = ['succeeded', 'dead', 'retrying'].map(event);
+  const after = ms => mostOverdue(events, () => ms).map(e => e.id);
+  assert.deepEqual(after(0), []);
+  assert.deepEqual(after(5000), ['retrying', 'dead']);
+  assert.deepEqual(after(60000), ['retrying', 'dead', 'succeeded']);
+  assert.equal(mostOverdue(Array(200).fill(event('dead')), () => 60000).length, 5);
 });

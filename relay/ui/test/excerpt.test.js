@@ -1,6 +1,6 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {bodyLine, excerptOf, containsText} from '../assets/lists/excerpt.js';
+import {bestFirst, bestMatch, bodyLine, excerptOf, containsText} from '../assets/lists/excerpt.js';
 
 const order = {customer: {name: 'Ada'}, order_id: 'ord_4711', total: 12.5, note: 'a "quoted" word'};
 
@@ -48,4 +48,26 @@ test('the line of a body begins with the data, and is short', () => {
   assert.equal(bodyLine(`[${body('{}')}]`), '{}');
   assert.equal(bodyLine('<order>\n  1\n</order>'), '<order> 1 </order>');
   assert.equal(bodyLine('a' + '🍵'.repeat(5000)), 'a' + '🍵'.repeat(69) + ' …');
+});
+
+test('orders with a number come before other events that have it', () => {
+  const events = [
+    {id: 'part', data: {sku: 'A1001'}},
+    {id: 'total', data: {order_id: 7, items: [{total_cents: 1001}]}},
+    {id: 'customer', data: {customer_id: 1001}, references: [{field: 'customer_id', value: '1001'}]},
+    {id: 'order', data: {total_cents: 1001, name: '#1001'}},
+    {id: 'sent', data: null, sent_body: '{"id":"e","data":{"order":{"number":1001}}}'},
+    {id: 'text', data: null, sent_body: '<order>1001</order>'},
+  ];
+  assert.deepEqual(
+    bestFirst(events, '1001').map(e => `${e.id} ${bestMatch(e, '1001').field ?? '-'}`),
+    [
+      'order name',
+      'sent order.number',
+      'customer customer_id',
+      'total items.total_cents',
+      'part -',
+      'text -',
+    ],
+  );
 });

@@ -1,5 +1,6 @@
 // A piece of an event's payload: its references, its start, or what a search found.
 import {html, useMemo, Text} from '../kit.js';
+import {parseJSON} from '../api/exact-json.js';
 
 /** @typedef {{before: string, match: string, after: string}} Excerpt */
 
@@ -68,18 +69,94 @@ const referenceText = ({field, value}) => html`<${Text}>${field.replace(commonPa
   <span class="reference"><${Text}>${value}</></span>${' '}`;
 
 /**
+ * searchedData returns the data of an event, or what a plugin made of it if a customer's search has found that.
+ * @param {{data: unknown, sent_body?: string}} e
+ */
+function searchedData({data, sent_body}) {
+  if (!sent_body) return data;
+
+  try {
+    const body = parseJSON(sent_body);
+    return (body[0] ?? body).data ?? body; // a batch is an array
+  } catch {
+    return sent_body;
+  }
+}
+
+/**
+ * fieldsOf yields the strings and numbers in a value, with their paths.
+ * @type {(value: any, field?: string) => Generator<Reference>}
+ */
+function* fieldsOf(value, field = '') {
+  if (typeof value === 'string' || typeof value === 'number' || value instanceof Number) {
+    if (field) yield {field, value: String(value)};
+    return;
+  }
+  for (const [name, member] of Object.entries(value ?? {})) {
+    yield* fieldsOf(member, Array.isArray(value) ? field : field ? `${field}.${name}` : name);
+  }
+}
+
+/** @param {string} text */
+const spelling = text => text.trim().replace(/^#/, '').toLowerCase();
+const orderField = /^(data\.object\.|order\.)?(id|name|number)$|order[._]?(id|number|no)$/i;
+const ranks = {order: 0, reference: 1, field: 2, part: 3};
+
+/**
+ * bestMatch returns the field of an event whose whole value is the text, if it has one. An order's number has the
+ * lowest rank, and is followed by other references, other fields, and parts of values.
+ * @param {{id: string, data: unknown, sent_body?: string, references?: Reference[]}} e
+ * @param {string} text
+ * @returns {{rank: number} & Partial<Reference>}
+ */
+export function bestMatch(e, text) {
+  const wanted = spelling(text);
+  const hasText = (/** @type {Reference} */ {value}) => spelling(value) === wanted;
+  const references = (e.references ?? []).filter(hasText);
+  const all = [...references, ...[...fieldsOf(searchedData(e))].filter(hasText)];
+
+  const order = all.find(({field}) => orderField.test(field));
+  if (order || e.id === text) return {...order, rank: ranks.order};
+  if (all.length === 0) return {rank: ranks.part};
+  return {...all[0], rank: references.length > 0 ? ranks.reference : ranks.field};
+}
+
+/**
+ * bestFirst sorts the results of a search by the rank of bestMatch. Events of the same rank keep their order.
+ * @type {(events: any[], text: string) => any[]}
+ */
+export const bestFirst = (events, text) =>
+  events
+    .map(e => ({e, rank: bestMatch(e, text).rank}))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({e}) => e);
+
+/**
  * Excerpt shows where an event contains the text: in its payload, or as its ID or ordering key. Without a text, it
  * shows the event's references, or else the start of its payload.
  */
 export function Excerpt({e, text}) {
+  const data = useMemo(() => searchedData(e), [e.data, e.sent_body]);
+  const whole = useMemo(() => text && bestMatch(e, text), [data, text]);
+  if (!data)
+    return html`<span class="excerpt soft cut">${e.erased_at ? 'Erased' : 'Payload not available'}</span>`;
   if (!text && e.references)
     return html`<span class="excerpt soft cut">${e.references.map(referenceText)}</span>`;
 
-  const {before, match, after} = excerptOf(e.data, text);
-  const name = !match && [e.id, e.ordering_key].find(name => name?.toLowerCase() === text.toLowerCase());
   // The first reference tells apart the events that have the same match.
-  const first = e.references?.[0].value ?? '';
-  const lead = !(before + match).includes(first) && html`<span class="reference"><${Text}>${first}</></span>`;
+  const first = e.references?.[0];
+  if (whole?.field) {
+    return html`<span class="excerpt soft cut"><${Text}>${whole.field.replace(commonPath, '')}</>${' '}
+      <mark><${Text}>${whole.value}</></mark>${' '}
+      ${first && first.value !== whole.value && html`· ${referenceText(first)}`}</span>`;
+  }
+
+  const {before, match, after} = excerptOf(data, text);
+  const name = !match && [e.id, e.ordering_key].find(name => name?.toLowerCase() === text.toLowerCase());
+  const lead =
+    first &&
+    !(before + match).includes(first.value) &&
+    html`<span class="reference"><${Text}>${first.value}</></span>`;
 
   return html`<span class="excerpt soft mono cut">${lead}${
     name

@@ -262,6 +262,7 @@ export function withAttempt(event, attempt) {
     last_attempt_at: attempt.created_at,
     next_attempt_at: attempt.next_attempt_at,
     will_resend: attempt.will_resend,
+    ...(old?.dismissed && {dismissed: false}),
   };
   return {
     ...event,

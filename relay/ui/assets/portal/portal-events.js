@@ -8,6 +8,7 @@ import {
   useParams,
   plural,
   query,
+  ApiText,
   Link,
   Text,
   Time,
@@ -30,15 +31,17 @@ import {StoredSince} from '../lists/stored-since.js';
 import {confirmedRequest} from '../components/ask-first.js';
 import {Json} from '../components/code.js';
 import {Table} from '../lists/table.js';
-import {Excerpt} from '../lists/excerpt.js';
+import {Excerpt, bestFirst} from '../lists/excerpt.js';
 import {TextFilter, useFilterInputs} from '../lists/text-filter.js';
+import {DeliveryFilters} from '../pages/events/event-filters.js';
 import {Outcome, outcomeOf} from '../pages/events/event-outcome.js';
 import {resendResult} from '../pages/attempts/attempt.js';
+import {useCurrentEvents} from '../pages/search/current-events.js';
 import {useEventSearch} from '../pages/search/event-search.js';
-import {skipReasons} from '../text/words.js';
+import {outcomes, skipReason, willResend} from '../text/words.js';
 import {mergeFound, searchesFor} from './portal-search.js';
 
-const noFilter = {q: '', event: '', event_id: '', range: '', since: '', until: ''};
+const noFilter = {q: '', event: '', event_id: '', status: '', webhook: '', range: '', since: '', until: ''};
 const heads = [
   ['Event', 290],
   ['Payload', 0],
@@ -51,40 +54,49 @@ export function PortalEvents() {
   const inputs = useFilterInputs();
   const text = (params.q ?? params.event_id ?? '').trim();
 
-  const {data: own = []} = useApi('/api/webhooks', {allPages: true});
+  const {data: own = [], reload} = useApi('/api/webhooks', {allPages: true});
+  useInterval(10000, reload); // their states say what deliveries wait for
   const webhooks = Object.fromEntries(own.map(w => [w.id, w]));
 
   const open = (e, options) => setParams({open: e.id}, options);
   const row = (e, props) =>
-    html`<${Row} key=${e.id} e=${e} webhooks=${webhooks} props=${props} onOpen=${() => open(e, {push: true})}/>`;
+    html`<${Row} key=${e.id} e=${e} text=${text} webhooks=${webhooks} props=${props}
+      onOpen=${() => open(e, {push: true})}/>`;
   const table = list => html`<div class="event-list">
     <${Table} list=${list} heads=${heads} row=${row} openId=${params.open} onStep=${open}/></div>`;
   const drawer = onChange => {
     const close = () => {
       setParams({open: ''});
-      onChange?.();
+      onChange(params.open);
     };
     return params.open && html`<${EventDrawer} id=${params.open} webhooks=${webhooks} onClose=${close}/>`;
   };
   const shared = {params, table, drawer, onClear: () => setParams(noFilter)};
 
   // Other filters make another search, so that it shows no rows of the last one.
-  const searchKey = JSON.stringify([text, params.event, params.range, params.since, params.until]);
+  const searchKey = JSON.stringify([text, ...Object.keys(noFilter).map(name => params[name])]);
   return html`<div class="page">
     <div class="head"><div class="grow">
-      <h1>Events</h1><p class="sub">The events for your webhooks, newest first</p></div></div>
+      <h1>Events</h1>
+      <p class="sub">The events for your webhooks, ${text ? 'best matches' : 'newest'} first</p></div></div>
     <div class="filters" role="search">
       <${TextFilter} type="search" class="portal-search" label="Order number or event ID" maxlength="128"
         placeholder="Order number or event ID" value=${text} onChange=${q => setParams({q, event_id: ''})}/>
       <${TextFilter} ...${inputs.event} label="Event type" placeholder="Event type" value=${params.event}
         onChange=${event => setParams({event})}/>
+      <${DeliveryFilters} params=${params} onChange=${setParams}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>
     ${text ? html`<${Found} key=${searchKey} text=${text} ...${shared}/>` : html`<${Newest} ...${shared}/>`}
   </div>`;
 }
 
-const filterOf = params => ({event: params.event, ...timeFilter(params)});
+const filterOf = params => ({
+  event: params.event,
+  summary: params.status,
+  webhook_id: params.webhook,
+  ...timeFilter(params),
+});
 
 function Newest({params, table, drawer, onClear}) {
   const filter = filterOf(params);
@@ -107,7 +119,11 @@ function Found({text, params, table, drawer, onClear}) {
   const search = useEventSearch(first);
   const byId = useApi(second ?? null);
 
-  const rows = mergeFound(search.rows, byId.data ?? []);
+  const found = useMemo(
+    () => bestFirst(mergeFound(search.rows, byId.data ?? []), text),
+    [search.rows, byId.data],
+  );
+  const [rows, reloadEvent] = useCurrentEvents(found);
   const error = search.error ?? byId.error;
   const retry = search.error ? search.searchFurther : byId.reload;
   const isSearching = search.isSearching || (Boolean(second) && byId.loading);
@@ -133,16 +149,16 @@ function Found({text, params, table, drawer, onClear}) {
     ${
       hasNone &&
       html`<${NoMatches} what="events" onClear=${onClear}>
-        <p>Enter the whole number or ID. Events that are listed without a payload are found only by their ID.</p>
+        <p>Enter the whole number or ID. An event that hasn’t been sent yet may be found only by its ID.</p>
         <${StoredSince} at=${search.storedSince}/></>`
     }
-    ${drawer()}`;
+    ${drawer(reloadEvent)}`;
 }
 
-const Row = ({e, webhooks, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
+const Row = ({e, text, webhooks, props, onOpen}) => html`<tr ...${props} onClick=${onOpen}>
   <td><button class="plain" aria-haspopup="dialog"><${Text}>${e.event}</></button>
     <div class="soft small mono clip">${e.id}</div></td>
-  <td>${e.data && html`<${Excerpt} e=${e} text=""/>`}</td>
+  <td>${(e.data || e.sent_body || e.erased_at) && html`<${Excerpt} e=${e} text=${text}/>`}</td>
   <td><${Outcome} of=${outcomeOf(e, webhooks)}/></td>
   <td><${Time} at=${e.accepted_at}/></td></tr>`;
 
@@ -152,8 +168,10 @@ function EventDrawer({id, webhooks, onClose}) {
 
   const e = found.data?.[0];
   const delivery = d =>
-    html`<${Delivery} key=${d.id} e=${e} d=${d} name=${webhooks[d.webhook_id]?.name} onChange=${found.reload}/>`;
-  const noData = e?.erased_at ? 'The data was erased.' : 'Open the attempts to see what was sent.';
+    html`<${Delivery} key=${d.id} e=${e} d=${d} webhook=${webhooks[d.webhook_id]} onChange=${found.reload}/>`;
+  const noData = e?.erased_at
+    ? 'Erased. The event can’t be sent again.'
+    : 'Open the attempts to see what was sent.';
   const details = () => html`
     <dl class="small"><dt>Event ID</dt><dd class="mono"><${Text}>${e.id}</></dd>
       <dt>Time</dt><dd><${Time} exact at=${e.accepted_at}/></dd></dl>
@@ -164,7 +182,27 @@ function EventDrawer({id, webhooks, onClose}) {
     <${Loaded} of=${found}>${() => (e ? details() : html`<p>This event was not found.</p>`)}</></>`;
 }
 
-function Delivery({e, d, name = 'Webhook', onChange}) {
+/**
+ * waitOf says what a waiting delivery waits for. action is the label of the button that ends the wait, if a customer
+ * can end it.
+ * @returns {{reason: string, next?: string, action?: string}}
+ */
+function waitOf(d, state) {
+  const isScheduled = Date.parse(d.next_attempt_at) > Date.now();
+  if (state?.summary === 'paused' || state?.summary === 'off') return {reason: state.reason};
+  if (state?.name === 'on_hold' || state?.name === 'retry_after')
+    return {reason: state.reason, action: 'Try now'};
+  if (isScheduled && d.status === 'retrying')
+    return {reason: 'The last attempt failed.', next: 'Next attempt', action: 'Try now'};
+  if (isScheduled) return {reason: 'The sender delays this event.', next: 'It is due'};
+  return {reason: state?.reason || 'It waits for its turn, or is being sent right now.'};
+}
+
+function Delivery({e, d, webhook, onChange}) {
+  const name = webhook?.name ?? 'Webhook';
+  const wait = outcomes[d.status] === outcomes.waiting && waitOf(d, webhook?.state);
+  const canResend = !e.erased_at && d.status !== 'cancelled'; // only the sender can resend what it has skipped
+  const action = wait ? wait.action : canResend && 'Resend';
   const resend = async () => {
     const event = {event_id: e.id, ordering_key: e.ordering_key ?? undefined};
     const result = await confirmedRequest('POST', `/api/webhooks/${d.webhook_id}/resend`, event);
@@ -178,10 +216,11 @@ function Delivery({e, d, name = 'Webhook', onChange}) {
   return html`<div class="note row spread" role="group" aria-label=${name}>
     <div><div class="row"><b><${Text}>${name}</></b><${Badge} is=${d.status}/></div>
       <div class="row small"><${Link} href=${attempts}>View attempts</>
-        ${skipReasons[d.status]}
+        ${skipReason(d, e)}
         ${d.superseded_by && html`<button class="plain" onClick=${openNewer}>View the newer event</button>`}
         ${d.response_code && html`<span>HTTP ${d.response_code}</span>`}
-        ${d.will_resend && html`<span>It will be resent automatically.</span>`}
-        ${d.next_attempt_at && html`<span>Next attempt <${TimeUntil} at=${d.next_attempt_at}/></span>`}</div></div>
-    ${!e.erased_at && html`<${ActionButton} action=${resend} success=${resendResult}>Resend</>`}</div>`;
+        ${d.will_resend && html`<span>${willResend}</span>`}
+        ${wait && html`<span><${ApiText}>${wait.reason}</></span>`}
+        ${wait.next && html`<${TimeUntil} label=${wait.next} at=${d.next_attempt_at}/>`}</div></div>
+    ${action && html`<${ActionButton} action=${resend} success=${resendResult}>${action}</>`}</div>`;
 }

@@ -43,6 +43,10 @@ export function errorTitle(error, durationMS) {
   return detail && !complete.includes(code) ? `${text}: ${detail.replace(itemVerdicts, '')}` : text;
 }
 
+/** isResponseLost reports whether a response couldn't become an event. @param {string | null} [error] */
+export const isResponseLost = error => /^response_event(:|$)/.test(error ?? '');
+export const responseLost = 'The receiver has accepted the request. A resend repeats it.';
+
 /**
  * responseExcerpt returns the start of the response body, if it is text.
  * @param {{response?: {body?: string | null, body_encoding?: string} | null}} attempt

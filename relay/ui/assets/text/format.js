@@ -159,21 +159,26 @@ export function Time({at, exact}) {
 }
 
 /**
- * TimeUntil says how far away a time is: "in 3 min".
- * @param {{at: string}} props
+ * TimeUntil says how far away a time is, after a label: "Next attempt in 3 min". It shows nothing once the time has
+ * passed, or without one.
+ * @param {{at?: string | null, label: string}} props
  */
-export function TimeUntil({at}) {
-  const seconds = Math.ceil((Date.parse(at) - Date.now()) / 1000);
+export function TimeUntil({at, label}) {
+  const [, redraw] = useState(0);
+  const seconds = at ? Math.ceil((Date.parse(at) - Date.now()) / 1000) : 0;
+  useEffect(() => {
+    const timer = seconds > 0 && setInterval(() => redraw(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, [seconds > 0]);
+  if (seconds <= 0) return null;
+
   const text =
-    seconds <= 0
-      ? 'now'
-      : 'in ' +
-        (seconds < 90
-          ? seconds + ' s'
-          : seconds < 5400
-            ? Math.round(seconds / 60) + ' min'
-            : plural(Math.round(seconds / 3600), 'hour'));
-  return html`<time datetime=${at} title=${timeTitle(at)}>${text}</time>`;
+    seconds < 90
+      ? seconds + ' s'
+      : seconds < 5400
+        ? Math.round(seconds / 60) + ' min'
+        : plural(Math.round(seconds / 3600), 'hour');
+  return html`<span>${label} <time datetime=${at} title=${timeTitle(at)}>in ${text}</time></span>`;
 }
 
 /** @param {{since: string}} props */

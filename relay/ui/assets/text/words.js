@@ -32,7 +32,7 @@ export const outcomes = {
   replaying: waiting,
   delivered,
   succeeded: delivered,
-  replayed: {label: 'Resent', tone: 'good'}, // it was delivered, or a corrected filter or plugin skipped it
+  replayed: {label: 'Resent', tone: 'good'}, // how the delivery ended is no longer stored
   skipped,
   filtered: skipped,
   cancelled: skipped,
@@ -47,12 +47,27 @@ export const outcomes = {
  */
 export const attemptStatus = a => (a.status === 'failed' && a.next_attempt_at ? 'unsuccessful' : a.status);
 
+export const willResend = 'It will be resent automatically when the receiver works again.';
+
 /** @type {Record<string, string>} */
 export const skipReasons = {
   filtered: 'A plugin or the filter left the event out.',
-  cancelled: 'The sender skipped or erased the event, or the webhook was deleted.',
-  superseded: 'The webhook gets only the newest state.',
+  cancelled: 'The sender skipped the event.',
+  superseded: 'A newer event replaced it, because the webhook gets only the newest state.',
 };
+
+/**
+ * skipReason returns why the delivery of an event was skipped, or undefined if it wasn't.
+ * @param {{status: string, skipped_by?: string, deleted_webhook?: object}} d
+ * @param {{erased_at?: string}} e
+ */
+export function skipReason(d, e) {
+  if (d.skipped_by) return `Skipped by ${d.skipped_by}.`;
+  if (d.status === 'cancelled' && e.erased_at) return 'The event was erased before it arrived.';
+  if (d.status === 'cancelled' && d.deleted_webhook)
+    return 'The webhook was deleted while the event was waiting.';
+  return skipReasons[d.status];
+}
 
 /** @type {Record<string, string>} */
 export const webhookStates = {

@@ -7,7 +7,6 @@ import {
   Link,
   Text,
   Time,
-  TimeUntil,
   count,
   duration,
   hasRole,
@@ -17,7 +16,7 @@ import {confirmedRequest} from '../../components/ask-first.js';
 import {Code, Json, Diff, Logs} from '../../components/code.js';
 import {requestCommand} from './request-command.js';
 import {errorTitle, responseExcerpt} from '../../text/delivery-error.js';
-import {attemptStatus} from '../../text/words.js';
+import {attemptStatus, skipReasons} from '../../text/words.js';
 
 const phases = [
   ['dns_ms', 'DNS'],
@@ -128,6 +127,7 @@ function Actions({a, onEventPage, isWebhookDeleted}) {
         !a.test &&
         !onEventPage &&
         !isWebhookDeleted &&
+        !a.erased &&
         (hasRole('resend') || (hasRole('replay') && a.status !== 'filtered')) &&
         html`
         <${ActionButton} class=${a.status === 'failed' ? 'main' : ''} action=${resend} success=${resendResult}>
@@ -173,13 +173,16 @@ export const Attempt = ({
   isWebhookDeleted,
 }) => html`<div class="stack" data-attempt=${a.id}>
   ${!test && html`<${Summary} a=${a}/>`}
-  ${a.next_attempt_at && html`<div class="note warn">Next attempt <${TimeUntil} at=${a.next_attempt_at}/></div>`}
+  ${
+    a.next_attempt_at &&
+    html`<div class="note warn">A retry was scheduled for <${Time} exact at=${a.next_attempt_at}/>.</div>`
+  }
   ${a.will_resend && html`<div class="note warn">An automatic resend was scheduled after this attempt.</div>`}
   <${Timing} a=${a}/>
   <${Actions} a=${a} onEventPage=${onEventPage} isWebhookDeleted=${isWebhookDeleted}/>
   <${PluginRuns} a=${a} hasPlugins=${hasPlugins}/>
   <${Message} title="Request" message=${a.request} isLoading=${isLoading}
-    missing=${a.status === 'filtered' ? 'Skipped by a plugin.' : notSent}/>
+    missing=${a.status === 'filtered' ? skipReasons.filtered : notSent}/>
   ${a.request?.url && !test && html`<p class="soft small">${rebuilt}</p>`}
   <${Message} title="Response" message=${a.response} missing=${a.response_code ? 'Not stored.' : 'No response.'}/>
   <dl class="small">

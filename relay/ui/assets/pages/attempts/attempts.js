@@ -67,7 +67,7 @@ export function Attempts({w}) {
     Object.values(filter).some(Boolean)
       ? html`<${NoMatches} what="attempts" onClear=${() => setParams(noFilter)}>${
           w.next_attempt_at &&
-          html`<p>Deliveries to this receiver are waiting, next try <${TimeUntil} at=${w.next_attempt_at}/>.</p>`
+          html`<p>Deliveries wait for this receiver. <${TimeUntil} label="Next attempt" at=${w.next_attempt_at}/></p>`
         }<${StoredSince} at=${list.storedSince}/></>`
       : html`<${Panel}><${Empty} title=${w.deleted_at ? 'No attempts' : 'No attempts yet'}>
         <p>Every request to this receiver appears here.</p>

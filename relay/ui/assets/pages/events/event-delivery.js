@@ -20,8 +20,8 @@ import {
 import {Badge, ActionButton, Loaded} from '../../components/parts.js';
 import {confirmedRequest} from '../../components/ask-first.js';
 import {Attempt} from '../attempts/attempt.js';
-import {errorTitle, failureText} from '../../text/delivery-error.js';
-import {attemptStatus, outcomes, skipReasons} from '../../text/words.js';
+import {errorTitle, failureText, isResponseLost, responseLost} from '../../text/delivery-error.js';
+import {attemptStatus, outcomes, skipReason, willResend} from '../../text/words.js';
 
 const shownExcerpt = 120; // characters
 const isWaiting = d => outcomes[d.status] === outcomes.waiting;
@@ -30,13 +30,6 @@ const isWaiting = d => outcomes[d.status] === outcomes.waiting;
 export function resultText({error, response_code: code, response_excerpt: excerpt}) {
   const title = error ? errorTitle(error) : code ? 'HTTP ' + code : '';
   return [title, excerpt?.trim().slice(0, shownExcerpt)].filter(Boolean).join(' – ');
-}
-
-function outcomeText(d, e) {
-  if (d.skipped_by) return `Skipped by ${d.skipped_by}.`;
-  if (d.status === 'cancelled' && d.deleted_webhook && !e.erased_at)
-    return 'The webhook was deleted while the event was waiting.';
-  return skipReasons[d.status] || resultText(d);
 }
 
 /**
@@ -48,7 +41,7 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
   const isOpen = params.webhook === d.webhook_id;
   const deleted = d.deleted_webhook;
   const name = (deleted ?? webhook)?.name ?? (webhook === null ? 'Deleted webhook' : d.webhook_id);
-  const result = outcomeText(d, e);
+  const result = skipReason(d, e) ?? resultText(d);
   const isInResult = p => p.decision === 'error' && p.reason && result.includes(p.reason);
   return html`<li class="delivery">
     <button type="button" class="summary" aria-expanded=${isOpen}
@@ -62,7 +55,8 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
           ${' · '}<span class="mono wrap"><${Text}>${deleted.url}</></span></span>`
         }
         ${result && html`<span><${Text}>${result}</></span>`}
-        ${d.will_resend && html`<span class="soft">It will be resent automatically.</span>`}
+        ${d.status === 'dead' && isResponseLost(d.error) && html`<span class="soft">${responseLost}</span>`}
+        ${d.will_resend && html`<span class="soft">${willResend}</span>`}
         ${d.waiting && html`<span class="soft"><${ApiText}>${d.waiting.message}</></span>`}
         ${d.plugins
           ?.filter(p => !isInResult(p))
@@ -76,9 +70,10 @@ export function Delivery({d, e, webhook, uploaded, onChange}) {
     </button>
     ${
       webhook &&
+      e.data &&
       hasRole('resend') &&
       html`<${Resend} d=${d} e=${e} onChange=${onChange}>
-      ${hasRole('manage') && e.data && html`<${ScriptLink} e=${e} webhook=${webhook} uploaded=${uploaded}/>`}</>`
+      ${hasRole('manage') && html`<${ScriptLink} e=${e} webhook=${webhook} uploaded=${uploaded}/>`}</>`
     }
     ${
       d.superseded_by &&
@@ -115,7 +110,7 @@ const maxChecks = 40; // for the outcome of a resend
 const checkEvery = 500; // milliseconds
 
 /**
- * Resend sends the event again and then shows the outcome. A delivery that waits can be given up, and
+ * Resend sends the event again and then shows the outcome. A delivery that waits can be skipped or given up, and
  * attempted now if it waits for its delay, its retry or its receiver. The children are further buttons.
  */
 function Resend({d, e, onChange, children}) {
@@ -145,6 +140,8 @@ function Resend({d, e, onChange, children}) {
   };
   const body = {event_id: e.id, ...(e.ordering_key && {ordering_key: e.ordering_key})};
   const giveUp = () => apiRequest('POST', `/api/webhooks/${d.webhook_id}/give-up`, body).then(onChange);
+  const skip = () => apiRequest('POST', `/api/webhooks/${d.webhook_id}/skip`, body).then(onChange);
+  const isOpen = (isWaiting(d) || d.will_resend) && !isSent;
   const resend = async () => {
     const before = (await lastAttempt())?.id;
     const samePlugins = isWaiting(d) && {as_accepted: true}; // "Try now" changes only the time
@@ -166,15 +163,20 @@ function Resend({d, e, onChange, children}) {
       ${!isWaiting(d) ? 'Resend' : d.waiting?.reason === 'delayed' ? 'Send now' : 'Try now'}</>`
     }
     ${
-      (isWaiting(d) || d.will_resend) &&
-      !isSent &&
+      isOpen &&
+      html`<${ActionButton} class="mini" action=${skip} success="Skipping"
+      title="Don’t send it, and raise no alarm">Skip</>`
+    }
+    ${
+      isOpen &&
       hasRole('manage') &&
-      html`<${ActionButton} class="mini" action=${giveUp}
+      html`<${ActionButton} class="mini" action=${giveUp} title="Stop trying, and list it as failed"
         success=${d.will_resend ? 'It will not be resent' : 'Moved to the failed deliveries'}>Give up</>`
     }
     ${children}
     <span role="status" class=${'small ' + (outcome?.status === 'succeeded' ? 'good' : 'bad')}>${
       outcome?.attempt >= d.attempts &&
+      outcome.status !== 'filtered' &&
       `${outcome.response_code || 'No response'} in ${duration(outcome.duration_ms)}`
     }</span>
   </div>`;

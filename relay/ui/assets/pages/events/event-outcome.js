@@ -4,7 +4,8 @@ import {outcomes} from '../../text/words.js';
 
 /**
  * @typedef {{id: string, webhook_id: string, status: string, attempts: number, next_attempt_at: string | null,
- *   response_code?: number | null, will_resend?: boolean, deleted_webhook?: {name: string}}} Delivery
+ *   response_code?: number | null, will_resend?: boolean, dismissed?: boolean,
+ *   deleted_webhook?: {name: string}}} Delivery
  * @typedef {{matched: number, deliveries?: Delivery[]}} Event
  * @typedef {{name: string, state?: import('../../text/words.js').State}} Webhook
  * @typedef {{tone: string, label: string}} Dot
@@ -22,10 +23,12 @@ const worstFirst = [outcomes.failed, outcomes.waiting, outcomes.delivered, outco
 export function outcomeOf({matched, deliveries = []}, webhooks) {
   const found = deliveries.map(d => ({
     word: outcomes[d.status],
+    isDelayed: d.status === 'pending' && Date.parse(d.next_attempt_at) > Date.now(),
     webhook: d.deleted_webhook ? {name: d.deleted_webhook.name + ' (deleted)'} : webhooks[d.webhook_id],
   }));
   // A new event has no deliveries yet, and lists leave out those after the first 100.
-  while (found.length < Math.min(matched, 100)) found.push({word: outcomes.waiting, webhook: null});
+  while (found.length < Math.min(matched, 100))
+    found.push({word: outcomes.waiting, isDelayed: false, webhook: null});
   if (found.length === 0) return {dots: [], tone: '', text: 'Skipped'};
 
   found.sort((a, b) => worstFirst.indexOf(a.word) - worstFirst.indexOf(b.word));
@@ -35,20 +38,25 @@ export function outcomeOf({matched, deliveries = []}, webhooks) {
   }));
 
   const failed = deliveries.filter(d => outcomes[d.status] === outcomes.failed);
-  const willResend = failed.length > 0 && failed.every(d => d.will_resend);
+  const allFailed = (/** @type {(d: Delivery) => unknown} */ test) => failed.length > 0 && failed.every(test);
+  const next = allFailed(d => d.will_resend)
+    ? ', will be resent'
+    : allFailed(d => d.dismissed)
+      ? ', dismissed'
+      : '';
   return {
     dots,
     tone: found[0].word.tone,
-    text: describeWorst(found) + (willResend ? ', will be resent' : ''),
+    text: describeWorst(found) + next,
   };
 }
 
 /**
  * describeWorst names the webhook at which the event has failed or waits, or says how many there are.
- * @param {{word: import('../../text/words.js').Word, webhook: Webhook | null}[]} sorted
+ * @param {{word: import('../../text/words.js').Word, isDelayed: boolean, webhook: Webhook | null}[]} sorted
  */
 function describeWorst(sorted) {
-  const [{word, webhook}] = sorted;
+  const [{word, isDelayed, webhook}] = sorted;
   if (word === outcomes.delivered || word === outcomes.skipped) return word.label;
 
   const alike = sorted.filter(other => other.word === word).length;
@@ -56,6 +64,7 @@ function describeWorst(sorted) {
 
   const state = webhook?.state?.summary ?? 'active';
   if (word === outcomes.waiting && state !== 'active') return `${word.label}: ${webhook.name} is ${state}`;
+  if (isDelayed) return `${word.label}: not due yet`;
   return webhook && sorted.length > 1 ? `${word.label}: ${webhook.name}` : word.label;
 }
 

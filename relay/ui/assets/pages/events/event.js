@@ -29,8 +29,8 @@ export function EventPage({id}) {
   const [params] = useParams();
   const event = useApi('/api/events/' + encodeURIComponent(id) + query({ordering_key: params.ordering_key}));
   const webhooks = useWebhooks(event.data?.deliveries.map(d => d.webhook_id));
-  const isWaiting = event.data?.deliveries.some(d => d.status === 'pending' || d.status === 'retrying');
-  useInterval(2000, event.reload, isWaiting);
+  const isWaiting = event.data?.deliveries.some(d => d.waiting || d.will_resend);
+  useInterval(isWaiting ? 2000 : 5000, event.reload, Boolean(event.data));
   const type = event.data?.event;
   useEffect(() => {
     if (type) setTitle(type);
@@ -39,7 +39,8 @@ export function EventPage({id}) {
     <div><p class="crumbs"><${Link} href="/webhooks/events">Events</> /</p>
       <h1><${Text}>${type || 'Event'}</></h1>
       <p class="soft small"><span class="mono wrap"><${Text}>${id}</></span>
-        ${event.data && html` · received <${Time} at=${event.data.accepted_at}/>`}</p></div>
+        ${event.data && html` · received <${Time} at=${event.data.accepted_at}/>`}
+        ${event.data?.erased_at && html` · <span class="tag">Erased</span>`}</p></div>
     ${
       event.error?.code === 'not_found' && !event.data
         ? html`<${NotFound} id=${id} error=${event.error}/>`
@@ -83,7 +84,8 @@ const Payload = ({e}) =>
     e.data
       ? html`<${Json} value=${e.data}/>`
       : html`<p class="soft">
-        ${e.erased_at ? html`Payload erased on <${Time} exact at=${e.erased_at}/>.` : 'Removed to free disk space.'}</p>`
+        ${e.erased_at ? html`Erased on <${Time} exact at=${e.erased_at}/>.` : 'Removed to free disk space.'}
+        ${' '}The event can’t be sent again.</p>`
   }</>`;
 
 const Details = ({e}) => html`<${Panel} title="Details"><dl>

@@ -17,25 +17,29 @@ import {
   navigate,
   curlCommand,
 } from '../../kit.js';
-import {Panel, Empty, NoMatches, Loaded, Select, TimeRange, timeFilter} from '../../components/parts.js';
+import {Panel, Empty, NoMatches, Loaded, TimeRange, timeFilter} from '../../components/parts.js';
 import {Code} from '../../components/code.js';
 import {Table, LiveControl} from '../../lists/table.js';
 import {StoredSince} from '../../lists/stored-since.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
 import {idOf, withAttempt} from '../../lists/live-rows.js';
+import {DeliveryFilters} from './event-filters.js';
 import {Outcome, outcomeOf, webhookIds} from './event-outcome.js';
 import {Excerpt, containsText} from '../../lists/excerpt.js';
 import {EraseDialog, MissingReferences, otherWarnings} from './references.js';
 import {outcomes} from '../../text/words.js';
 
-const statuses = [
-  ['', 'All events'],
-  ['failed', 'Failed'],
-  ['waiting', 'Waiting'],
-  ['delivered', 'Delivered'],
-  ['skipped', 'Skipped'],
-];
-const noFilter = {event: '', status: '', customer: '', ref: '', text: '', range: '', since: '', until: ''};
+const noFilter = {
+  event: '',
+  status: '',
+  webhook: '',
+  customer: '',
+  ref: '',
+  text: '',
+  range: '',
+  since: '',
+  until: '',
+};
 const heads = [
   ['Event', 250],
   ['Payload', 0],
@@ -50,14 +54,15 @@ const isWaiting = ({matched, deliveries = []}) =>
 export function Events() {
   const [params, setParams] = useParams();
   const text = (useDebounced(params.text) || '').trim();
-  const {customer, ref} = params;
+  const {customer, ref, webhook: webhook_id} = params;
   const [isErasing, setIsErasing] = useState(false);
   const closeDialog = () => setIsErasing(false);
 
   const summary = params.status;
 
-  const filter = {event: params.event, summary, customer, ref, text, ...timeFilter(params)};
-  const isLive = !summary && !ref && !filter.until; // the stream can't tell which new events match these
+  const filter = {event: params.event, summary, webhook_id, customer, ref, text, ...timeFilter(params)};
+  // The stream can't tell which new events match these filters.
+  const isLive = !summary && !webhook_id && !ref && !filter.until;
   const inputs = useFilterInputs();
   const list = useLiveList({
     path: '/api/events' + query(filter),
@@ -67,10 +72,8 @@ export function Events() {
   });
   const webhooks = useWebhooks(webhookIds(list.rows));
 
-  // A replaced event has no attempt, so the stream doesn't tell that it has stopped waiting.
-  const mayBeReplaced =
-    Object.values(webhooks).some(w => w?.latest_only) && list.rows?.some(e => e.ordering_key && isWaiting(e));
-  useInterval(5000, list.reload, isLive ? Boolean(mayBeReplaced) : !filter.until);
+  // A replaced, skipped or erased event has no attempt, so the stream doesn't tell that it has stopped waiting.
+  useInterval(5000, list.reload, isLive ? Boolean(list.rows?.some(isWaiting)) : !filter.until);
 
   const actions = isLive && html`<${LiveControl} list=${list}/>`;
   const row = (e, props) =>
@@ -96,8 +99,7 @@ export function Events() {
         onChange=${event => setParams({event})}/>
       <${TextFilter} label="Customer" placeholder="Customer ID" maxlength="128" value=${customer}
         onChange=${customer => setParams({customer})}/>
-      <${Select} aria-label="Delivery status" value=${summary || ''} options=${statuses}
-        onChange=${status => setParams({status})}/>
+      <${DeliveryFilters} params=${params} onChange=${setParams}/>
       <${TimeRange} params=${params} onChange=${setParams}/>
     </div>
     <${MissingReferences} warnings=${list.warnings} onSearch=${() => setParams({ref: '', text: ref})}/>

@@ -20,11 +20,15 @@ import {
 import {Badge, ActionButton, ErrorNote, Modal} from '../../components/parts.js';
 import {Json} from '../../components/code.js';
 import {notSent} from '../attempts/attempt.js';
-import {errorTitle, failureText} from '../../text/delivery-error.js';
+import {errorTitle, failureText, isResponseLost, responseLost} from '../../text/delivery-error.js';
+import {skipReasons, willResend} from '../../text/words.js';
 
 /** @param {{last_error: string | null, last_response_code: number | null}} failure */
 export const reasonOf = ({last_error, last_response_code}) =>
   last_error ? errorTitle(last_error) : last_response_code ? 'HTTP ' + last_response_code : '–';
+
+/** @param {{status: string, delivery_status?: string}} failure */
+export const shownStatus = ({status, delivery_status}) => delivery_status ?? status;
 
 /** @param {{status: string}} failure */
 const canReplay = ({status}) => status === 'dead' || status === 'dismissed';
@@ -70,7 +74,7 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, na
   useEffect(() => {
     load();
   }, [load]);
-  useInterval(1500, load, found?.status === 'replaying');
+  useInterval(found?.status === 'replaying' ? 1500 : 5000, load, Boolean(found));
   const replayOne = async () => {
     await replay({failure_ids: [id]}); // with failure_id, the API would not warn about order
     setFound({...found, status: 'replaying'}); // until the next load
@@ -89,9 +93,11 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, na
       : found === null
         ? html`<p>No longer in this list.${hasRole('read') && ' Open the event to see the result.'}</p>`
         : html`
-  <div class="row"><${Badge} is=${found.status}/>${found.status === 'dismissed' && html`<b>Dismissed</b>`}
-    <span class="soft">after ${plural(found.attempts, 'attempt')}, <${Time} exact at=${found.failed_at}/></span></div>
-  ${found.status === 'dead' && found.will_resend && html`<p>It will be resent automatically.</p>`}
+  <div class="row"><${Badge} is=${shownStatus(found)}/>${found.status === 'dismissed' && html`<b>Dismissed</b>`}
+    <span class="soft">${canReplay(found) ? '' : 'had failed '}after ${plural(found.attempts, 'attempt')},${' '}
+      <${Time} exact at=${found.failed_at}/></span></div>
+  ${found.status === 'dead' && found.will_resend && html`<p>${willResend}</p>`}
+  ${skipReasons[found.delivery_status] && html`<p>${skipReasons[found.delivery_status]}</p>`}
   ${
     namesWebhook &&
     html`<p>To <${Link} href=${'/webhooks/' + webhookId}><${Text}>${found.webhook_name}</></></p>`
@@ -100,6 +106,7 @@ export function FailureDrawer({webhookId, id, failedAt, row, replay, dismiss, na
     found.last_error &&
     html`<div class="note bad">
     <${Text}>${last ? failureText(last) : errorTitle(found.last_error)}</>
+    ${isResponseLost(found.last_error) && html`<div>${responseLost}</div>`}
     ${/^plugin(:|$)/.test(found.last_error) && html`<div>${notSent}</div>`}</div>`
   }
   <div class="row">

@@ -8,6 +8,7 @@ import {
   apiRequest,
   useApi,
   useDebounced,
+  useInterval,
   useLiveList,
   useParams,
   query,
@@ -26,9 +27,10 @@ import {StoredSince} from '../../lists/stored-since.js';
 import {TextFilter, useFilterInputs} from '../../lists/text-filter.js';
 import {Causes} from './failure-causes.js';
 import {DismissDialog, dismissResult} from './dismiss.js';
-import {FailureDrawer, reasonOf} from './failure.js';
+import {FailureDrawer, reasonOf, shownStatus} from './failure.js';
 import {PayloadLine} from '../../lists/excerpt.js';
 import {failurePaths, total} from './failure-text.js';
+import {skipReasons} from '../../text/words.js';
 import {ResendButton} from '../resend/resend.js';
 import {announceResend, ResendProgress, useResends} from '../resend/resend-progress.js';
 
@@ -64,9 +66,12 @@ function useFailures(id, filter, params) {
       a.event_id === f.event_id &&
       a.ordering_key === f.ordering_key &&
       a.replay
-        ? {...f, status: statusAfter(a)}
+        ? {...f, ...statusAfter(a)}
         : f,
   });
+  // A resend that the filter or a newer event ends has no attempt, so the stream doesn't tell.
+  useInterval(2000, list.reload, Boolean(list.rows?.some(f => f.status === 'replaying')));
+
   const causes = useApi(paths.causes + query({...filter, status: selectableOf(params)})),
     shown = useRef(causes);
   if (causes.data || causes.error) shown.current = causes; // those of the last filter stay until then
@@ -76,7 +81,13 @@ function useFailures(id, filter, params) {
 }
 
 const statusAfter = attempt =>
-  attempt.status !== 'failed' ? 'replayed' : attempt.next_attempt_at ? 'replaying' : 'dead';
+  attempt.status !== 'failed'
+    ? {status: 'replayed', delivery_status: attempt.status, will_resend: false}
+    : {
+        status: attempt.next_attempt_at ? 'replaying' : 'dead',
+        delivery_status: null,
+        will_resend: attempt.will_resend,
+      };
 
 export const AllFailures = () => html`<div class="page">
   <div class="head"><div class="grow"><h1>Failed deliveries</h1>
@@ -217,6 +228,7 @@ function Deliveries({id, list, causes, filter, params, onChange, replay, dismiss
     <td class="failure"><button class="plain" aria-haspopup="dialog"><${Text}>${f.event}</></button>
       <span class="hide mono soft small"><${Text}>${f.event_id}</></span>
       ${f.will_resend && html`<div class="soft small">Will be resent automatically</div>`}
+      ${skipReasons[f.delivery_status] && html`<div class="soft small">${skipReasons[f.delivery_status]}</div>`}
       <div class="phone soft small"><span>
         ${isForAll && html`<${Text}>${f.webhook_name}</> · `}<${Text}>${reasonOf(f)}</>${' · '}
         <${Time} at=${f.failed_at}/></span></div>
@@ -232,7 +244,8 @@ function Deliveries({id, list, causes, filter, params, onChange, replay, dismiss
       f.status === selectable && replay
         ? html`<${ActionButton} class="mini" action=${() => replay({failure_ids: [f.id]}, f.webhook_id)}
           success="Resending">Resend</>`
-        : html`<${Badge} is=${f.status}/>${f.status === 'dismissed' && html`<div class="soft small">dismissed</div>`}`
+        : html`<${Badge} is=${shownStatus(f)}/>
+          ${f.status === 'dismissed' && html`<div class="soft small">dismissed</div>`}`
     }</td></tr>`;
   const selectAll = html`<input type="checkbox" aria-label="Select all" checked=${selected === 'all'}
     indeterminate=${selected !== 'all' && selected.size > 0}
@@ -243,7 +256,7 @@ function Deliveries({id, list, causes, filter, params, onChange, replay, dismiss
     ...(isForAll ? [['Webhook', 170, 'hide']] : []),
     ['Cause', 170, 'hide failure-cause'],
     ['Failed', 110, 'hide'],
-    [html`<span class="skip">Actions</span>`, 120, 'action'],
+    [html`<span class="skip">Actions</span>`, 132, 'action'],
   ];
   const chosen = selected === 'all' ? all : selected.size;
   const actions =

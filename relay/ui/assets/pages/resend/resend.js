@@ -170,7 +170,7 @@ function Choose({id, selection, onStart}) {
   if (form.counted) return confirmation;
 
   const hint = form.only
-    ? 'Each gets a fresh set of retries. The API calls this a replay.'
+    ? 'Each gets a fresh set of retries.'
     : 'The current filter applies, and plugins may skip events again.';
   const cause = form.error ? errorTitle(form.error) : form.response_code && 'HTTP ' + form.response_code;
   const timeError = fieldError(error, 'since') || fieldError(error, 'until');

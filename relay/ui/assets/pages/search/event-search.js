@@ -15,7 +15,8 @@ const maxTime = 10e3; // milliseconds
 
 /**
  * searchPages loads the pages after a cursor and passes each one on. It ends with the list, after
- * enoughRows rows, maxPages pages or maxTime, and when onPage returns false.
+ * enoughRows rows, maxPages pages or maxTime, when onPage returns false, and when the node refuses a further page
+ * because the search has used up its share.
  * @param {(cursor: string) => Promise<Page>} load
  * @param {string} cursor
  * @param {(page: Page) => boolean} onPage
@@ -25,7 +26,11 @@ export async function searchPages(load, cursor, onPage, now = Date.now) {
   const end = now() + maxTime;
   let found = 0;
   for (let pages = 0; pages < maxPages && found < enoughRows && now() < end; pages++) {
-    const page = await load(cursor);
+    const page = await load(cursor).catch(error => {
+      if (error.status !== 429 || pages === 0) throw error;
+    });
+    if (!page) return;
+
     found += page.data.length;
     if (!onPage(page) || page.next_cursor === null) return;
     cursor = page.next_cursor;

@@ -31,7 +31,8 @@ import {
 } from '../../components/parts.js';
 import {useEventSearch} from './event-search.js';
 import {Outcome, outcomeOf, webhookIds} from '../events/event-outcome.js';
-import {Excerpt} from '../../lists/excerpt.js';
+import {useCurrentEvents} from './current-events.js';
+import {Excerpt, bestFirst} from '../../lists/excerpt.js';
 import {StoredSince} from '../../lists/stored-since.js';
 import {EraseDialog, MissingReferences, otherWarnings} from '../events/references.js';
 import {idOf} from '../../lists/live-rows.js';
@@ -171,7 +172,7 @@ function WebhookResults({text}) {
     )}</ul>
     ${
       found.length > shownWebhooks &&
-      html`<${Link} class="more" href=${'/webhooks' + query({q: text})}>All ${found.length} webhooks</>`
+      html`<${Link} class="more" href=${'/webhooks' + query({q: text})}>More webhooks</>`
     }</>`;
 }
 
@@ -237,7 +238,8 @@ function TextResults({text, since, until}) {
     ${search.isComplete && search.rows.length === 0 && html`<${StoredSince} at=${search.storedSince}/>`}</>`;
 }
 
-function EventRows({rows, text}) {
+function EventRows({rows: found, text}) {
+  const [rows] = useCurrentEvents(useMemo(() => bestFirst(found, text), [found, text]));
   const webhooks = useWebhooks(webhookIds(rows));
   const row = e => html`<li key=${idOf(e)}><${Link} class="result event" data-result
       href=${eventAddress(e.id, e.ordering_key)}>

@@ -54,11 +54,16 @@ export function Overview({w}) {
 export const rateColour = (rate, {state}) =>
   rate == null ? '' : rate < 0.9 ? 'bad' : rate >= 0.99 && state.severity === 'ok' ? 'good' : '';
 
+// periodOf returns the range of some statistics, for a link to the list of what they count.
+const periodOf = s => ({since: s.since, until: s.window ? '' : s.until});
+
 function Numbers({s, w}) {
   // The number is the one in the status above. The statistics are loaded at other times.
   const pending =
     w.pending > 0 && s.backlog.since ? html`waiting, oldest <${Age} since=${s.backlog.since}/>` : 'waiting';
-  const failed = s.failed ? html`<${Link} href=${`/webhooks/${w.id}/failures`}>failed</>` : 'failed';
+  // The number is about the events of the range, and includes dismissed failures, as the list of events does.
+  const failedEvents = '/webhooks/events' + query({webhook: w.id, status: 'failed', ...periodOf(s)});
+  const failed = s.failed ? html`<${Link} href=${failedEvents}>failed</>` : 'failed';
   // The events of a batch share a request, so the number of saved requests is unknown.
   const [one, many] = w.batch ? ['event replaced', 'events replaced'] : ['request saved', 'requests saved'];
   const saved = [count(s.superseded), s.superseded === 1 ? one : many];
@@ -149,7 +154,7 @@ function Tables({s, id}) {
     <td class="num">${count(n.succeeded)}</td><td class="num">${count(n.failed)}</td>
     ${s.superseded > 0 && html`<td class="num hide">${count(n.superseded)}</td>`}</tr>`;
   const code = ([code, n]) => {
-    const href = `/webhooks/${id}/attempts?response_code=${code}`;
+    const href = `/webhooks/${id}/attempts` + query({response_code: code, ...periodOf(s)});
     return html`<tr class="go" onClick=${() => navigate(href)}>
       <td><${Link} href=${href}>HTTP ${code}</></td><td class="num">${count(n)}</td></tr>`;
   };

@@ -79,7 +79,7 @@ function Line({p, isTop}) {
       <span class="num">${p.failed_deliveries > 0 && html`<div>${failed}</div>`}
         ${p.unsent_events > 0 && html`<div>${count(p.unsent_events)} to resend</div>`}
         ${p.pending > 0 && html`<div>${count(p.pending)} waiting</div>`}</span>
-      <span class="num soft">${nextTry && html`next try <${TimeUntil} at=${nextTry}/>`}</span>
+      <span class="num soft">${nextTry && html`<${TimeUntil} label="next try" at=${nextTry}/>`}</span>
     </span>
     <span class="actions">${
       outage
