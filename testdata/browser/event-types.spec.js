@@ -78,7 +78,7 @@ test('the type of an inbound endpoint stores other data with a warning', async (
   await click('Edit');
   await expect(dialog.getByLabel('Schema')).toHaveAccessibleDescription(/stored with a warning/);
   await dialog.getByLabel('Schema').fill('{"required": ["total"]}');
-  await click('Save changes');
+  await click('Preview');
   await expect(dialog.getByText('1 of 1 recent event would be stored with a warning')).toBeVisible();
   await screenshots(page, 'inbound-type-form');
 
