@@ -232,11 +232,13 @@ test('from an order number to a script on its webhook, and back to its previous 
     await page.getByLabel('Name').fill('notes');
     await node.must(200, 'PATCH', '/api/webhooks/' + hook, {plugins: []}, {'Edgerelay-Ask-First': 'false'});
     await page.getByRole('button', {name: 'Save and attach to ERP Berlin'}).click();
-    await expectMessage(/Attached to ERP Berlin/);
+    const save = page.getByRole('button', {name: 'Save', exact: true});
+    await expect(page.getByText('ERP Berlin uses this plugin')).toBeVisible();
+    await expect(save).toHaveAttribute('aria-busy', 'false');
 
     await write(page, 'Script', scriptWith('event.data.note = event.data.note.trimEnd();'));
     await write(page, 'Config', '{"limit": 1}');
-    await page.getByRole('button', {name: 'Save', exact: true}).click();
+    await save.click();
     await page.getByRole('button', {name: 'Use this version'}).click();
     await expectMessage(/Saved as notes@2/);
   });
