@@ -202,7 +202,7 @@ func (c *webhookStatsCmd) Run(ctx context.Context, s *cli.Session) error {
 		state, reason := cli.StateOf(webhook)
 		cli.PrintPairs(w,
 			"status", state, "reason", reason, "advice", webhook.State.Advice,
-			"next attempt", cli.Unless(n.NextAttemptAt.IsZero(), cli.LocalTime(n.NextAttemptAt)),
+			"next attempt", cli.Unless(n.NextAttemptAt.Before(time.Now()), cli.LocalTime(n.NextAttemptAt)),
 			"window", n.Window, "since", cli.LocalTime(n.Since), "until", cli.LocalTime(n.Until),
 			"deliveries", fmt.Sprint(n.Deliveries), "delivered", fmt.Sprint(n.Succeeded),
 			"waiting", fmt.Sprint(n.Pending), "failed", fmt.Sprint(n.Failed),
