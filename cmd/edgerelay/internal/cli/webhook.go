@@ -147,7 +147,7 @@ func (s *Session) DescribeSecret(secret, webhookID string) string {
 }
 
 func limits(w *client.Webhook) string {
-	l := fmt.Sprintf("%d requests at once", w.MaxInFlight)
+	l := fmt.Sprintf("%d %s at once", w.MaxInFlight, Plural(w.MaxInFlight, "request", "requests"))
 	if w.RateLimit != nil {
 		l += fmt.Sprintf(", %g per second, bursts of %d", w.RateLimit.PerSecond, w.RateLimit.Burst)
 	}

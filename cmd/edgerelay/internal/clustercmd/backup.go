@@ -221,7 +221,8 @@ func printBackup(to io.Writer, asJSON bool, file string, h *backup.Header, size 
 }
 
 func describe(h *backup.Header) string {
-	content := fmt.Sprintf("%d partitions", len(h.Groups)-1)
+	partitions := len(h.Groups) - 1
+	content := fmt.Sprintf("%d %s", partitions, cli.Plural(partitions, "partition", "partitions"))
 	if h.NoEvents {
 		content = "configuration without events"
 	}
