@@ -61,11 +61,11 @@ data-dir: /var/lib/edgerelay
 # Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning.
 #strict-numbers: false
 
-# How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h.
+# How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h. At least 1h.
 #retention: 7d
 
-# Size that the data stays within, such as 500GB. Request logs, bodies of finished events and then whole finished events
-# are deleted early, and failed deliveries last. Default: 60% of the disk.
+# Size that the data stays within, such as 500GB. At least 512MiB. Request logs, bodies of finished events and then
+# whole finished events are deleted early, and failed deliveries last. Default: 60% of the disk.
 #retention-bytes:
 
 # Size up to which the cache of stored data grows with the data, such as 1GB. At most 40% of the memory is used.
@@ -112,6 +112,10 @@ data-dir: /var/lib/edgerelay
 # Accept new http://, kafka:// and amqp:// URLs with public addresses. Their events and credentials cross the internet
 # as plain text.
 #allow-unencrypted: false
+
+# Also reach old receivers whose TLS has only RSA key exchange. Anyone who later gets a receiver's private key can read
+# recorded requests.
+#allow-rsa-key-exchange: false
 
 # Private networks that the tenants' webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by
 # default.

@@ -36,8 +36,8 @@ type Config struct {
 
 	MaxEventBytes  int                `group:"Events and storage" placeholder:"BYTES" help:"Maximum size of an event, up to 1048576, which is the default. If it is set, plugins may also return this much for small events."`
 	StrictNumbers  bool               `group:"Events and storage" help:"Reject numbers that do not fit a 64-bit float exactly. By default they cause a warning."`
-	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h."`
-	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size that the data stays within, such as 500GB. Request logs, bodies of finished events and then whole finished events are deleted early, and failed deliveries last. Default: 60% of the disk."`
+	Retention      userinput.Duration `group:"Events and storage" default:"7d" help:"How long events, delivery attempts and failed deliveries are kept, such as 7d or 36h. At least 1h."`
+	RetentionBytes byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size that the data stays within, such as 500GB. At least 512MiB. Request logs, bodies of finished events and then whole finished events are deleted early, and failed deliveries last. Default: 60% of the disk."`
 	CacheBytes     byteSize           `group:"Events and storage" placeholder:"SIZE" help:"Size up to which the cache of stored data grows with the data, such as 1GB. At most 40% of the memory is used. Default: up to a quarter of the memory."`
 	MaxBacklog     int                `group:"Events and storage" default:"20000000" help:"Maximum waiting deliveries per partition, of all tenants together. One tenant can use at most half, and one customer a quarter. Beyond its share, publishing returns 429, except that a receiver that is down has its oldest deliveries turned into failures. The limit shrinks as the disk fills."`
 	EvidenceBytes  int                `group:"Events and storage" default:"4096" help:"How many bytes of full details of successful attempts are logged per second and webhook. Beyond that, the log has the first 256 bytes of each response. Failures don't count toward it."`
@@ -50,6 +50,7 @@ type Config struct {
 
 	RequireHTTPS              bool     `group:"Reaching receivers" name:"require-https" help:"Reject new unencrypted URLs also if their address is private."`
 	AllowUnencrypted          bool     `group:"Reaching receivers" help:"Accept new http://, kafka:// and amqp:// URLs with public addresses. Their events and credentials cross the internet as plain text."`
+	AllowRSAKeyExchange       bool     `group:"Reaching receivers" name:"allow-rsa-key-exchange" help:"Also reach old receivers whose TLS has only RSA key exchange. Anyone who later gets a receiver's private key can read recorded requests."`
 	AllowDestinations         networks `group:"Reaching receivers" help:"Private networks that the tenants' webhooks may deliver to, such as 10.0.0.0/8,192.168.0.0/16. They are blocked by default."`
 	AllowCustomerDestinations networks `group:"Reaching receivers" help:"Private networks that customers may enter as the address of their webhooks."`
 	DNSServer                 []string `group:"Reaching receivers" name:"dns-server" placeholder:"HOST:PORT,…" help:"DNS servers for the hosts of webhooks. Default: the system's."`

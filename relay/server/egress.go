@@ -40,6 +40,8 @@ func (n *Node) newClient() (*wire.Client, error) {
 		Time:     n.clock.Now,
 		Resolver: n.resolver(),
 		Dial:     n.machine.Dial,
+
+		RSAKeyExchange: n.config.AllowRSAKeyExchange,
 	}
 	if n.config.EgressProxy != "" {
 		var err error

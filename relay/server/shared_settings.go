@@ -47,6 +47,7 @@ func (c *Config) sharedSettings() map[string]string {
 		"plugin-fuel":           strconv.FormatInt(c.PluginFuel, 10),
 
 		"allow-unencrypted":           strconv.FormatBool(c.AllowUnencrypted),
+		"allow-rsa-key-exchange":      strconv.FormatBool(c.AllowRSAKeyExchange),
 		"allow-customer-destinations": networksText(c.AllowCustomerDestinations),
 
 		"oidc-issuer":       publicURLText(c.issuer()),

@@ -37,6 +37,8 @@ type Options struct {
 	Sessions int
 	// RootCAs verify the receivers' certificates; nil means the system's.
 	RootCAs *x509.CertPool
+	// RSAKeyExchange also offers the cipher suites of TLS 1.2 without forward secrecy.
+	RSAKeyExchange bool
 	// Resolver defaults to NewTTLResolver().
 	Resolver Resolver
 	// Dial connects to receivers and to the proxy. By default it uses TCP.
@@ -101,6 +103,10 @@ func New(o Options) *Client {
 		},
 		idle: newPool(cmp.Or(o.MaxIdlePerHost, defaultMaxIdlePerHost), o.MaxIdle, cmp.Or(o.IdleTimeout, defaultIdleTimeout), o.Now),
 	}
+	if o.RSAKeyExchange {
+		c.tls.CipherSuites = suitesWithRSAKeyExchange()
+	}
+
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.sweeping.Go(func() { c.idle.sweep(c.ctx) })
 	c.exchanges.New = func() any { return newExchange() }

@@ -56,6 +56,18 @@ func (c *Client) secure(x *exchange, fresh *conn, others int) *relay.AttemptErro
 	return tlsError(err)
 }
 
+// suitesWithRSAKeyExchange returns the secure cipher suites, and those that lack only forward secrecy.
+func suitesWithRSAKeyExchange() []uint16 {
+	ids := []uint16{
+		tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_RSA_WITH_AES_256_GCM_SHA384,
+		tls.TLS_RSA_WITH_AES_128_CBC_SHA, tls.TLS_RSA_WITH_AES_256_CBC_SHA,
+	}
+	for _, suite := range tls.CipherSuites() {
+		ids = append(ids, suite.ID)
+	}
+	return ids
+}
+
 const needsCertificate = ": the receiver asks for a client certificate, set tls.certificate and tls.key"
 
 // helloError returns the error for a receiver that ended the handshake before it chose a TLS version and a cipher
@@ -64,8 +76,8 @@ func helloError(err error) *relay.AttemptError {
 	switch reason := tlsReason(err); {
 	case isTimeout(err):
 	case reason == "handshake failure" || reason == "insufficient security level":
-		return NewError(relay.AttemptTLS, reason+": probably no shared cipher suite. The receiver needs TLS 1.3, or ECDHE in TLS 1.2; "+
-			"GODEBUG=tlsrsakex=1 on the gateway allows RSA key exchange")
+		return NewError(relay.AttemptTLS, reason+": probably no shared cipher suite. The receiver needs TLS 1.3, "+
+			"or ECDHE in TLS 1.2, unless the nodes have --allow-rsa-key-exchange")
 	case reason == "protocol version not supported" || strings.HasPrefix(reason, "server selected unsupported protocol version"):
 		return NewError(relay.AttemptTLS, "the receiver only speaks TLS 1.1 or older: its owner must enable TLS 1.2 or 1.3")
 	case isEnd(err):

@@ -16,8 +16,25 @@ import (
 	"time"
 
 	"github.com/omnisales/edgerelay/relay"
+	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/webhooks/destination"
 )
+
+func TestAllowedRSAKeyExchangeKeepsTheOtherSuites(t *testing.T) {
+	for _, suite := range []uint16{tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256} {
+		s, pool := secureServer(t, func(c *tls.Config) {
+			c.MaxVersion = tls.VersionTLS12
+			c.CipherSuites = []uint16{suite}
+		})
+		o := local()
+		o.RootCAs = pool
+		o.RSAKeyExchange = true
+
+		if err := newClient(t, o).Do(post(t, s.URL+"/"), &wire.Response{}); err != nil {
+			t.Errorf("%s: %v", tls.CipherSuiteName(suite), err)
+		}
+	}
+}
 
 func TestHandshakeErrorsExplainTheCause(t *testing.T) {
 	receivers := newAuthority(t)
