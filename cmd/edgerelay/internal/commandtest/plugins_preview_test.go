@@ -141,6 +141,27 @@ func TestStoredEventsOverruleTheSample(t *testing.T) {
 	})
 }
 
+func TestOnlyTheNewestEventOfItsTypeOverrulesASample(t *testing.T) {
+	servertest.Run(t, func(t *testing.T) {
+		n := servertest.Start(t)
+		n.Pushed(t, "shape", "echo")
+		n.Subscribe(t, "http://127.0.0.1:1/", `,"paused":true,"plugins":[{"name":"shape"}]`)
+		publishAndPush := func(event, data string, status int) {
+			t.Helper()
+			const script = `export default e => { if (e.event === "order.created") e.data.sku.trim() }`
+			n.Must(t, 202, "POST", "/api/events", `{"event":"`+event+`","data":`+data+`}`)
+			n.Must(t, status, "POST", "/api/plugins?name=shape&event=order.created&on_failed_trial=reject", script,
+				"Content-Type: text/javascript")
+		}
+
+		publishAndPush("order.updated", `{}`, 409)
+
+		n.Must(t, 202, "POST", "/api/events", `{"event":"order.created","data":{"sku":"a"}}`)
+		publishAndPush("order.created", `{}`, 409)
+		publishAndPush("order.created", `{"sku":"a"}`, 201)
+	})
+}
+
 func TestListShowsTheUseOfOlderVersions(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t)

@@ -100,7 +100,7 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 	event, s := t.sample.Name, out.Steps[0]
 	s.Reason = destination.Masker{}.With(destination.ConfigValues(t.Use.Config)...).PluginText(s.Reason)
 	if s.Decision == relay.DecisionError {
-		if found := h.findBetterInput(ctx, t, chain); found.event != "" {
+		if found := h.findBetterInput(ctx, t, chain, in); found.event != "" {
 			event = found.event
 			s = found.step
 		} else if t.sample.Sample == nil {
@@ -124,9 +124,12 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 
 // findBetterInput looks for an event with which a failed trial passes, because a sample may lack fields that real
 // events have.
-func (h Runner) findBetterInput(ctx context.Context, t Trial, chain []relay.ResolvedPlugin) foundDelivery {
+func (h Runner) findBetterInput(ctx context.Context, t Trial, chain []relay.ResolvedPlugin,
+	in *relay.ChainInput) foundDelivery {
 	if t.Webhook != nil {
-		return h.findDelivery(ctx, chain[0].Plugin, t)
+		stored, ok := h.Node.Types.Find(h.Tenant, t.sample.Name)
+		sampleFits := ok && stored.Sample != nil && !h.failsAlready(ctx, t, in)
+		return h.findDelivery(ctx, chain[0].Plugin, t, sampleFits)
 	}
 
 	found := h.findStoredOutput(ctx, chain, t.sample.Name)
@@ -157,6 +160,15 @@ func (h Runner) ChainDelivers(ctx context.Context, t Trial, uploads map[string]*
 	return err == nil && o.Outcome == outcomeDelivered && o.errors == 0
 }
 
+// failsAlready reports whether the version that the trial's webhook uses now fails with an input.
+func (h Runner) failsAlready(ctx context.Context, t Trial, in *relay.ChainInput) bool {
+	name, version, _ := relay.SplitRef(t.Use.Name)
+	chain := []relay.ResolvedPlugin{{Use: t.Use, Plugin: h.Node.Registry.Plugin(h.Tenant, name, version)}}
+	var out relay.ChainResult
+	err := h.Plugins.DryRun(ctx, h.Tenant, chain, in, &out)
+	return err == nil && len(out.Steps) > 0 && out.Steps[0].Decision == relay.DecisionError
+}
+
 // foundDelivery is a stored event that a webhook delivers with an uploaded module. It has none of the event's data,
 // because the result of a trial is stored.
 type foundDelivery struct {
@@ -164,9 +176,10 @@ type foundDelivery struct {
 	step  relay.PluginStep // of the module
 }
 
-// findDelivery previews the trial's webhook with an uploaded module until it delivers an event of the sample's type.
-// An event of another type counts only if the module has failed on none of the sample's type.
-func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial) (found foundDelivery) {
+// findDelivery previews the trial's webhook with an uploaded module. The newest event of the sample's type decides.
+// Without one, an event of another type counts, unless the sample is known to fit the webhook.
+func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial,
+	sampleFits bool) (found foundDelivery) {
 	name, _, _ := relay.SplitRef(t.Use.Name)
 	changed := *t.Webhook
 	changed.Plugins = slices.Clone(changed.Plugins)
@@ -176,17 +189,17 @@ func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial)
 	changed.Plugins[i].Name = name
 	uploads := map[string]*relay.Plugin{name: plugin}
 
-	failsOnType := false
 	p := Previewer{Runner: h, Uploads: uploads, until: func(e *relay.Event, o *previewOutcome) bool {
 		isOfType := e.Type == t.sample.Name
 		switch {
 		case o.errors > 0 && isOfType:
-			failsOnType = true
 			found = foundDelivery{}
-		case o.errors == 0 && o.Outcome == outcomeDelivered && (isOfType || !failsOnType):
+		case o.errors == 0 && o.Outcome == outcomeDelivered && (isOfType || !sampleFits):
 			found = foundDelivery{e.Type, o.chain.Steps[i]}
+		default:
+			return false
 		}
-		return found.event == t.sample.Name
+		return isOfType
 	}}
 	_, _ = p.CompareAll(ctx, []*relay.Webhook{t.Webhook}, []*relay.Webhook{&changed}) // after an error, the sample counts
 	return found
