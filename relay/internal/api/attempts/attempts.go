@@ -36,6 +36,7 @@ func readLogFilter(r *web.Request, w *relay.Webhook) (logFilter, error) {
 	f.Event = eventtypes.Param(&p)
 	f.Since, f.Until = p.TimeRange()
 	f.Text = p.Text()
+	f.SearchesBodies = f.ForCustomer && f.Text != ""
 	return f, p.Err
 }
 
@@ -50,7 +51,7 @@ func (h Handler) List(w *relay.Webhook) error {
 		return err
 	}
 	defer bodies.stop()
-	bodies.isSearch = f.ForCustomer && f.Text != ""
+	bodies.isSearch = f.SearchesBodies
 	text := partitionstate.NewTextMatcher(f.Text)
 
 	list := web.PagedList[relay.Attempt, evidenceKey, evidence]{

@@ -32,6 +32,7 @@ type PastRun struct {
 	Revision  uint32 // of the chain
 	AttemptAt int64  // unix ms
 	Steps     bool   // the output of every step is wanted
+	InSearch  bool
 }
 
 // bodies rebuilds the request bodies of the attempts on a page. The bodies are not stored. But the events are, and
@@ -162,6 +163,7 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 	defer cancel()
 
 	run := PastRun{Webhook: b.webhook, Event: e, Revision: revision, AttemptAt: a.StartedAt, Steps: b.steps}
+	run.InSearch = b.isSearch
 	out, err := b.Chains.Rerun(ctx, b.Request, run)
 	busy, ok := relay.AsError(err)
 	switch {
@@ -175,6 +177,7 @@ func (b *bodies) rebuild(s *JSON, a *relay.Attempt, v *relay.AttemptDetails, e *
 		return nil
 	case ok && busy.Code == relay.CodeOverloaded && !b.isSearch:
 		b.explainNotRebuilt(s, busy.Message)
+		s.isBodyDelayed = true
 		return nil
 	case err != nil:
 		return err

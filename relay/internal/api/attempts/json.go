@@ -68,6 +68,8 @@ type JSON struct {
 	NextAttemptAt       any               `json:"next_attempt_at"`
 	WillResend          bool              `json:"will_resend,omitempty"`
 	Erased              bool              `json:"erased,omitempty"`
+
+	isBodyDelayed bool // a later request may get the body
 }
 
 func attemptStatus(s relay.State) string {
@@ -172,7 +174,11 @@ func (a *JSON) HideInternals(r *web.Request) *JSON {
 
 	a.Node = ""
 	a.Plugins = []PluginRunJSON{}
-	if a.Request != nil && a.PluginBodiesMissing != "" && a.Request.BodyMissing == a.PluginBodiesMissing {
+	switch {
+	case a.Request == nil || a.PluginBodiesMissing == "" || a.Request.BodyMissing != a.PluginBodiesMissing:
+	case a.isBodyDelayed:
+		a.Request.BodyMissing = "too many bodies were requested; wait a moment, then try again"
+	default:
 		a.Request.BodyMissing = "the body is not stored, and could not be rebuilt as it was sent"
 	}
 	a.PluginBodiesMissing = ""

@@ -24,6 +24,8 @@ type logFilter struct {
 	Text                   string // in the event's data
 	ForCustomer            bool
 	HasPlugins             bool
+	// SearchesBodies means that the sender looks for Text in the attempts whose data is hidden. 0.6.0 doesn't.
+	SearchesBodies bool `json:",omitempty"`
 }
 
 // passes compares the fields of the attempt's row, and passesNamed those of its event.

@@ -19,15 +19,17 @@ const (
 type textSearch struct {
 	text   *partitionstate.TextMatcher // nil: everything matches
 	reader state.Reader
-	// visible reports whether the sender may search the data of an event. nil: that of all events. The attempts of other
-	// events all pass, and Handler.List searches their request bodies.
+	// visible reports whether the sender may search the data of an event. nil: that of all events.
 	visible func(*relay.Event) bool
-	events  map[uint64]bool // by sequence
-	rows    int             // cost of the search so far
+	// passesHidden lets the attempts of other events pass, because Handler.List searches their request bodies.
+	passesHidden bool
+
+	events map[uint64]bool // by sequence
+	rows   int             // cost of the search so far
 }
 
 func newTextSearch(source query.Source, f *logFilter) *textSearch {
-	s := &textSearch{reader: source}
+	s := &textSearch{reader: source, passesHidden: f.SearchesBodies}
 	if f.Text != "" {
 		s.text = partitionstate.NewTextMatcher(f.Text)
 	}
@@ -45,7 +47,7 @@ func (s *textSearch) in(a *relay.Attempt) (found bool, err error) {
 	if s.visible != nil && !a.Test {
 		s.rows += eventHeaderRows
 		if e, err := partitionstate.LoadHeader(s.reader, a.Sequence); e == nil || !s.visible(e) {
-			return e != nil, err
+			return e != nil && s.passesHidden, err
 		}
 	}
 

@@ -3,6 +3,7 @@ package attempts
 import (
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/query"
+	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 // Logged is an attempt with all that is needed to rebuild its request, except for the event.
@@ -11,12 +12,34 @@ type Logged struct {
 	Evidence evidence
 }
 
-// LoadLogged loads the evidence of an attempt.
-func LoadLogged(s query.Source, a *relay.Attempt) (logged Logged, bytes int, err error) {
-	logged.Attempt = *a
-	logged.Evidence, _, err = loadEvidence(s, evidenceKeyOf(a))
-	logged.Evidence.Event = nil
-	return logged, len(logged.Evidence.Details), err
+// LoadLastSent returns, by webhook, the last attempt of an event that has made a request, and their approximate size.
+func LoadLastSent(s query.Source, sequence uint64, webhooks []uint32) (all map[uint32]Logged, size int, err error) {
+	if len(webhooks) == 0 {
+		return nil, 0, nil
+	}
+	newest, err := partitionstate.LatestDetails(s, sequence)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	sent := func(a *relay.Attempt) bool { return !unsent(a) }
+	last, err := partitionstate.LastAttempts(s, sequence, newest, webhooks, sent)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	all = map[uint32]Logged{}
+	for webhook, a := range last {
+		stored, _, err := loadEvidence(s, evidenceKeyOf(a))
+		if err != nil {
+			return nil, 0, err
+		}
+
+		stored.Event = nil
+		all[webhook] = Logged{*a, stored}
+		size += len(stored.Details)
+	}
+	return all, size, nil
 }
 
 // SentBodies rebuilds the bodies that one request of a search reads.

@@ -39,7 +39,12 @@ func (s *Service) Rerun(ctx context.Context, r *web.Request, run attempts.PastRu
 	if owner.Customer == "" {
 		return replay()
 	}
-	if s.pluginTime.Used(owner, r.Node.Now()) > pluginTimeShare*attempts.RebuildTime {
+
+	allowed := pluginTimeShare * attempts.RebuildTime
+	if run.InSearch { // the customer will want to open what the search has found
+		allowed /= 2
+	}
+	if s.pluginTime.Used(owner, r.Node.Now()) > allowed {
 		r.Node.Refusals.Note(owner, relay.ResourcePluginTime)
 		return nil, errPluginTime
 	}

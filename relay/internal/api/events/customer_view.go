@@ -50,13 +50,16 @@ type customerSearch struct {
 
 func newCustomerSearch(wanted *partitionstate.Reference, bodies *attempts.SentBodies) *customerSearch {
 	value := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(wanted.Value, "#"), "?"))
-	const edge = `[^\pL\pN_.@-]`
+
+	// In JSON, a word can follow an escaped line end, and the name of a field is not a value.
+	const before = `(^|[^\pL\pN_.@-]|\\[nrt])`
+	const after = `\.?($|[^\pL\pN_.@"-]|"($|[^:]))`
 
 	return &customerSearch{
 		spellings: append(reference.OtherSpellings(wanted.Value), reference.NewValue(wanted.Value)),
 		fields:    wanted.Fields,
 		anywhere:  regexp.MustCompile(`(?i)":"?#?` + value + `"?[,}]`),
-		word:      regexp.MustCompile(`(?i)(^|` + edge + `)` + value + `\.?($|` + edge + `)`),
+		word:      regexp.MustCompile(`(?i)` + before + value + after),
 		bodies:    bodies,
 	}
 }

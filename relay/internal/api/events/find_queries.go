@@ -104,7 +104,7 @@ func (e *storedEvent) loadLastAttempts(s query.Source) error {
 	if err != nil {
 		return err
 	}
-	logged, err := partitionstate.LastAttempts(s, e.Event.Sequence, newest, webhooks)
+	logged, err := partitionstate.LastAttempts(s, e.Event.Sequence, newest, webhooks, nil)
 	if err != nil {
 		return err
 	}

@@ -101,41 +101,32 @@ var listedLoader = query.DefineLoader("events.listed", func(s query.Source, key 
 		return listedEvent{}, 0, err
 	}
 
-	key.BodiesOf = slices.DeleteFunc(slices.Clone(key.BodiesOf), func(webhook uint32) bool {
+	codes, err := lastCodes(s, key)
+	if err != nil {
+		return listedEvent{}, 0, err
+	}
+
+	withPlugins := slices.DeleteFunc(slices.Clone(key.BodiesOf), func(webhook uint32) bool {
 		w := s.Registry().Webhook(webhook)
 		return w == nil || !attempts.HasOrHadPlugins(s.Registry(), w, e)
 	})
-	loaded := listedEvent{Event: e}
-	size, err := loaded.loadLastAttempts(s, key)
-	return loaded, eventtypes.SizeOf(e) + size, err
+	last, size, err := attempts.LoadLastSent(s, key.Sequence, withPlugins)
+	return listedEvent{e, codes, last}, eventtypes.SizeOf(e) + size, err
 })
 
-// loadLastAttempts sets Codes and Last, and returns their approximate size.
-func (l *listedEvent) loadLastAttempts(s query.Source, key listedKey) (size int, err error) {
-	webhooks := slices.Concat(key.CodesOf, key.BodiesOf)
-	if len(webhooks) == 0 {
-		return 0, nil
+func lastCodes(s query.Source, key listedKey) (map[uint32]int, error) {
+	if len(key.CodesOf) == 0 {
+		return nil, nil
 	}
 	newest, err := partitionstate.LatestDetails(s, key.Sequence)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 
-	last, err := partitionstate.LastAttempts(s, key.Sequence, newest, webhooks)
-	l.Codes = map[uint32]int{}
-	l.Last = map[uint32]attempts.Logged{}
+	last, err := partitionstate.LastAttempts(s, key.Sequence, newest, key.CodesOf, nil)
+	codes := map[uint32]int{}
 	for webhook, a := range last {
-		l.Codes[webhook] = a.StatusCode
-		if !slices.Contains(key.BodiesOf, webhook) {
-			continue
-		}
-
-		logged, bytes, err := attempts.LoadLogged(s, a)
-		if err != nil {
-			return 0, err
-		}
-		l.Last[webhook] = logged
-		size += bytes
+		codes[webhook] = a.StatusCode
 	}
-	return size, err
+	return codes, err
 }

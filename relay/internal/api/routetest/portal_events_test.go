@@ -189,7 +189,7 @@ func TestCustomerFindsAWholeValueInAnyField(t *testing.T) {
 func TestCustomerFindsWhatPluginsHaveSent(t *testing.T) {
 	servertest.Run(t, func(t *testing.T) {
 		n := servertest.Start(t, servertest.AllowLoopback...)
-		pushScript(t, n, "redact", "export default ({data}) => { delete data.cost; data.note = `Order ${data.n}.` }")
+		pushScript(t, n, "redact", "export default ({data}) => { delete data.cost; data.note = `\\nOrder ${data.n}.` }")
 		const settings = `,"customer":"green","plugins":[{"name":"redact"}]`
 		path := "/api/webhooks/" + n.Subscribe(t, servertest.Receive(t, servertest.OK).URL, settings).ID
 		admin, customer := signIn(t, n)
@@ -227,6 +227,19 @@ func TestCustomerFindsWhatPluginsHaveSent(t *testing.T) {
 		// A version that would send the value doesn't change what was sent.
 		n.Must(t, 201, "POST", "/api/plugins?name=redact", "export default () => {}", "Content-Type: text/javascript", admin)
 		check()
+
+		n.Must(t, 201, "POST", "/api/plugins?name=redact", "export default () => { throw 1 }",
+			"Content-Type: text/javascript", admin)
+		n.Must(t, 200, "PATCH", path, `{"paused":false,"max_retries":1}`, admin)
+		n.Must(t, 200, "POST", path+"/resend", `{"event_id":"sent"}`, admin)
+		servertest.Eventually(t, "the failures in the plugin", func() bool {
+			return len(n.Must(t, 200, "GET", path+"/logs?status=failed", "", admin).IDs(t)) == 2
+		})
+		check()
+
+		if found := n.Must(t, 200, "GET", "/api/events?ref=order_id", "", customer); len(found.IDs(t)) != 0 {
+			t.Errorf("the name of a field finds %s", found.Raw)
+		}
 	})
 }
 

@@ -8,9 +8,10 @@ import (
 )
 
 // LastAttempts returns, by webhook, the last logged attempt of an event's delivery to each of some webhooks. newest is
-// the result of LatestDetails for the event. Webhooks without a stored attempt are left out.
+// the result of LatestDetails for the event. Only attempts that fit count, or all if fits is nil. Webhooks without one
+// are left out.
 func LastAttempts(
-	r state.Reader, sequence uint64, newest map[uint32]uint64, webhooks []uint32,
+	r state.Reader, sequence uint64, newest map[uint32]uint64, webhooks []uint32, fits func(*relay.Attempt) bool,
 ) (map[uint32]*relay.Attempt, error) {
 	ends, err := finalLogIndexes(r, sequence, webhooks)
 	if err != nil {
@@ -37,7 +38,7 @@ func LastAttempts(
 			}
 			end := entry.first + uint64(len(entry.webhooks))
 			_, err = attemptsOfDay(r, entry.day, webhook, entry.first, end, func(a *relay.Attempt) bool {
-				if a.Sequence == sequence && !a.Test {
+				if a.Sequence == sequence && !a.Test && (fits == nil || fits(a)) {
 					found[webhook] = a
 				}
 				return found[webhook] == nil
