@@ -43,8 +43,8 @@ type Obstacle struct {
 	Pace Pace `json:",omitzero"`
 	// Delivered is how many deliveries succeed on the node per second, while they wait for a limit or the receiver.
 	Delivered float64 `json:",omitempty"`
-	// NoEffect may be set with WaitTurn.
-	NoEffect IdleSetting `json:",omitempty"`
+	// Ineffective may be set with WaitTurn.
+	Ineffective IneffectiveSetting `json:",omitempty"`
 	// EventID is the event that blocks OrderingKey, or the last one on which the filter failed.
 	EventID, OrderingKey string `json:",omitempty"`
 	// Plugin is the Ref of a plugin that fails, OnError the webhook's setting for it, and Last the time of its last error.
@@ -52,13 +52,13 @@ type Obstacle struct {
 	Last            int64  `json:",omitempty"`
 }
 
-// IdleSetting names a setting that can't work with the events that its webhook gets. Nodes exchange the values.
-type IdleSetting string
+// IneffectiveSetting names a setting that can't work with the events that its webhook gets. Nodes exchange the values.
+type IneffectiveSetting string
 
 // The settings that depend on the events.
 const (
-	IdleLatestOnly IdleSetting = "latest_only" // the events have no ordering keys
-	IdleFairBy     IdleSetting = "fair_by"     // the expression finds no group
+	IneffectiveLatestOnly IneffectiveSetting = "latest_only" // the events have no ordering keys
+	IneffectiveFairBy     IneffectiveSetting = "fair_by"     // the expression finds no group
 )
 
 // HeldBy returns which of its settings makes the webhook's pending deliveries wait, or "".

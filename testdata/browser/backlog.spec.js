@@ -15,7 +15,7 @@ test('a backlog behind 429 has one count and an estimate', async ({page, node, r
 
   await page.goto('/webhooks/' + hook);
   await expect(page.getByRole('region', {name: 'Status'})).toContainText(
-    /At this pace, the waiting deliveries need about \d/,
+    /At the present pace, the waiting deliveries need about \d/,
   );
 
   await expect(page.locator('.card', {hasText: 'waiting'})).toBeVisible();

@@ -101,6 +101,6 @@ test('the page says that events without ordering keys are not replaced', async (
   const hook = await node.addWebhook({url: receiver.url, ...settings});
   await node.publishMany(100);
   await page.goto('/webhooks/' + hook);
-  await expect(page.getByRole('region', {name: 'Status'})).toContainText('the events have no ordering key');
+  await expect(page.getByRole('region', {name: 'Status'})).toContainText('events have no ordering key');
   await screenshots(page, 'latest-no-keys');
 });

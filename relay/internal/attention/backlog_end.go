@@ -43,5 +43,5 @@ func (f *Facts) describeBacklogEnd(w *relay.Webhook) string {
 	if w.LatestOnly != nil { // some will be replaced
 		about = "at most "
 	}
-	return "At this pace, the waiting deliveries need " + about + render.Duration(needed) + "."
+	return "At the present pace, the waiting deliveries need " + about + render.Duration(needed) + "."
 }

@@ -29,10 +29,10 @@ func (r *review) addOtherStates() {
 	allPaused := 0
 	for w := range r.webhooks {
 		state := r.survey.StateOf(w)
-		if state.withoutEffect != "" {
+		if state.ineffective != "" {
 			c := about(w, concern.KindAdvice, concern.SeverityWarning)
 			c.Subject += " without effect"
-			c.Text = w.Name + " has a setting without effect. " + state.withoutEffect
+			c.Text = w.Name + " has a setting without effect. " + state.ineffective
 			c.Link = webhookPage(w)
 			r.add(c)
 		}

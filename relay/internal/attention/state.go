@@ -56,13 +56,13 @@ type Condition struct {
 	onlyRetries bool // with relay.WaitOnHold: new events are still attempted
 
 	// Facts.StateOf sets these sentences. They may be empty.
-	backlogEnd, withoutEffect string
+	backlogEnd, ineffective string
 }
 
 // Describe returns what is wrong, and what happens next or what helps, as far as a reader may know it.
 func (c *Condition) Describe(reader *access.Principal) (reason, advice string) {
 	reason, advice = c.describe(reader, c)
-	return reason, strings.TrimSpace(c.backlogEnd + " " + advice)
+	return reason, strings.TrimSpace(advice + " " + c.backlogEnd)
 }
 
 // longPause is the shortest pause by Retry-After that is a problem. Receivers with a rate limit ask for shorter ones
@@ -175,7 +175,7 @@ func (f *Facts) StateOf(w *relay.Webhook) Condition {
 	comesFirst := func(c Condition) bool { return c.ByPerson || c.Severity == concern.SeverityProblem }
 	c := all[max(0, slices.IndexFunc(all, comesFirst))]
 
-	c.withoutEffect = f.withoutEffect(w)
+	c.ineffective = f.describeIneffective(w)
 	if c.Summary == summaryDelayed && c.Severity == concern.SeverityNotice {
 		c.backlogEnd = f.describeBacklogEnd(w)
 	}

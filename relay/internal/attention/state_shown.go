@@ -39,9 +39,9 @@ func (c Condition) ShownTo(reader *access.Principal) ShownState {
 	switch {
 	case reader.Customer != "": // only the sender can change the events
 	case s.Reason == "":
-		s.Reason = c.withoutEffect
+		s.Reason = c.ineffective
 	default:
-		s.Advice = strings.TrimSpace(s.Advice + " " + c.withoutEffect)
+		s.Advice = strings.TrimSpace(s.Advice + " " + c.ineffective)
 	}
 
 	s.EventID = c.EventID

@@ -251,7 +251,7 @@ func TestBacklogHasAnEstimateAtItsPace(t *testing.T) {
 }
 
 func TestSettingWithoutEffectIsNamedInEveryStateButNotToCustomers(t *testing.T) {
-	noKeys := withObstacle(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleLatestOnly})
+	noKeys := withObstacle(relay.Obstacle{Wait: relay.WaitTurn, Ineffective: relay.IneffectiveLatestOnly})
 	paused := func(w *relay.Webhook, _ *Facts) { w.Paused = true }
 
 	r := webtest.NewRequest(t)

@@ -217,7 +217,7 @@ func (l *lane) admit(dl *delivery, now time.Time) {
 	dl.orderingGroup = ev.orderingGroup
 	dl.waitsSince = min(dl.dueAt(), now.UnixMilli())
 	dl.givenUp = !erased && l.givenUp[ev.sequence]
-	l.countWithoutKey(dl)
+	l.countWithoutKey(dl, now)
 	if ev.steps > 0 && l.isOrdered(dl.orderingGroup) {
 		l.ordering.noteResponse(dl.orderingGroup)
 	}

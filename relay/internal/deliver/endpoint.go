@@ -38,6 +38,7 @@ type endpoint struct {
 	afterFailure            time.Time  // next attempt on this node if the webhook only fails
 	draining                bool       // the node is about to stop, and this receiver is slow
 	wait                    limitWait
+	withoutKeys             withoutKeys
 
 	ramp     health.Ramp
 	order    turn.Order                   // of the categories on this node

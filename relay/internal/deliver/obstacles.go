@@ -32,6 +32,14 @@ func (ep *endpoint) countSuccess() {
 	}
 }
 
+// deliveredPerSecond returns the measured pace, or 0 if the successes have stopped since.
+func (w *limitWait) deliveredPerSecond(now time.Time) float64 {
+	if now.Sub(w.delivered.measuredAt) > 2*(limitedAfter+w.took) {
+		return 0
+	}
+	return w.delivered.perSecond
+}
+
 // noteLimit notes which limit has refused an attempt; "" means none. waiting counts the deliveries that could start.
 func (ep *endpoint) noteLimit(limit relay.Limit, waiting int) {
 	switch w := &ep.wait; {
@@ -67,16 +75,17 @@ func (e *Engine) Obstacles(webhooks relay.WebhookSet) map[uint32][]relay.Obstacl
 		}
 
 		slowed := ep.slowedBy(now)
-		slowed.Delivered = ep.wait.delivered.perSecond
+		slowed.Delivered = ep.wait.deliveredPerSecond(now)
 		add(slowed)
+
+		if ep.withoutKeys.areRecent(now) && slices.ContainsFunc(ep.lanes, (*lane).sendsLatestOnly) {
+			add(relay.Obstacle{Wait: relay.WaitTurn, Ineffective: relay.IneffectiveLatestOnly})
+		}
 
 		for _, l := range ep.lanes {
 			add(l.heldUpBy(now))
-			if l.findsNoKeys() {
-				add(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleLatestOnly})
-			}
 			if l.findsNoGroups() {
-				add(relay.Obstacle{Wait: relay.WaitTurn, NoEffect: relay.IdleFairBy})
+				add(relay.Obstacle{Wait: relay.WaitTurn, Ineffective: relay.IneffectiveFairBy})
 			}
 		}
 	}

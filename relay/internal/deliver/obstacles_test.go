@@ -12,13 +12,13 @@ func (e *erp) obstacles() []relay.Obstacle {
 	return e.engine.Obstacles(relay.AllWebhooks)[e.webhook.Ordinal]
 }
 
-func (e *erp) wantWithoutEffect(want relay.IdleSetting) {
+func (e *erp) wantIneffective(want relay.IneffectiveSetting) {
 	e.t.Helper()
 	time.Sleep(time.Second)
 
-	var got relay.IdleSetting
+	var got relay.IneffectiveSetting
 	for _, o := range e.obstacles() {
-		got += o.NoEffect
+		got += o.Ineffective
 	}
 	if got != want {
 		e.t.Errorf("the setting without effect is %q, want %q", got, want)
@@ -30,13 +30,17 @@ func TestLatestOnlyHasNoEffectUntilEventsHaveKeys(t *testing.T) {
 	latestOnly := func(w *relay.Webhook) { w.LatestOnly = &relay.LatestOnly{Events: []string{"product.*"}} }
 	withERP(t, latestOnly, func(_ *testing.T, e *erp) {
 		e.sell(3, func(int) sale { return order })
-		e.wantWithoutEffect("")
+		e.wantIneffective("")
 
 		e.sell(3, product)
-		e.wantWithoutEffect(relay.IdleLatestOnly)
+		e.wantIneffective(relay.IneffectiveLatestOnly)
 
 		e.sell(1, keyedProduct)
-		e.wantWithoutEffect("")
+		e.wantIneffective("")
+
+		e.sell(3, product)
+		time.Sleep(11 * time.Minute)
+		e.wantIneffective("")
 	})
 }
 
@@ -44,10 +48,10 @@ func TestFairByHasNoEffectUntilItsExpressionIsCorrected(t *testing.T) {
 	t.Parallel()
 	withERP(t, func(w *relay.Webhook) { w.FairBy = "data.shpo" }, func(_ *testing.T, e *erp) {
 		e.sell(400, product)
-		e.wantWithoutEffect(relay.IdleFairBy)
+		e.wantIneffective(relay.IneffectiveFairBy)
 
 		e.update(func(w *relay.Webhook) { w.FairBy = "data.shop" })
-		e.wantWithoutEffect("")
+		e.wantIneffective("")
 	})
 }
 
@@ -65,4 +69,15 @@ func TestPaceOfABacklogIsMeasuredInEvents(t *testing.T) {
 			t.Errorf("the obstacles are %+v, want one with about 10 deliveries per second", all)
 		}
 	})
+}
+
+func TestPaceIsForgottenWhenSuccessesStop(t *testing.T) {
+	measuredAt := time.Unix(1_700_000_000, 0)
+	w := limitWait{delivered: throughput{measuredAt: measuredAt, perSecond: 5}}
+
+	for later, want := range map[time.Duration]float64{limitedAfter: 5, time.Minute: 0} {
+		if got := w.deliveredPerSecond(measuredAt.Add(later)); got != want {
+			t.Errorf("after %v, the pace is %v, want %v", later, got, want)
+		}
+	}
 }

@@ -69,7 +69,6 @@ type orderQueues struct {
 	startedBefore int  // how many deliveries were in flight when the lane became ordered
 
 	latest        *relay.LatestOnly // nil: all deliveries are sent
-	withoutKey    int               // new deliveries in a row that have one of its types, but no ordering key
 	combining     int               // the number of queues with headCombining
 	combiningTook time.Duration     // in the last combination that has skipped deliveries
 	// distinctUnread has the keys of all events that the lane has left unread, while none of them can replace

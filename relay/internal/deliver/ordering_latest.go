@@ -30,7 +30,7 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 
 	changed := !reflect.DeepEqual(was, o.latest)
 	if changed {
-		o.withoutKey = 0
+		o.lane.endpoint.withoutKeys = withoutKeys{}
 	}
 	if !changed && !w.DeliveriesPaused() {
 		return
@@ -49,20 +49,33 @@ func (o *orderQueues) configureLatest(w *relay.Webhook) {
 // sendsLatestOnly reports whether the lane combines deliveries.
 func (l *lane) sendsLatestOnly() bool { return l.ordering != nil && l.ordering.latest != nil }
 
-// countWithoutKey updates orderQueues.withoutKey for a new delivery.
-func (l *lane) countWithoutKey(dl *delivery) {
+// withoutKeys describes a webhook's last new deliveries that have a type of relay.LatestOnly, but no ordering key.
+type withoutKeys struct {
+	inARow int
+	lastAt time.Time
+}
+
+// countWithoutKey updates endpoint.withoutKeys for a new delivery.
+func (l *lane) countWithoutKey(dl *delivery, now time.Time) {
 	if !l.sendsLatestOnly() || !catalogue.AnyMatches(l.ordering.latest.Events, dl.eventType) {
 		return
 	}
 
-	l.ordering.withoutKey++
+	w := &l.endpoint.withoutKeys
 	if dl.orderingGroup != 0 {
-		l.ordering.withoutKey = 0
+		w.inARow = 0
+		return
 	}
+	w.inARow++
+	w.lastAt = now
 }
 
-// findsNoKeys reports whether the last events that the lane could have combined had no ordering key. That takes two.
-func (l *lane) findsNoKeys() bool { return l.sendsLatestOnly() && l.ordering.withoutKey >= 2 }
+// areRecent reports whether two deliveries could have been combined lately, if they had had keys. That ends by itself,
+// because the events that have got keys since may all go to other nodes.
+func (w *withoutKeys) areRecent(now time.Time) bool {
+	const forgetAfter = 10 * time.Minute
+	return w.inARow >= 2 && now.Sub(w.lastAt) < forgetAfter
+}
 
 // hasWon reports whether a delivery was kept when its key had the turn. It is not replaced any more, because one of
 // two alternating event types would otherwise never be sent.
