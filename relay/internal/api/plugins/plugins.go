@@ -124,8 +124,7 @@ func (h Handler) newJSON(p *relay.Plugin, facts func() *attention.Facts) *plugin
 	users := h.Node.Registry.UsedBy(p.Tenant, p.Name, p.Version)
 
 	failsForWebhooks := len(users) > 0 && failsForAny(p.Ref(), users, facts())
-	// Without errors of its own, the version was not the one that has failed at an endpoint.
-	s.Failing = failsForWebhooks || s.Stats.Errors > 0 && h.failsAtAny(endpoints)
+	s.Failing = failsForWebhooks || h.failsAtAny(p, endpoints)
 
 	for _, w := range users {
 		s.UsedBy = append(s.UsedBy, w.ID)

@@ -1,7 +1,9 @@
 package plugins
 
 import (
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/api/dryrun"
@@ -70,16 +72,23 @@ func (h Handler) usageOf(name string, toJSON func(*relay.Plugin) *pluginJSON) *u
 	return u
 }
 
-// failsAtAny reports whether the last request that has reached the plugin of one of the endpoints has failed.
-func (h Handler) failsAtAny(endpoints []*inbound.Endpoint) bool {
-	var ids []string
-	for _, e := range endpoints {
-		ids = append(ids, e.ID)
+// failsAtAny reports whether the last request that has reached a version at one of its endpoints has failed.
+func (h Handler) failsAtAny(p *relay.Plugin, endpoints []*inbound.Endpoint) bool {
+	if len(endpoints) == 0 {
+		return false
 	}
 
-	for _, records := range h.Judge.Inbound.Requests(ids, inbound.KeptRecords) {
+	usedSince := map[string]int64{} // unix seconds; another version may have got earlier requests
+	for _, e := range endpoints {
+		usedSince[e.ID] = max(p.CreatedAt, e.UpdatedAt)
+	}
+
+	for id, records := range h.Judge.Inbound.Requests(slices.Collect(maps.Keys(usedSince)), inbound.KeptRecords) {
 		i := slices.IndexFunc(records, func(r inbound.Record) bool { return r.IsVerified() })
-		if i >= 0 && (records[i].Result == inbound.PluginFailed || records[i].Result == inbound.Kept) {
+		if i < 0 || time.UnixMicro(records[i].At).Unix() < usedSince[id] {
+			continue
+		}
+		if result := records[i].Result; result == inbound.PluginFailed || result == inbound.Kept {
 			return true
 		}
 	}
