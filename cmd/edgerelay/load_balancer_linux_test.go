@@ -149,7 +149,8 @@ func startBalancer(t *testing.T, address, certDir string, nodes []*child.Process
 		`+site+`
 	}`)
 
-	nginx := exec.CommandContext(t.Context(), "../../testdata/webserver/root/usr/sbin/nginx", "-p", dir, "-c", "nginx.conf")
+	nginx := exec.CommandContext(t.Context(), "../../testdata/webserver/root/usr/sbin/nginx",
+		"-p", dir, "-c", "nginx.conf")
 	nginx.Stderr = os.Stderr
 	if err := nginx.Start(); err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ test('the admin UI and the portal say that their node is dead, until it is back'
 
   await node.kill();
   for (const one of [page, portal]) {
-    await expect(lostNotice(one)).toContainText(/the state of .*\d:\d\d:\d\d, .* ago/);
+    await expect(lostNotice(one)).toContainText(/last answered on .*\d:\d\d:\d\d, .* at least \d.* old/);
     await expect(one.locator('main > .page')).toHaveCSS('filter', 'grayscale(1)');
     await expect(one.getByRole('alert')).toHaveCount(0);
   }

@@ -60,7 +60,9 @@ func TestAuditBelongsToTheStore(t *testing.T) {
 		}
 		clitest.Run(t, n.URL, "audit", "--tenant", "mine", "--api-key", servertest.AdminKey, "--limit", "2").Want(t, 0, "CHANGES", "webhook.change", "timeout_seconds: 30 → 9")
 
-		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"url":"https://a.example/?token=other"}`, root, "Edgerelay-Tenant: mine")
-		clitest.Run(t, n.URL, "audit", "--api-key", servertest.AdminKey, "--limit", "1").Want(t, 0, "?*** (hidden part replaced)")
+		n.Must(t, 200, "PATCH", "/api/webhooks/"+w.ID, `{"url":"https://a.example/?token=other"}`,
+			root, "Edgerelay-Tenant: mine")
+		clitest.Run(t, n.URL, "audit", "--api-key", servertest.AdminKey, "--limit", "1").
+			Want(t, 0, "?*** (hidden part replaced)")
 	})
 }

@@ -34,7 +34,7 @@ export function ConnectionNotice() {
     lost &&
     html`<div class="note bad not-updated connection">
       <b role="status">The connection to the server is lost.</b>
-      ${' '}This page shows the state of <${Time} exact at=${lost.since}/>, <${Age} since=${lost.since}/> ago.
-      It updates itself when the server is back.</div>`
+      ${' '}It last answered on <${Time} exact at=${lost.since}/>, so this page is at least
+      ${' '}<${Age} since=${lost.since}/> old. Trying again …</div>`
   );
 }

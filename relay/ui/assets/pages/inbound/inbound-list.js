@@ -14,10 +14,8 @@ import {
 import {basePath} from '../../frame/base-path.js';
 import {providerOf, ProviderField, SecretField} from './providers.js';
 import {Result, Reasons} from './requests.js';
-import {KeptCount} from './kept-requests.js';
+import {KeptCount, pageOf} from './kept-requests.js';
 import {PluginFields, parsePlugin, pluginValues} from './endpoint-plugin.js';
-
-const pageOf = endpoint => '/webhooks/inbound/' + endpoint.name;
 
 function LastRequest({endpoint}) {
   const request = endpoint.last_request;

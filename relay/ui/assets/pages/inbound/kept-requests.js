@@ -17,7 +17,7 @@ import {Table} from '../../lists/table.js';
 /** @typedef {{id: string, name: string, plugin: object | null, kept_requests?: number}} Endpoint */
 
 /** @param {{name: string}} endpoint */
-const pageOf = endpoint => '/webhooks/inbound/' + encodeURIComponent(endpoint.name);
+export const pageOf = endpoint => '/webhooks/inbound/' + encodeURIComponent(endpoint.name);
 
 /** KeptCount is the number of kept requests, as a link to their list. @param {{endpoint: Endpoint}} props */
 export const KeptCount = ({endpoint}) => html`<${Link} class="badge bad" href=${pageOf(endpoint) + '/kept'}

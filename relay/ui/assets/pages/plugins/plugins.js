@@ -96,7 +96,7 @@ function Upload({onClose}) {
         <input placeholder="redact" ...${input('name')}/></>
       <${Field} label="File (.wasm, .js or .ts)" error=${errorOf('file') ?? errorOf('module')}
         hint="TypeScript is stored as JavaScript, so keep your source. For imports, use edgerelay plugins push.">
-        <input type="file" accept=".wasm,.js,.mjs,.cjs,.ts,.mts,.cts"
+        <input type="file" accept=".wasm,.js,.mjs,.ts,.mts"
           onChange=${e => change({file: e.target.files[0]})}/></>
       ${form.error && html`<${ErrorNote} error=${form.error}/>`}
       <div class="row"><${SubmitButton} form=${form}>Upload</></div></form>

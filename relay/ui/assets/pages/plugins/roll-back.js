@@ -60,7 +60,7 @@ export function RollBackButton({versions = [], to, onDone, children = 'Roll back
 
     // Every version since the target may have failed.
     const firstBad = versions.findLast(v => v.version > target.version);
-    offerResend(firstBad, saved.data.used_by);
+    offerResend(firstBad, saved.data);
 
     const left = await apiRequest('GET', '/api/plugins/' + refOf(replaced)).catch(() => ({})); // it may be deleted
     toast(`${refOf(saved.data)} has the code of ${refOf(target)}`);

@@ -23,8 +23,11 @@ import {lastDayOf, requestOf, ResendButton} from './resend.js';
 
 const maxCountedUnasked = 10; // webhooks; each takes three requests
 
-/** countMissing returns undefined for a deleted webhook. @type {(id: string, start?: string) => Promise<Missing>} */
-async function countMissing(id, start) {
+/**
+ * countMissing returns undefined for a deleted webhook.
+ * @type {(id: string, start?: string, end?: string) => Promise<Missing>}
+ */
+async function countMissing(id, start, end) {
   const {data: w} = await apiRequest('GET', '/api/webhooks/' + id).catch(error => {
     if (error.status !== 404) throw error;
     return {};
@@ -32,7 +35,7 @@ async function countMissing(id, start) {
   if (!w) return undefined;
 
   const {data: problems} = await apiRequest('GET', '/api/problems' + query({webhook_id: id, limit: 1}));
-  const selection = lastDayOf(w, problems[0], start);
+  const selection = {...lastDayOf(w, problems[0], start), ...(end && {until: end})};
   const {path, body} = requestOf(id, selection);
   return apiRequest('POST', path, {...body, dry_run: true}).then(
     ({data, warnings}) => ({w, selection, count: data.count, warnings}),
@@ -40,11 +43,11 @@ async function countMissing(id, start) {
   );
 }
 
-/** @param {string} key the JSON of the webhooks' IDs and the start */
+/** @param {string} key the JSON of the webhooks' IDs, the start and the end */
 async function countAll(key) {
-  const {ids, start} = JSON.parse(key);
+  const {ids, start, end} = JSON.parse(key);
   const all = [];
-  for (const id of ids) all.push(await countMissing(id, start));
+  for (const id of ids) all.push(await countMissing(id, start, end));
   return {data: all.filter(Boolean)};
 }
 
@@ -54,17 +57,17 @@ const webhookRow = ({w, selection, count}) => html`<li key=${w.id} class="row">
   <${ResendButton} class="mini" id=${w.id} selection=${selection}>Choose events</></li>`;
 
 /**
- * ResendAll counts the missing events of the last day, or those since start, and resends them with one button. onSent
- * then gets the IDs of the webhooks that have refused. The children are further buttons.
- * @param {{ids: string[], start?: string, onSent?: (refused: string[]) => void, children?: any}} props
+ * ResendAll counts the missing events of the last day, or those from start to end, and resends them with one button.
+ * onSent then gets the IDs of the webhooks that have refused. The children are further buttons.
+ * @param {{ids: string[], start?: string, end?: string, onSent?: (refused: string[]) => void, children?: any}} props
  */
-export function ResendAll({ids, start, onSent, children}) {
+export function ResendAll({ids, start, end, onSent, children}) {
   const [isAsked, setAsked] = useState(false);
   const [refusals, setRefusals] = useState([]);
   const isCounted = isAsked || ids.length <= maxCountedUnasked;
-  const counted = useApi(isCounted ? JSON.stringify({ids, start}) : null, {get: countAll});
+  const counted = useApi(isCounted ? JSON.stringify({ids, start, end}) : null, {get: countAll});
   useResends(counted.reload);
-  useInterval(60000, counted.reload, !isAsked);
+  useInterval(60000, counted.reload, !isAsked && !(Date.parse(end) < Date.now()));
 
   /** @type {Missing[]} */
   const all = counted.data ?? [];

@@ -5,7 +5,12 @@ import {html, currentTenant, hasRole, plural, useEffect, useReducer} from '../..
 import {basePath} from '../../frame/base-path.js';
 import {ResendAll} from './resend-all.js';
 
-/** @typedef {{name: string, version: number, start: string, ids: string[]}} Offer version is the oldest undone one */
+/**
+ * @typedef {{name: string, version: number, start: string, end: string, ids: string[]}} Offer
+ * version is the oldest undone one
+ */
+
+const lastAttemptsTake = 60e3; // ms; nodes may use the bad version a little longer
 
 const itemName = () => `edgerelay.rollbacks ${basePath} ${currentTenant()}`;
 
@@ -37,12 +42,13 @@ function putOffer(offer) {
 /**
  * offerResend adds an offer, or widens the one that an earlier rollback of the plugin has left.
  * @param {{name: string, version: number, created_at: string}} firstBad the oldest version that was undone
- * @param {string[]} ids of the webhooks
+ * @param {{created_at: string, used_by: string[]}} restored the version that the rollback has made
  */
-export function offerResend({name, version, created_at: start}, ids) {
+export function offerResend({name, version, created_at: start}, {created_at: rolledBackAt, used_by: ids}) {
+  const end = new Date(Date.parse(rolledBackAt) + lastAttemptsTake).toISOString();
   const earlier = readOffers().find(offer => offer.name === name);
   const oldest = earlier?.version < version ? earlier : {name, version, start};
-  putOffer({...oldest, ids: [...new Set([...ids, ...(earlier?.ids ?? [])])]});
+  putOffer({...oldest, end, ids: [...new Set([...ids, ...(earlier?.ids ?? [])])]});
 }
 
 export function RollbackOffers() {
@@ -54,12 +60,12 @@ export function RollbackOffers() {
   if (!hasRole('resend')) return null;
 
   return readOffers().map(offer => {
-    const {name, version, start, ids} = offer;
+    const {name, version, start, end, ids} = offer;
     const keep = remaining => putOffer({...offer, ids: remaining});
     return html`<section key=${name} class="note stack tight offer" aria-label=${'Rollback of ' + name}>
       <p>The plugin <b>${name}</b> was rolled back.
         ${` Resend the events that ${plural(ids.length, 'webhook')} didn’t get since ${name}@${version}.`}</p>
-      <${ResendAll} ids=${ids} start=${start} onSent=${keep}>
+      <${ResendAll} ids=${ids} start=${start} end=${end} onSent=${keep}>
         <button type="button" onClick=${() => keep([])}>Dismiss</button></></section>`;
   });
 }
