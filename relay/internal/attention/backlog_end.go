@@ -10,17 +10,18 @@ import (
 
 // paceOf returns how many of a webhook's waiting deliveries succeed per second, or 0 if that is not known.
 func (f *Facts) paceOf(w *relay.Webhook) float64 {
-	measured := 0.0
+	var measured, allowed float64
 	for _, o := range f.obstacles[w.Ordinal] {
-		// The state names these rates, so the estimate must agree with them. But they count requests.
-		switch {
-		case w.Batch != nil:
-		case o.Pace.PerSecond > 0:
-			return o.Pace.PerSecond
-		case o.Limit == relay.LimitRate && w.RateLimit != nil:
-			return w.RateLimit.PerSecond
-		}
 		measured += o.Delivered
+		allowed = max(allowed, o.Pace.PerSecond)
+		if o.Limit == relay.LimitRate && w.RateLimit != nil {
+			allowed = w.RateLimit.PerSecond
+		}
+	}
+
+	// The allowed rate counts requests, including refused ones. It serves until the first measurement.
+	if measured == 0 && w.Batch == nil {
+		return allowed
 	}
 	return measured
 }

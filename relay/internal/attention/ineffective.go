@@ -11,8 +11,8 @@ import (
 var whyIneffective = map[relay.IneffectiveSetting]string{
 	relay.IneffectiveLatestOnly: "Recent events have no ordering key, so newer ones can't replace them. " +
 		"Publish them with ordering_key, such as the product's id.",
-	relay.IneffectiveFairBy: "No groups take turns, because their expression is empty or fails for the waiting events. " +
-		"Correct the expression.",
+	relay.IneffectiveFairBy: "Recent events have no group, because the expression for taking turns is empty or fails. " +
+		"Correct it.",
 }
 
 // describeIneffective returns sentences about the settings of a webhook that can't work with its events, or "".

@@ -219,7 +219,7 @@ func TestBacklogHasAnEstimateAtItsPace(t *testing.T) {
 	foundAndMeasured := found
 	foundAndMeasured.Delivered = 100
 	slow := relay.Obstacle{Wait: relay.WaitSlowReceiver, Delivered: 25}
-	limited := relay.Obstacle{Wait: relay.WaitLimit, Limit: relay.LimitRate, Delivered: 1}
+	limited := relay.Obstacle{Wait: relay.WaitLimit, Limit: relay.LimitRate}
 
 	for name, c := range map[string]struct {
 		webhook   relay.Webhook
@@ -231,11 +231,12 @@ func TestBacklogHasAnEstimateAtItsPace(t *testing.T) {
 		"the rate limit": {
 			relay.Webhook{RateLimit: &relay.RateLimit{PerSecond: 0.5}}, []relay.Obstacle{limited}, "about 1 h 40 min.",
 		},
-		"batches":      {relay.Webhook{Batch: &relay.Batch{}}, []relay.Obstacle{foundAndMeasured}, "about 30 s."},
-		"latest_only":  {relay.Webhook{LatestOnly: &relay.LatestOnly{}}, []relay.Obstacle{found}, "at most 5 min."},
-		"a delay":      {relay.Webhook{DelayMS: 1000}, []relay.Obstacle{found}, ""},
-		"a pause":      {relay.Webhook{Paused: true}, []relay.Obstacle{found}, ""},
-		"no pace, yet": {obstacles: []relay.Obstacle{{Wait: relay.WaitSlowReceiver}}},
+		"a measurement": {obstacles: []relay.Obstacle{foundAndMeasured}, want: "about 30 s."},
+		"batches":       {relay.Webhook{Batch: &relay.Batch{}}, []relay.Obstacle{found}, ""},
+		"latest_only":   {relay.Webhook{LatestOnly: &relay.LatestOnly{}}, []relay.Obstacle{found}, "at most 5 min."},
+		"a delay":       {relay.Webhook{DelayMS: 1000}, []relay.Obstacle{found}, ""},
+		"a pause":       {relay.Webhook{Paused: true}, []relay.Obstacle{found}, ""},
+		"no pace, yet":  {obstacles: []relay.Obstacle{{Wait: relay.WaitSlowReceiver}}},
 	} {
 		_, s := stateWith(webtest.NewRequest(t), withPending(3000), func(w *relay.Webhook, f *Facts) {
 			*w = c.webhook

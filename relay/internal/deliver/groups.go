@@ -34,6 +34,22 @@ type groups struct {
 type fairBy struct {
 	source  string
 	compile func() (*filter.Grouper, error)
+
+	namelessInARow atomic.Int64 // its last results that were empty
+}
+
+// name returns the group of an event, or "". The caller doesn't hold Engine.mu.
+func (by *fairBy) name(e *filter.GroupedEvent) (name string) {
+	if g, err := by.compile(); err == nil { // it was checked when it was stored
+		name = g.Name(e)
+	}
+
+	if name == "" {
+		by.namelessInARow.Add(1)
+	} else {
+		by.namelessInARow.Store(0)
+	}
+	return name
 }
 
 // group has the first attempts of a lane that share one turn.
@@ -62,7 +78,8 @@ func (l *lane) setFairBy(source string) {
 
 	var now *fairBy
 	if source != "" {
-		now = &fairBy{source, sync.OnceValues(func() (*filter.Grouper, error) { return filter.CompileGrouper(source) })}
+		compile := func() (*filter.Grouper, error) { return filter.CompileGrouper(source) }
+		now = &fairBy{source: source, compile: sync.OnceValues(compile)}
 	}
 	l.groups.fairBy.Store(now)
 
@@ -79,41 +96,28 @@ func (l *lane) awaitsNames() bool {
 	return l.needsNames() && l.waiting() >= max(l.supply(), l.throughput.recent())/2
 }
 
-// findsNoGroups reports whether the expression has found no group for any delivery that waits. Only those on disk prove
-// that, because the expression may not have run for those in memory.
+// findsNoGroups reports whether deliveries wait, and the expression has found no group for the last of them.
 func (l *lane) findsNoGroups() bool {
-	nameless := l.groups.byName[""]
-	if !l.needsNames() || nameless == nil || nameless.onDisk() == 0 {
-		return false
-	}
+	const tooManyForChance = 10
 
-	for _, g := range l.groups.byName {
-		if g != nameless && g.inMemory+g.onDisk() > 0 {
-			return false
-		}
-	}
-	return true
+	by := l.groups.fairBy.Load()
+	return by != nil && by.namelessInARow.Load() >= tooManyForChance && l.waiting() > 0
 }
 
 // needsData reports whether groupName reads the data of events. The caller doesn't hold Engine.mu.
 func (l *lane) needsData() bool {
-	g := l.grouper()
-	return g != nil && g.ReadsData()
-}
-
-func (l *lane) grouper() *filter.Grouper {
 	by := l.groups.fairBy.Load()
 	if by == nil {
-		return nil
+		return false
 	}
-	g, _ := by.compile() // it was checked when it was stored
-	return g
+	g, err := by.compile()
+	return err == nil && g.ReadsData()
 }
 
 // groupName returns the name of an event's group. The caller doesn't hold Engine.mu.
 func (l *lane) groupName(e *relay.Event) string {
-	if g := l.grouper(); g != nil {
-		return g.Name(filter.NewGroupedEvent(e.Type, e.Customer, e.Data))
+	if by := l.groups.fairBy.Load(); by != nil {
+		return by.name(filter.NewGroupedEvent(e.Type, e.Customer, e.Data))
 	}
 	return e.Type
 }
@@ -128,15 +132,15 @@ func nameGroups(lanes map[uint32]*lane, events []*relay.Event) groupNames {
 	for _, e := range events {
 		var input *filter.GroupedEvent
 		for _, target := range e.Targets {
-			g := lanes[target.Webhook].grouper()
-			if g == nil {
+			by := lanes[target.Webhook].groups.fairBy.Load()
+			if by == nil {
 				continue
 			}
 
 			if input == nil {
 				input = filter.NewGroupedEvent(e.Type, e.Customer, e.Data)
 			}
-			names[deliveryKey{e.Sequence, target.Webhook}] = g.Name(input)
+			names[deliveryKey{e.Sequence, target.Webhook}] = by.name(input)
 		}
 	}
 	return names

@@ -47,7 +47,7 @@ func TestLatestOnlyHasNoEffectUntilEventsHaveKeys(t *testing.T) {
 func TestFairByHasNoEffectUntilItsExpressionIsCorrected(t *testing.T) {
 	t.Parallel()
 	withERP(t, func(w *relay.Webhook) { w.FairBy = "data.shpo" }, func(_ *testing.T, e *erp) {
-		e.sell(400, product)
+		e.sell(100, product)
 		e.wantIneffective(relay.IneffectiveFairBy)
 
 		e.update(func(w *relay.Webhook) { w.FairBy = "data.shop" })
