@@ -280,3 +280,22 @@ test('deleting a webhook or a tenant counts the waiting deliveries', async ({pag
   await page.getByRole('row', {name: 'shop'}).getByRole('button', {name: 'Delete'}).click();
   await expect(page.getByRole('dialog')).toContainText('skips 1 waiting delivery');
 });
+
+test('an incomplete number removes no limit, and a reload asks first', async ({page, node, guard}) => {
+  const hook = await node.addWebhook({rate_limit: {per_second: 5}});
+  const changes = recordChanges(page);
+  const limit = page.getByLabel('Rate limit (requests per second)');
+  await page.goto(`/webhooks/${hook}/settings`);
+  await openSection(page, 'Delivery');
+  await limit.press('End');
+  await limit.press('-');
+
+  await openSection(page, 'General');
+  await page.getByRole('button', {name: 'Save changes'}).click();
+  await expect(limit).toBeFocused();
+  expect(changes).toEqual([]);
+
+  const dialogs = guard.dismissDialogs();
+  await page.evaluate(() => location.reload());
+  await expect.poll(() => dialogs).toEqual(['beforeunload']);
+});

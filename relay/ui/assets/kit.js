@@ -27,6 +27,9 @@ export const hasDrafts = () => drafts.size > 0;
 /** dropDrafts forgets what was entered, so that the next user doesn't see it. */
 export const dropDrafts = () => drafts.clear();
 
+// Drafts are not stored, because they may have secrets. Tests import this file without a browser.
+globalThis.addEventListener?.('beforeunload', e => hasDrafts() && e.preventDefault());
+
 /** @type {(name?: string) => [any, (next?: any) => void]} */
 export function useDraft(name) {
   const [draft, setDraft] = useState(name && drafts.get(name));

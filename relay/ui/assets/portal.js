@@ -1,6 +1,17 @@
 // The frame of the customer portal, in which a customer of a company manages its own webhooks: the session, the
 // company's name, logo and colour, and the page for each address.
-import {html, render, useEffect, useReducer, useRef, session, setTitle, Link, Text} from './kit.js';
+import {
+  html,
+  render,
+  useEffect,
+  useReducer,
+  useRef,
+  session,
+  dropDrafts,
+  setTitle,
+  Link,
+  Text,
+} from './kit.js';
 import {Toasts, ErrorNote} from './components/parts.js';
 import {useSession, useAddress, partsOf} from './frame/frame.js';
 import {ConnectionNotice} from './frame/connection.js';
@@ -85,7 +96,10 @@ function Portal() {
       const {customer} = session;
       openLink();
       await start();
-      if (customer && customer !== session.customer) location.reload();
+      if (customer && customer !== session.customer) {
+        dropDrafts();
+        location.reload();
+      }
       redraw();
     };
     addEventListener('hashchange', onLink);

@@ -32,6 +32,20 @@ export function requireFields(values, messages) {
 }
 
 /**
+ * reportBadInput points at the first number or date that is incomplete, and reports whether there is one. Its value is
+ * '', which would mean no limit or no end.
+ * @param {Element} container
+ */
+export function reportBadInput(container) {
+  const input = [...container.querySelectorAll('input')].find(
+    one => one.willValidate && one.validity.badInput,
+  );
+  input?.dispatchEvent(new Event('invalid', {bubbles: true})); // a hidden section shows itself
+  input?.reportValidity();
+  return Boolean(input);
+}
+
+/**
  * useForm runs save(values, initial) once, whatever is clicked meanwhile. An error that save throws
  * appears at its field, and the first bad field gets the focus and is scrolled into sight. With the
  * name of a draft, the values outlive the page until they are saved or reset.
@@ -95,6 +109,8 @@ export function useForm(initial, save, {draft: draftName} = {}) {
     // The second click of a double click may come after the response to the first.
     if (running.current || performance.now() - savedAt.current < 1000) return;
     form.current = e.currentTarget;
+    if (reportBadInput(form.current)) return;
+
     const editsBefore = edits.current;
     running.current = true;
     setIsBusy(true);

@@ -30,6 +30,7 @@ import {
 } from '../../components/parts.js';
 import {TimeRange, timeFilter} from '../../components/time-range.js';
 import {errorTitle} from '../../text/delivery-error.js';
+import {reportBadInput} from '../../components/use-form.js';
 import {failurePaths, replayBody} from '../failures/failure-text.js';
 import {announceResend, isOpen, Job, LeftOut} from './resend-progress.js';
 
@@ -241,6 +242,8 @@ export function Confirmation({id, selection, dryRun, onStart, children}) {
   const {data: found, warnings, error, countedAt} = dryRun;
   const request = requestOf(id, selection);
   const send = async () => {
+    if (reportBadInput(document.querySelector('dialog[open]') ?? document.body)) return;
+
     // A skip must not take events that were published after the count.
     const body = selection.skip ? {until: countedAt, ...request.body} : request.body;
     const {data} = await apiRequest('POST', request.path, body);
