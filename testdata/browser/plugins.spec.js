@@ -217,3 +217,25 @@ test("plugin changes are shown even if the attempt's details were not stored", a
   await compare.click();
   await expect(notAvailable).toBeVisible();
 });
+
+test('a rollback can resend what was delivered with wrong data', async ({page, node, receiver}) => {
+  const totals = [];
+  receiver.respond = ({body}) => void totals.push(JSON.parse(body).data.total);
+  const push = total =>
+    node.must(201, 'POST', '/api/plugins?name=total', `export default e => { e.data.total = ${total} }`, {
+      'Content-Type': 'text/javascript',
+    });
+  await push(10);
+  await node.addWebhook({url: receiver.url, plugins: [{name: 'total'}]});
+  await push(0);
+  await node.publish();
+  await expect.poll(() => totals).toEqual([0]);
+
+  await page.goto('/webhooks/plugins/total');
+  await page.getByRole('button', {name: 'Roll back'}).click();
+  await page.getByRole('dialog').getByRole('button', {name: 'Roll back'}).click();
+  const offer = page.getByRole('region', {name: 'Rollback of total'});
+  await offer.getByLabel('Also send events that were delivered').check();
+  await offer.getByRole('button', {name: 'Resend 1 event'}).click();
+  await expect.poll(() => totals).toEqual([0, 10]);
+});

@@ -12,7 +12,7 @@ import {
   Link,
   Text,
 } from '../../kit.js';
-import {ActionButton, ErrorNote, Warnings, toast} from '../../components/parts.js';
+import {ActionButton, Checkbox, ErrorNote, Warnings, toast} from '../../components/parts.js';
 import {announceResend, useResends} from './resend-progress.js';
 import {lastDayOf, requestOf, ResendButton} from './resend.js';
 
@@ -24,10 +24,10 @@ import {lastDayOf, requestOf, ResendButton} from './resend.js';
 const maxCountedUnasked = 10; // webhooks; each takes three requests
 
 /**
- * countMissing returns undefined for a deleted webhook.
- * @type {(id: string, start?: string, end?: string) => Promise<Missing>}
+ * countMissing returns undefined for a deleted webhook. more is added to the selection.
+ * @type {(id: string, start: string | undefined, more: import('./resend.js').Selection) => Promise<Missing>}
  */
-async function countMissing(id, start, end) {
+async function countMissing(id, start, more) {
   const {data: w} = await apiRequest('GET', '/api/webhooks/' + id).catch(error => {
     if (error.status !== 404) throw error;
     return {};
@@ -35,7 +35,7 @@ async function countMissing(id, start, end) {
   if (!w) return undefined;
 
   const {data: problems} = await apiRequest('GET', '/api/problems' + query({webhook_id: id, limit: 1}));
-  const selection = {...lastDayOf(w, problems[0], start), ...(end && {until: end})};
+  const selection = {...lastDayOf(w, problems[0], start), ...more};
   const {path, body} = requestOf(id, selection);
   return apiRequest('POST', path, {...body, dry_run: true}).then(
     ({data, warnings}) => ({w, selection, count: data.count, warnings}),
@@ -43,11 +43,11 @@ async function countMissing(id, start, end) {
   );
 }
 
-/** @param {string} key the JSON of the webhooks' IDs, the start and the end */
+/** @param {string} key the JSON of the webhooks' IDs, the start and more of the selection */
 async function countAll(key) {
-  const {ids, start, end} = JSON.parse(key);
+  const {ids, start, ...more} = JSON.parse(key);
   const all = [];
-  for (const id of ids) all.push(await countMissing(id, start, end));
+  for (const id of ids) all.push(await countMissing(id, start, more));
   return {data: all.filter(Boolean)};
 }
 
@@ -63,9 +63,12 @@ const webhookRow = ({w, selection, count}) => html`<li key=${w.id} class="row">
  */
 export function ResendAll({ids, start, end, onSent, children}) {
   const [isAsked, setAsked] = useState(false);
+  const [delivered, setDelivered] = useState(false);
   const [refusals, setRefusals] = useState([]);
   const isCounted = isAsked || ids.length <= maxCountedUnasked;
-  const counted = useApi(isCounted ? JSON.stringify({ids, start, end}) : null, {get: countAll});
+  const counted = useApi(isCounted ? JSON.stringify({ids, start, until: end, delivered}) : null, {
+    get: countAll,
+  });
   useResends(counted.reload);
   useInterval(60000, counted.reload, !isAsked && !(Date.parse(end) < Date.now()));
 
@@ -105,6 +108,7 @@ export function ResendAll({ids, start, end, onSent, children}) {
   };
 
   return html`<div role="status">${status()}</div><${Warnings} all=${notes}/>
+    <${Checkbox} checked=${delivered} onChange=${setDelivered}>Also send events that were delivered with wrong data</>
     <div class="row">
       ${!isCounted && html`<button type="button" class="main" onClick=${() => setAsked(true)}>Count events</button>`}
       ${total > 0 && html`<${ActionButton} class="main" action=${send}>Resend ${plural(total, 'event')}</>`}
