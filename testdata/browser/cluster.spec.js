@@ -137,6 +137,7 @@ clusterTest(
       await expect.poll(async () => (await fetch(node.url + '/api/webhooks')).status).toBe(503);
       await expectUnreachable('node-2');
       await expect(page.getByText('No events are accepted at this node')).toBeVisible();
+      await expect(page.getByRole('button', {name: /Rebalance|Remove|Transfer/})).toHaveCount(0);
       await checkAndTakePictures(page, 'no-majority');
     });
 

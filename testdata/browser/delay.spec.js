@@ -13,6 +13,7 @@ test('a delay is set, and a waiting event is sent now or skipped', async ({page,
   await page.getByRole('spinbutton', {name: /^Delay/}).fill('2');
   await saveSettings(page);
   expect(await node.get('/api/webhooks/' + hook)).toMatchObject({delay_ms: 7_200_000});
+  await expect(page.getByText('Gets each event after a delay of 2 h')).toBeVisible();
   await screenshots(page, 'delay-form', {fullPage: true});
 
   await node.must(202, 'POST', '/api/events', {id: 'unpaid', event: 'order.created', data: {}});

@@ -28,7 +28,7 @@ func (f *findings) partition(c *Cluster, p *Partition) {
 		f.add(check, concern.SeverityNotice, "is catching up on "+strings.Join(p.Behind, ", "),
 			"do not stop another node until this has finished")
 	case p.Moving:
-		message := "is moving to " + replicas
+		message := "is changing its replicas"
 		if len(p.Receiving) > 0 {
 			message = "is being copied to " + strings.Join(p.Receiving, ", ")
 		}

@@ -40,7 +40,7 @@ test('hints for programs are replaced or left out', () => {
     ['use a type from GET /api/event-types, or *', 'use a type on the page Event types, or *'],
     ['add it first, with PUT /api/event-types/{name}', 'add it first, on the page Event types'],
     ['no plugin "a"; GET /api/plugins lists yours', 'no plugin "a"'],
-    ['set auth (--basic-auth) instead', 'set auth instead'],
+    ['set auth (--basic-auth) instead', 'enter it under Authentication instead'],
     ['start all nodes with --smtp-url', 'start all nodes with --smtp-url'],
   ]) {
     assert.equal(errorAtField({field: 'events', message}), expected);

@@ -100,10 +100,13 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 	event, s := t.sample.Name, out.Steps[0]
 	s.Reason = destination.Masker{}.With(destination.ConfigValues(t.Use.Config)...).PluginText(s.Reason)
 	if s.Decision == relay.DecisionError {
-		if found := h.findBetterInput(ctx, t, chain, in); found.event != "" {
+		switch found := h.findBetterInput(ctx, t, chain, in); {
+		case found.event != "":
 			event = found.event
 			s = found.step
-		} else if t.sample.Sample == nil {
+		case found.failsToo:
+			s.Reason += " (the newest stored event of this type fails too)"
+		case t.sample.Sample == nil:
 			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
 		}
 	}
@@ -174,6 +177,8 @@ func (h Runner) failsAlready(ctx context.Context, t Trial, in *relay.ChainInput)
 type foundDelivery struct {
 	event string           // the type; "": none was found
 	step  relay.PluginStep // of the module
+
+	failsToo bool // none was found, because the newest event of the sample's type has failed
 }
 
 // findDelivery previews the trial's webhook with an uploaded module. The newest event of the sample's type decides.
@@ -193,9 +198,9 @@ func (h Runner) findDelivery(ctx context.Context, plugin *relay.Plugin, t Trial,
 		isOfType := e.Type == t.sample.Name
 		switch {
 		case o.errors > 0 && isOfType:
-			found = foundDelivery{}
+			found = foundDelivery{failsToo: true}
 		case o.errors == 0 && o.Outcome == outcomeDelivered && (isOfType || !sampleFits):
-			found = foundDelivery{e.Type, o.chain.Steps[i]}
+			found = foundDelivery{event: e.Type, step: o.chain.Steps[i]}
 		default:
 			return false
 		}
@@ -220,7 +225,7 @@ func (h Runner) outputFor(ctx context.Context, chain []relay.ResolvedPlugin, e *
 
 	step := out.Steps[0]
 	if step.Decision == relay.DecisionOutput || isMeant && step.Decision == relay.DecisionUnchanged {
-		return foundDelivery{e.Type, step}
+		return foundDelivery{event: e.Type, step: step}
 	}
 	return foundDelivery{}
 }

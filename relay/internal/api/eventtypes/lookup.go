@@ -101,7 +101,8 @@ func (t Visible) SampleFor(w *relay.Webhook, event string) (*catalogue.Type, err
 	if found := t.firstInbound(w.Events); found != nil {
 		return found, nil
 	}
-	return nil, relay.InvalidBecause("event", "none of the webhook's event types has a sample; set event to a type that has one")
+	return nil, relay.InvalidBecause("event",
+		"none of the webhook's event types has a sample; add a sample, or choose an event type that has one")
 }
 
 func (t Visible) unknownType(name string) error {

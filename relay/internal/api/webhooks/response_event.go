@@ -31,7 +31,7 @@ func (in *Input) checkResponseEvent(was string) error {
 		return relay.InvalidBecause(field, fmt.Sprintf("unknown event type %q%s; add it first, with "+
 			"PUT /api/event-types/{name}", decode.Shorten(name), types.Suggest(w.Tenant, name)))
 	case w.Batch != nil:
-		return relay.Invalid(field, "can't be used with batches; set it or batch to null")
+		return relay.Invalid(field, "can't be used with batches; remove one of the two settings")
 	case slices.ContainsFunc(w.Events, relay.Reserved): // a response that fails would cause the next system event
 		return relay.Invalid(field, "can't be used for system events; set it to null, or remove them from events")
 	case getsOwnResponses:

@@ -29,6 +29,8 @@ export const settingLabels = {
   back_off: 'Back-off rule',
   response_event: 'Publish responses as (optional)',
   auto_replay: 'Resend failed deliveries after an outage of the receiver',
+  'tls.certificate': 'Client certificate',
+  'tls.key': 'Private key',
   ip_whitelist: 'IP allowlist',
   signature_headers: 'Signatures to send',
 };
@@ -41,7 +43,8 @@ const hintsForPrograms = [
   ],
   [/; GET \/api\/.*/, ''],
   [/ \([a-z_.]+: null\)/, ''],
-  [/ \(--(sasl|basic-auth)\)/, ''], // the flags of a node stay, because no page can set them
+  [/set auth \(--basic-auth\)/, 'enter it under Authentication'],
+  [/ \(--sasl\)/, ''], // the flags of a node stay, because no page can set them
 ];
 
 /** withoutRoutes removes the hints of a message that only a program or the CLI can follow. */

@@ -26,7 +26,7 @@ export function Cluster() {
   const cluster = useApi('/api/cluster'),
     [dialog, setDialog] = useState();
   useInterval(1500, cluster.reload);
-  const canChange = hasRole('admin') && cluster.data?.nodes.length > 1,
+  const canChange = hasRole('admin') && cluster.data?.nodes.length > 1 && Boolean(cluster.data.meta_leader),
     Dialog = dialogs[dialog?.kind];
   const close = () => setDialog();
   const onChange = () => {
@@ -131,6 +131,10 @@ const Partition = ({p, onTransfer}) => html`<tr>
     ${p.arrived_percent != null && html`<div class="soft small">${p.arrived_percent}% copied</div>`}</td>
   <td class="num hide">${count(p.term)}</td>
   <td class="num hide">${count(p.applied_index)}</td>
-  <td class="num">${count(p.backlog)}</td>
+  <td class="num">${count(p.leader ? p.backlog : null)}</td>
   <td class="num hide">${count(p.lag)}</td>
-  ${onTransfer && html`<td class="num"><button class="mini" onClick=${onTransfer}>Transfer</button></td>`}</tr>`;
+  ${
+    onTransfer &&
+    html`<td class="num">
+    <button class="mini" disabled=${!p.leader} onClick=${onTransfer}>Transfer</button></td>`
+  }</tr>`;

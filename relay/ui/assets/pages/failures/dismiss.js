@@ -30,7 +30,7 @@ export function DismissDialog({id, filter, dismiss, onClose}) {
   return html`<${Modal} title="Dismiss failed deliveries" onClose=${onClose}>
     <p>They stay failed, but no longer need attention. Resending leaves them out unless you ask for them.</p>
     <p>Their automatic resends stop, and later events with their ordering keys are sent.</p>
-    <p class="soft">To find them later, choose the status “Failed and dismissed”.</p>
+    <p class="soft">To find them later, choose the status “Dismissed”.</p>
     ${error && html`<${ErrorNote} error=${error}/>`}
     <div class="row"><${ActionButton} class="main" disabled=${!found} action=${run} success=${dismissResult}>
       Dismiss ${found !== undefined && plural(found, 'delivery', 'deliveries')}</></div></>`;

@@ -182,7 +182,7 @@ function Filters({params, onChange}) {
       value=${params.response_code} onChange=${response_code => onChange({response_code})}/>
     <select aria-label="Status" value=${statusOf(params)}
       onChange=${e => onChange({status: e.target.value === 'dead' ? '' : e.target.value, replayed: ''})}>
-      <option value="dead">Failed</option><option value="dismissed">Failed and dismissed</option>
+      <option value="dead">Failed</option><option value="dismissed">Dismissed</option>
       <option value="any">Any status</option></select></div>`;
 }
 

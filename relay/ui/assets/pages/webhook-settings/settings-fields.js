@@ -162,9 +162,10 @@ function DurationField({form: {values, change, errorOf}, path, label = settingLa
   const value = member ? values[setting][member] : values[setting];
   const {max} = numbers[path];
   const error = errorOf(path);
+  const isOutside = value < 0 || value > max;
 
   return html`<${Field} label=${label} hint=${hint}
-    error=${error && value > max ? `Enter at most ${duration(max)}.` : error}>
+    error=${error && isOutside ? `Enter 0 to ${duration(max)}.` : error}>
     <${DurationInput} label=${label} value=${value}
       onChange=${ms => change({[setting]: member ? {...values[setting], [member]: ms} : ms})}/></>`;
 }

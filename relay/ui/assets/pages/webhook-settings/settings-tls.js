@@ -24,8 +24,8 @@ export function Connection({w, form: {values, change, input, errorOf}}) {
 
   return html`<${Panel} id="tls" title="TLS and addresses"><div class="two">
     ${field('ca', 'CA certificates', 'In PEM, to verify the receiver. Leave empty to use those of the system.')}
-    ${field('certificate', 'Client certificate', 'In PEM, for a receiver that requires mutual TLS.')}
-    ${field('key', 'Private key', keyHint)}
+    ${field('certificate', settingLabels['tls.certificate'], 'In PEM, for a receiver that requires mutual TLS.')}
+    ${field('key', settingLabels['tls.key'], keyHint)}
     <${Field} label=${settingLabels.ip_whitelist} error=${errorOf('ip_whitelist')}
       hint="One per line, for example 203.0.113.0/24. Leave empty to allow any.">
       <textarea ...${input('ip_whitelist')}/></>

@@ -7,6 +7,7 @@ import {
   apiRequest,
   count,
   customerAddress,
+  duration,
   hasRole,
   session,
   setTitle,
@@ -50,6 +51,7 @@ export function WebhookPage({webhook, tab, tabs, onChange, children, ...status})
         <p class="sub mono">${w.method && w.method !== 'POST' && w.method + ' '}<${Text}>${w.url}</></p>
         ${w.description && html`<p class="sub"><${Text}>${w.description}</></p>`}
         ${w.batch && html`<p class="sub">Gets events in batches of up to ${count(w.batch.max_events)}</p>`}
+        ${w.delay_ms > 0 && html`<p class="sub">Gets each event after a delay of ${duration(w.delay_ms)}</p>`}
         ${
           w.latest_only &&
           html`<p class="sub">Gets only the newest state of <${Text}>${w.latest_only.events.join(', ')}</></p>`
