@@ -108,7 +108,7 @@ export function ResendAll({ids, start, end, onSent, children}) {
   };
 
   return html`<div role="status">${status()}</div><${Warnings} all=${notes}/>
-    <${Checkbox} checked=${delivered} onChange=${setDelivered}>Also send events that were delivered with wrong data</>
+    <${Checkbox} checked=${delivered} onChange=${setDelivered}>Also send events that were delivered</>
     <div class="row">
       ${!isCounted && html`<button type="button" class="main" onClick=${() => setAsked(true)}>Count events</button>`}
       ${total > 0 && html`<${ActionButton} class="main" action=${send}>Resend ${plural(total, 'event')}</>`}

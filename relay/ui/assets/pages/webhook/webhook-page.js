@@ -18,8 +18,10 @@ import {StateBadge, Loaded, Tabs, ActionButton} from '../../components/parts.js'
 import {lastDayOf, ResendButton} from '../resend/resend.js';
 import {UnsentOffer} from '../resend/resend-offers.js';
 import {ResendProgress, useResends} from '../resend/resend-progress.js';
-import {SendTest} from './send-test.js';
+import {loadedPage} from '../../frame/page-loader.js';
 import {WebhookStatus} from './webhook-status.js';
+
+const SendTest = loadedPage('pages/webhook/send-test.js', 'SendTest');
 
 /**
  * WebhookPage shows a webhook, the response of useApi, and its tabs: the end of the address, the title and the

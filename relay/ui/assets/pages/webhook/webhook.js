@@ -3,9 +3,9 @@
 import {html, useApi, useInterval, query} from '../../kit.js';
 import {WebhookPage} from './webhook-page.js';
 import {Overview} from './overview.js';
-import {Attempts} from '../attempts/attempts.js';
 import {loadedPage} from '../../frame/page-loader.js';
 
+const Attempts = loadedPage('pages/attempts/attempts.js', 'Attempts');
 const Failures = loadedPage('pages/failures/failures.js', 'Failures');
 const DeletedWebhook = loadedPage('pages/webhook/deleted-webhook.js', 'DeletedWebhook');
 const Settings = loadedPage('pages/webhook-settings/settings-form.js', 'SettingsForm');
