@@ -46,6 +46,8 @@ type Attempt struct {
 	// NextAttemptAt is zero if there is no further attempt.
 	NextAttemptAt time.Time `json:"next_attempt_at"`
 	WillResend    bool      `json:"will_resend"` // an automatic resend was scheduled after it
+	// Erased reports whether the event was erased, so that it can't be resent.
+	Erased bool `json:"erased"`
 }
 
 // Phases are the durations of an attempt's parts.

@@ -124,6 +124,8 @@ type Event struct {
 	// reason. Only GetEvent and ExplainEvent return them.
 	NotSent     []NotSent      `json:"not_sent"`
 	NotSentMore map[string]int `json:"not_sent_more"`
+	// SentBody is the request body in which a search with the key of a portal link has found its value.
+	SentBody string `json:"sent_body"`
 }
 
 // NotSent says why an event was not sent to a webhook.
