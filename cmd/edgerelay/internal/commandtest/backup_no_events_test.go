@@ -162,7 +162,7 @@ func TestBackupWithoutEventsReplacesOnlyItsOwnKind(t *testing.T) {
 
 		backUp(t, n.URL, "--out", file).Want(t, 0)
 		backUp(t, n.URL, "--no-events", "--out", file).Want(t, 1, "is a full backup")
-		backUp(t, n.URL, "--verify", file, "--secret-key", n.Dir+"/secret.key").Want(t, 0, "partitions as of")
+		backUp(t, n.URL, "--verify", file, "--secret-key", n.Dir+"/secret.key").Want(t, 0, "1 partition as of")
 	})
 }
 

@@ -104,9 +104,7 @@ func (h Runner) TrySample(ctx context.Context, plugin *relay.Plugin, t Trial) (r
 		case found.event != "":
 			event = found.event
 			s = found.step
-		case found.failsToo:
-			s.Reason += " (the newest stored event of this type fails too)"
-		case t.sample.Sample == nil:
+		case t.sample.Sample == nil && !found.failsToo:
 			s.Reason += " (the data was empty, because the type has no sample; add a sample or publish an event)"
 		}
 	}
