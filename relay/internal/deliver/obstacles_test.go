@@ -62,7 +62,7 @@ func TestPaceOfABacklogIsMeasuredInEvents(t *testing.T) {
 		w.Batch = &relay.Batch{MaxEvents: 5, MaxBytes: 1 << 16}
 	}, func(t *testing.T, e *erp) {
 		e.sell(400, product)
-		time.Sleep(25 * time.Second)
+		time.Sleep(25*time.Second + 250*time.Millisecond) // between two requests; no limit is in the way while one starts
 
 		all := e.obstacles()
 		if len(all) != 1 || math.Abs(all[0].Delivered-10) > 1 {
