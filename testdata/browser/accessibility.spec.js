@@ -5,7 +5,8 @@ import {closeDialog, desktop, expectLoaded, expectNoSidewaysScrolling, phone} fr
 import {expect, test} from './fixtures/test.js';
 
 for (const [device, size] of Object.entries({phone, desktop})) {
-  test(`pages and dialogs are accessible on a ${device}`, async ({page, node, receiver}) => {
+  const tag = size === desktop ? ['@screenshots', '@sweep'] : []; // only make screenshots has time for both
+  test(`pages and dialogs are accessible on a ${device}`, {tag}, async ({page, node, receiver}) => {
     receiver.respond = ({event}) =>
       event === 'order.created' ? warehouseClosed : {status: 422, body: 'Unknown order'};
     await node.addPlugin('redact');

@@ -342,7 +342,7 @@ test('a revoked link says what to do, and a new link continues', async ({page, n
 
 test(
   'every page of the portal is accessible and fits',
-  {tag: '@screenshots'},
+  {tag: ['@screenshots', '@sweep']},
   async ({page, node, receiver, guard}) => {
     await serveLogo(page, guard);
     receiver.respond = () => databaseDown;

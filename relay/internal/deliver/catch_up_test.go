@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -109,6 +110,7 @@ func TestNextLeaderReadsTheBurstOnlyForItsWebhook(t *testing.T) {
 }
 
 func TestSomeRowsDoNotTurnTheWholeBurstIntoRows(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withLaneBehind(t, func(_ *testing.T, s *testNode, _ *relay.Webhook, last string) {
 		s.Service.Partitions.Started()[0].WantCursor(100)

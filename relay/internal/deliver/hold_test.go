@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -155,6 +156,7 @@ func TestEndOfAHoldSendsTheEventsThatWereTried(t *testing.T) {
 }
 
 func TestRepeatedHoldsDoNotSendOldBadEventsEachTime(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	withBatches(t, relay.Batch{}, retriesHourly, func(t *testing.T, n *batchNode) {
 		n.status = failsImports
@@ -219,6 +221,7 @@ func TestNewestEventDoesNotWaitForTheProbesOfBadOnes(t *testing.T) {
 }
 
 func TestOnlyProbesAreSentIfTheReceiverIsTheCause(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, status := range []int32{401, 429, 503, dialTimesOut} {
 		withBatches(t, relay.Batch{}, noBatches, func(t *testing.T, n *batchNode) {

@@ -8,12 +8,14 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
 	"github.com/omnisales/edgerelay/relay/internal/state/partitionstate"
 )
 
 func TestImportGetsRowsOnlyWhenAKeyRepeats(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for name, repeated := range map[string]int{"in memory": 12, "unread": 100} {
 		t.Run(name, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/omnisales/edgerelay/cluster"
 	"github.com/omnisales/edgerelay/cluster/clustertest"
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 	"github.com/omnisales/edgerelay/relay/internal/deliver/wire"
 	"github.com/omnisales/edgerelay/relay/internal/replica/replicatest"
@@ -34,6 +35,7 @@ import (
 //   - no event fails because it was in a batch with one that the receiver rejects,
 //   - every acknowledged event is delivered, dropped by its plugin, or a dead letter in the end.
 func TestSimulation(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	clustertest.Simulate(t, 20, simulate)
 }

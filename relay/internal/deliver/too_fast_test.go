@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/omnisales/edgerelay/cluster/longtest"
 	"github.com/omnisales/edgerelay/relay"
 )
 
@@ -56,6 +57,7 @@ func TestFoundRateDoesNotRefillTheWebhooksBurst(t *testing.T) {
 }
 
 func TestEventThatAlwaysComesTooFastFailsWithoutItsBatch(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, status := range []int{429, 503} {
 		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
@@ -72,6 +74,7 @@ func TestEventThatAlwaysComesTooFastFailsWithoutItsBatch(t *testing.T) {
 }
 
 func TestBatchesThatComeTooFastBeforeTheFirstSuccessUseNoAttempt(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	for _, status := range []int{429, 503} {
 		withBatches(t, eightAtOnce, nil, func(_ *testing.T, n *batchNode) {
