@@ -1,15 +1,5 @@
 // The requests that an inbound endpoint keeps because they could not become events: their list, and their retry.
-import {
-  html,
-  useState,
-  useEffect,
-  useRef,
-  useList,
-  apiRequest,
-  hasRole,
-  plural,
-  eventAddress,
-} from '../../kit.js';
+import {html, useState, useList, useOnChange, apiRequest, hasRole, plural, eventAddress} from '../../kit.js';
 import {ApiText, Link, Text, Time} from '../../kit.js';
 import {Panel, Modal, Empty, Loaded, ActionButton} from '../../components/parts.js';
 import {Table} from '../../lists/table.js';
@@ -107,11 +97,7 @@ function List({endpoint, onErase}) {
   const list = useList(`/api/inbound/${endpoint.id}/kept?limit=200`);
 
   // The rows are loaded again whenever the number is, so both agree.
-  const counted = useRef(endpoint);
-  useEffect(() => {
-    if (counted.current !== endpoint) list.reload();
-    counted.current = endpoint;
-  }, [endpoint]);
+  useOnChange(endpoint, list.reload);
 
   if (list.error?.status === 404 && !list.data) {
     return html`<p class="note">The list needs a newer release on all nodes. A retry works without it.</p>`;
