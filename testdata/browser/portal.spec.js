@@ -165,7 +165,7 @@ test('a customer changes and deletes a webhook', async ({page, node, receiver, g
   await expect(portal.getByText('No webhooks yet')).toBeVisible();
 });
 
-test('a customer finds an event and resends it', async ({page, node, receiver}) => {
+test('a customer finds an event and resends it', async ({page, node, receiver, expectMessage}) => {
   await addOwnWebhook(node, receiver);
   const {id} = (await publishOrder(node)).data;
   await publishOrder(node);
@@ -179,8 +179,16 @@ test('a customer finds an event and resends it', async ({page, node, receiver}) 
   await rows.getByRole('button').click();
   const delivery = portal.getByRole('group', {name: 'Orders'});
   await expect(delivery).toContainText('Delivered');
+
+  // The button goes while the delivery waits, so its result may be a toast.
+  const {promise: answer, resolve: letAnswer} = Promise.withResolvers();
+  receiver.respond = () => answer;
   await delivery.getByRole('button', {name: 'Resend'}).click();
-  await expect(delivery).toContainText('Resending');
+  await expectMessage(/Resending/);
+  await expect(delivery).toContainText('Waiting');
+
+  letAnswer({status: 200});
+  await expect(delivery).toContainText('Delivered');
   await delivery.getByRole('link').click();
   await expect(portal.getByRole('row', {name: /Delivered/})).toHaveCount(2);
 });
